@@ -37,13 +37,13 @@ internal sealed class ClusterDeployRound(LabCluster cluster, Swarm swarm, TimePr
     private async Task<TimeSpan> OursAsync(string name, int replicas, CancellationToken ct)
     {
         var elapsed = await TimeAsync(
-            $"{GantryObjectLabels.Cluster}={(await cluster.Server.Api.SystemAsync(ct)).ClusterId}",
+            $"{GantryObjectLabels.Cluster}={(await cluster.Server.Api.GetStatusAsync(ct)).ClusterId}",
             replicas,
             () => cluster.Server.Api.DeployAsync(name, Sleeper.Compose(replicas, MachineRegistries.Image), ct),
             ct
         );
         await cluster.Server.Api.TryRemoveAsync(name, ct);
-        while ((await cluster.Server.Api.StacksAsync(ct)).Items.Any(s => s.Name == name))
+        while ((await cluster.Server.Api.GetStacksAsync(ct)).Items.Any(s => s.Name == name))
             await Task.Delay(Pause, time, ct);
         return elapsed;
     }

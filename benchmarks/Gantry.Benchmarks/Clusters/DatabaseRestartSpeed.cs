@@ -27,7 +27,7 @@ internal static class DatabaseRestartSpeed
         await using var cluster = await LabCluster.StartAsync(workers: 0, ct);
         var engine = cluster.ServerMachine.Engine;
         await ShopImages.LoadAsync([ShopImages.Postgres], cluster.Lab.Machines, ct);
-        await engine.DockerAsync(ct, "tag", ShopImages.Postgres, Image);
+        await engine.RunDockerAsync(ct, "tag", ShopImages.Postgres, Image);
         using var swarm = await Swarm.FormAsync(cluster.Lab.Machines, run.Time, ct);
 
         await cluster.Server.DeployAndWaitAsync("ours", CreateCompose("ours", "vip"), ct);
@@ -36,7 +36,7 @@ internal static class DatabaseRestartSpeed
         // Swarm's virtual addresses need IPVS in the kernel. It adds a task to both after the same health check.
         var file = Path.Combine(cluster.Server.Folder, "swarm.yaml");
         await File.WriteAllTextAsync(file, $"version: '3.8'\n{CreateCompose("theirs", "dnsrr")}", ct);
-        await engine.DockerAsync(ct, "stack", "deploy", "--resolve-image", "never", "-c", file, "theirs");
+        await engine.RunDockerAsync(ct, "stack", "deploy", "--resolve-image", "never", "-c", file, "theirs");
         var theirs = await MeasureRestartsAsync(engine, "theirs", run.Time, ct);
 
         var name =
@@ -52,14 +52,14 @@ internal static class DatabaseRestartSpeed
         CancellationToken ct
     )
     {
-        var client = await engine.DockerAsync(ct, "inspect", "-f", "{{.State.Pid}}", await FindAsync("client"));
+        var client = await engine.RunDockerAsync(ct, "inspect", "-f", "{{.State.Pid}}", await FindAsync("client"));
         using var watch = new EndpointWatch($"/proc/{client.Trim()}/ns/net", CanConnect, time);
         await WaitUntilReachedAsync();
 
         List<double> samples = [];
         for (var restart = 0; restart < Restarts; restart++)
         {
-            await engine.DockerAsync(ct, "stop", await FindAsync("db"));
+            await engine.RunDockerAsync(ct, "stop", await FindAsync("db"));
             watch.Begin();
             await WaitUntilReachedAsync();
             var reachedAt = time.GetUtcNow() - time.GetElapsedTime(watch.First);
@@ -80,7 +80,7 @@ internal static class DatabaseRestartSpeed
             (
                 await Eventually.FindAsync(
                     async token =>
-                        await engine.DockerAsync(token, "ps", "-q", "--filter", $"label=part={stack}-{part}")
+                        await engine.RunDockerAsync(token, "ps", "-q", "--filter", $"label=part={stack}-{part}")
                             is { Length: > 0 } id
                             ? id
                             : null,
@@ -97,7 +97,7 @@ internal static class DatabaseRestartSpeed
         CancellationToken ct
     )
     {
-        var log = await engine.DockerAsync(ct, "logs", "--timestamps", container);
+        var log = await engine.RunDockerAsync(ct, "logs", "--timestamps", container);
         var line = log.Split('\n').Last(l => l.Contains("ready to accept connections", StringComparison.Ordinal));
         return DateTimeOffset.Parse(line.Split(' ')[0], CultureInfo.InvariantCulture);
     }

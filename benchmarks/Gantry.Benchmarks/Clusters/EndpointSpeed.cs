@@ -117,7 +117,7 @@ internal static class EndpointSpeed
                 .Engine.Running()
                 .Single(c => c.Slot.StartsWith($"{Stack}_client", StringComparison.Ordinal));
             var inContainer =
-                $"/proc/{await machine.Engine.DockerAsync(ct, "inspect", "-f", "{{.State.Pid}}", client.Name)}/ns/net";
+                $"/proc/{await machine.Engine.RunDockerAsync(ct, "inspect", "-f", "{{.State.Pid}}", client.Name)}/ns/net";
             var ingress =
                 machine == cluster.ServerMachine
                     ? new IPEndPoint(IPAddress.Loopback, cluster.Server.Ingress.Port)
@@ -145,7 +145,7 @@ internal static class EndpointSpeed
         var client = cluster
             .ServerMachine.Engine.Running()
             .Single(c => c.Slot.StartsWith($"{Stack}_client", StringComparison.Ordinal));
-        var answer = await cluster.ServerMachine.Engine.DockerAsync(
+        var answer = await cluster.ServerMachine.Engine.RunDockerAsync(
             ct,
             "exec",
             client.Name,
@@ -174,7 +174,7 @@ internal static class EndpointSpeed
         {
             await cluster.Server.Api.ScaleAsync($"{Stack}_web", 2, ct);
             var started = await await Task.WhenAny(events.Select(e => e.LastAsync(ct)));
-            await UntilAsync(watches, w => w.First > 0, time, ct);
+            await WaitUntilAsync(watches, w => w.First > 0, time, ct);
             return [.. watches.Select(w => Math.Max(0, time.GetElapsedTime(started, w.First).TotalMilliseconds))];
         }
         finally
@@ -193,14 +193,14 @@ internal static class EndpointSpeed
     )
     {
         watches.ForEach(w => w.Begin());
-        await UntilAsync(watches, w => w.First > 0, time, ct);
+        await WaitUntilAsync(watches, w => w.First > 0, time, ct);
         var begin = time.GetTimestamp();
         await cluster.Server.Api.ScaleAsync($"{Stack}_web", 1, ct);
-        await UntilAsync(watches, w => w.Without >= Proof, time, ct);
+        await WaitUntilAsync(watches, w => w.Without >= Proof, time, ct);
         return [.. watches.Select(w => Math.Max(0, time.GetElapsedTime(begin, w.Last).TotalMilliseconds))];
     }
 
-    private static async Task UntilAsync(
+    private static async Task WaitUntilAsync(
         List<EndpointWatch> watches,
         Predicate<EndpointWatch> isSo,
         TimeProvider time,

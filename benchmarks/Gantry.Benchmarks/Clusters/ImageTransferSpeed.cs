@@ -68,9 +68,9 @@ internal static class ImageTransferSpeed
         try
         {
             await File.WriteAllBytesAsync(file, RandomNumberGenerator.GetBytes(Bytes), ct);
-            var container = (await machine.Engine.DockerAsync(ct, "create", "busybox:1.36", "true")).Trim();
-            await machine.Engine.DockerAsync(ct, "cp", file, $"{container}:/data");
-            await machine.Engine.DockerAsync(ct, "commit", container, name);
+            var container = (await machine.Engine.RunDockerAsync(ct, "create", "busybox:1.36", "true")).Trim();
+            await machine.Engine.RunDockerAsync(ct, "cp", file, $"{container}:/data");
+            await machine.Engine.RunDockerAsync(ct, "commit", container, name);
             return name;
         }
         finally

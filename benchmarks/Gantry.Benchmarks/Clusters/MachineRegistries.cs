@@ -44,10 +44,10 @@ internal sealed class MachineRegistries : IAsyncDisposable
             );
             foreach (var machine in machines)
                 registries.Start(machine);
-            await machines[0].Engine.DockerAsync(ct, "tag", LocalEngine.Busybox, Image);
+            await machines[0].Engine.RunDockerAsync(ct, "tag", LocalEngine.Busybox, Image);
             await PushAsync(machines[0], time, ct);
             foreach (var machine in machines.Skip(1))
-                await machine.Engine.DockerAsync(ct, "pull", "-q", Image);
+                await machine.Engine.RunDockerAsync(ct, "pull", "-q", Image);
             return registries;
         }
         catch
@@ -95,7 +95,7 @@ internal sealed class MachineRegistries : IAsyncDisposable
         {
             try
             {
-                await machine.Engine.DockerAsync(ct, "push", "-q", Image);
+                await machine.Engine.RunDockerAsync(ct, "push", "-q", Image);
                 return;
             }
             catch (InvalidOperationException) when (time.GetElapsedTime(begin) < WaitTimeout)

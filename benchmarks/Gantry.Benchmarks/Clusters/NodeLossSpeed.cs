@@ -35,8 +35,8 @@ internal static class NodeLossSpeed
         // Simulate images built or imported on each machine: the same content with different IDs.
         foreach (var machine in cluster.Lab.Machines)
         {
-            var container = (await machine.Engine.DockerAsync(ct, "create", "busybox:1.36", "sh")).Trim();
-            await machine.Engine.DockerAsync(ct, "commit", container, "busybox:1.36");
+            var container = (await machine.Engine.RunDockerAsync(ct, "create", "busybox:1.36", "sh")).Trim();
+            await machine.Engine.RunDockerAsync(ct, "commit", container, "busybox:1.36");
         }
 
         List<(TimeSpan Replaced, TimeSpan Forgotten)> measured = [];
@@ -92,7 +92,7 @@ internal static class NodeLossSpeed
         }
 
         var lost = victim.Machine.Engine.Running().Select(c => c.Slot).ToList();
-        var addresses = (await cluster.Server.Api.TasksAsync(stack, all: false, ct))
+        var addresses = (await cluster.Server.Api.GetTasksAsync(stack, all: false, ct))
             .Where(t => t.Node == victim.Machine.Name)
             .SelectMany(t => t.Observed.Addresses.Select(a => $"={a.Address}"))
             .ToList();
@@ -100,33 +100,33 @@ internal static class NodeLossSpeed
             throw new InvalidOperationException(
                 $"{victim.Machine.Name} has {lost.Count} tasks of {stack} with {addresses.Count} addresses."
             );
-        await UntilAsync(() => Knows(witness, addresses, all: true));
+        await WaitUntilAsync(() => Knows(witness, addresses, all: true));
 
         var begin = time.GetTimestamp();
         await victim.Machine.PowerOffAsync(ct);
         var replaced = WaitForReplacementAsync();
-        while (await cluster.NodesAsync(ct) is { } nodes && nodes[victim.Machine.Name] == NodeState.Ready)
+        while (await cluster.GetNodesAsync(ct) is { } nodes && nodes[victim.Machine.Name] == NodeState.Ready)
             await Task.Delay(PollInterval, time, ct);
         var suspected = time.GetTimestamp();
-        await UntilAsync(() => !Knows(witness, addresses, all: false));
+        await WaitUntilAsync(() => !Knows(witness, addresses, all: false));
         var forgotten = time.GetElapsedTime(suspected);
         var after = await replaced;
 
         await victim.Machine.PowerOnAsync(ct);
         victim.StartAgain();
-        await cluster.UntilReadyAsync(WaitTimeout, ct);
+        await cluster.WaitUntilReadyAsync(WaitTimeout, ct);
         await RemoveAsync();
         return (after, forgotten);
 
         async Task RemoveAsync()
         {
             await cluster.Server.Api.TryRemoveAsync(stack, ct);
-            await UntilAsync(() => cluster.Running().Count == 0);
+            await WaitUntilAsync(() => cluster.Running().Count == 0);
         }
 
         async Task<TimeSpan> WaitForReplacementAsync()
         {
-            await UntilAsync(() =>
+            await WaitUntilAsync(() =>
             {
                 var elsewhere = cluster
                     .Lab.Machines.Where(m => m != victim.Machine)
@@ -138,14 +138,14 @@ internal static class NodeLossSpeed
             return time.GetElapsedTime(begin);
         }
 
-        async Task UntilAsync(Func<bool> condition)
+        async Task WaitUntilAsync(Func<bool> condition)
         {
             var start = time.GetTimestamp();
             while (!condition())
             {
                 if (time.GetElapsedTime(start) > WaitTimeout)
                     throw new TimeoutException(
-                        await cluster.StoryAsync($"After {WaitTimeout.TotalSeconds} s it was still not so.")
+                        await cluster.FormatDiagnosticsAsync($"After {WaitTimeout.TotalSeconds} s it was still not so.")
                     );
                 await Task.Delay(PollInterval, time, ct);
             }

@@ -66,7 +66,7 @@ internal static class PageSpeed
         {
             await running.WaitForAsync();
             var container = cluster.Running().Single(c => c.Slot.StartsWith($"{Stack}_one", StringComparison.Ordinal));
-            await cluster.ServerMachine.Engine.DockerAsync(ct, "kill", container.Name);
+            await cluster.ServerMachine.Engine.RunDockerAsync(ct, "kill", container.Name);
             var begin = run.Time.GetTimestamp();
             await running.WaitForAsync(new() { State = WaitForSelectorState.Detached });
             changes.Add(run.Time.GetElapsedTime(begin).TotalMilliseconds);

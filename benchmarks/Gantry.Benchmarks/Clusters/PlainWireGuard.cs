@@ -54,7 +54,7 @@ internal static class PlainWireGuard
             iptables -w -I DOCKER-USER -i {device} -j ACCEPT
             """
         );
-        await machine.Engine.DockerAsync(
+        await machine.Engine.RunDockerAsync(
             ct,
             "network",
             "create",
@@ -64,7 +64,7 @@ internal static class PlainWireGuard
             "com.docker.network.bridge.enable_ip_masquerade=false",
             Container
         );
-        await machine.Engine.DockerAsync(
+        await machine.Engine.RunDockerAsync(
             ct,
             "run",
             "--detach",

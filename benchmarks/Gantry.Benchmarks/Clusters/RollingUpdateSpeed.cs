@@ -25,7 +25,7 @@ internal static class RollingUpdateSpeed
         await using var cluster = await LabCluster.StartAsync(Engines - 1, ct);
         await using var registries = await MachineRegistries.StartAsync(cluster.Lab.Machines, run.Time, ct);
         using var swarm = await Swarm.FormAsync(cluster.Lab.Machines, run.Time, ct);
-        var own = $"{GantryObjectLabels.Cluster}={(await cluster.Server.Api.SystemAsync(ct)).ClusterId}";
+        var own = $"{GantryObjectLabels.Cluster}={(await cluster.Server.Api.GetStatusAsync(ct)).ClusterId}";
         var floors = cluster
             .Lab.Machines.Select(m => new EngineFloor(m.Engine.Engine, run.Time, MachineRegistries.Image))
             .ToList();
@@ -77,7 +77,7 @@ internal static class RollingUpdateSpeed
                 cluster.Server.Api.DeployAsync("rolling", Compose(version: 2), ct)
             );
             await cluster.Server.Api.TryRemoveAsync("rolling", ct);
-            while ((await cluster.Server.Api.StacksAsync(ct)).Items.Any(s => s.Name == "rolling"))
+            while ((await cluster.Server.Api.GetStacksAsync(ct)).Items.Any(s => s.Name == "rolling"))
                 await Task.Delay(Pause, run.Time, ct);
             return elapsed;
         }

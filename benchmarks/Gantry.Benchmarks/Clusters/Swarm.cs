@@ -24,7 +24,7 @@ internal sealed class Swarm : IDisposable
     {
         _machines = machines;
         _time = time;
-        _http = new HttpClient(UnixSocketHttp.HandlerFor(machines[0].Engine.SocketPath))
+        _http = new HttpClient(UnixSocketHttp.CreateHandler(machines[0].Engine.SocketPath))
         {
             BaseAddress = new Uri("http://docker/v1.41/"),
         };
@@ -37,10 +37,10 @@ internal sealed class Swarm : IDisposable
     )
     {
         var manager = machines[0];
-        await manager.Engine.DockerAsync(ct, "swarm", "init", "--advertise-addr", manager.Address);
-        var token = await manager.Engine.DockerAsync(ct, "swarm", "join-token", "-q", "worker");
+        await manager.Engine.RunDockerAsync(ct, "swarm", "init", "--advertise-addr", manager.Address);
+        var token = await manager.Engine.RunDockerAsync(ct, "swarm", "join-token", "-q", "worker");
         foreach (var machine in machines.Skip(1))
-            await machine.Engine.DockerAsync(
+            await machine.Engine.RunDockerAsync(
                 ct,
                 "swarm",
                 "join",
@@ -51,7 +51,7 @@ internal sealed class Swarm : IDisposable
                 $"{manager.Address}:2377"
             );
         foreach (var machine in machines)
-            await machine.Engine.DockerAsync(
+            await machine.Engine.RunDockerAsync(
                 ct,
                 "network",
                 "create",
@@ -107,7 +107,7 @@ internal sealed class Swarm : IDisposable
             response.EnsureSuccessStatusCode();
         foreach (var machine in _machines)
             await GoneAsync(machine, ct, "ps", "-aq", "--filter", $"label={GetLabel(service)}");
-        await _machines[0].Engine.DockerAsync(ct, "network", "rm", service);
+        await _machines[0].Engine.RunDockerAsync(ct, "network", "rm", service);
         foreach (var machine in _machines)
             await GoneAsync(machine, ct, "network", "ls", "-q", "--filter", $"name={service}");
     }
@@ -116,7 +116,7 @@ internal sealed class Swarm : IDisposable
 
     private async Task GoneAsync(LabMachine machine, CancellationToken ct, params string[] list)
     {
-        while ((await machine.Engine.DockerAsync(ct, list)).Length > 0)
+        while ((await machine.Engine.RunDockerAsync(ct, list)).Length > 0)
             await Task.Delay(Pause, _time, ct);
     }
 

@@ -27,7 +27,7 @@ internal sealed partial class TrafficServer : IDisposable
 
     /// <returns>Returns the nsenter argument for the container's network namespace.</returns>
     public static async Task<string> GetNetworkAsync(LabMachine machine, string container, CancellationToken ct) =>
-        $"--net=/proc/{await machine.Engine.DockerAsync(ct, "inspect", "-f", "{{.State.Pid}}", container)}/ns/net";
+        $"--net=/proc/{await machine.Engine.RunDockerAsync(ct, "inspect", "-f", "{{.State.Pid}}", container)}/ns/net";
 
     /// <returns>Megabits a second in one stream.</returns>
     public static async Task<double> StreamAsync(TrafficPath path, CancellationToken ct)

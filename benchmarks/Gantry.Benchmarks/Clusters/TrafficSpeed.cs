@@ -165,7 +165,7 @@ internal static class TrafficSpeed
         string name,
         CancellationToken ct
     ) =>
-        (await machine.Engine.DockerAsync(ct, "exec", client, "nslookup", "-type=a", name))
+        (await machine.Engine.RunDockerAsync(ct, "exec", client, "nslookup", "-type=a", name))
             .Trim()
             .Split('\n')[^1]
             .Split(' ')[^1];

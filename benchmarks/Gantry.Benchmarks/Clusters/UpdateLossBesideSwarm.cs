@@ -32,13 +32,13 @@ internal static class UpdateLossBesideSwarm
         {
             var ours = await LostAsync(version => cluster.Server.Api.DeployAsync("loss", Compose(version), ct));
             await cluster.Server.Api.TryRemoveAsync("loss", ct);
-            await UntilAsync(0, "name=loss");
+            await WaitUntilAsync(0, "name=loss");
 
             var file = Path.Combine(folder.FullName, "compose.yaml");
             var theirs = await LostAsync(async version =>
             {
                 await File.WriteAllTextAsync(file, $"version: '3.8'\n{Compose(version)}", ct);
-                await engine.DockerAsync(ct, "stack", "deploy", "-c", file, "loss");
+                await engine.RunDockerAsync(ct, "stack", "deploy", "-c", file, "loss");
             });
             Console.WriteLine(
                 $"   Gantry lost {ours.Lost} of {ours.Asked:#,0} requests, Docker Swarm {theirs.Lost} of {theirs.Asked:#,0}"
@@ -62,7 +62,7 @@ internal static class UpdateLossBesideSwarm
         async Task<(int Asked, int Lost)> LostAsync(Func<int, Task> deploy)
         {
             await UpdateAsync(0);
-            var client = await engine.DockerAsync(
+            var client = await engine.RunDockerAsync(
                 ct,
                 "inspect",
                 "-f",
@@ -82,8 +82,8 @@ internal static class UpdateLossBesideSwarm
             async Task UpdateAsync(int version)
             {
                 await deploy(version);
-                await UntilAsync(Replicas, $"label=version={version}", "health=healthy");
-                await UntilAsync(Replicas, "label=part=web");
+                await WaitUntilAsync(Replicas, $"label=version={version}", "health=healthy");
+                await WaitUntilAsync(Replicas, "label=part=web");
             }
 
             bool SendRequest()
@@ -104,17 +104,16 @@ internal static class UpdateLossBesideSwarm
             }
         }
 
-        async Task UntilAsync(int count, params string[] filters)
+        async Task WaitUntilAsync(int count, params string[] filters)
         {
             while ((await ListAsync(filters)).Length != count)
                 await Task.Delay(Pause, run.Time, ct);
         }
 
         async Task<string[]> ListAsync(params string[] filters) =>
-            (await engine.DockerAsync(ct, ["ps", "-q", .. filters.SelectMany(f => (string[])["--filter", f])])).Split(
-                '\n',
-                StringSplitOptions.RemoveEmptyEntries
-            );
+            (
+                await engine.RunDockerAsync(ct, ["ps", "-q", .. filters.SelectMany(f => (string[])["--filter", f])])
+            ).Split('\n', StringSplitOptions.RemoveEmptyEntries);
     }
 
     private static string Compose(int version) =>

@@ -49,7 +49,7 @@ internal static class VolumeMoveSpeed
         await cluster.Server.DeployAndWaitAsync("pg", Compose, ct);
         await RunAsync("exec", "-u", "postgres", "pg_db", "pgbench", "-iqs", $"{Scale}", "postgres");
         await RunAsync("exec", "-u", "postgres", "pg_db", "psql", "-c", "checkpoint");
-        var first = (await cluster.Server.Api.TasksAsync("pg", all: false, ct)).Single(t => t.Service == "db").Node!;
+        var first = (await cluster.Server.Api.GetTasksAsync("pg", all: false, ct)).Single(t => t.Service == "db").Node!;
         var second = cluster.Lab.Machines.Single(m => m.Name != first).Name;
 
         var moved = await MeasureOutageAsync(() => RunAsync("volume", "move", Volume, "--to", second));
@@ -68,7 +68,7 @@ internal static class VolumeMoveSpeed
             $"outage of PostgreSQL during volume move ({moved:0.0} s), over stop, backup, restore and start ({restored:0.0} s)";
         return new Figure(name, moved / restored, Bound.AtMost, 0.25, "×");
 
-        async Task<string> RunAsync(params string[] args) => (await cluster.GantryAsync(ct, args)).Expect(0).Output;
+        async Task<string> RunAsync(params string[] args) => (await cluster.RunGantryAsync(ct, args)).Expect(0).Output;
 
         // The longest time between two successful writes, in seconds.
         async Task<double> MeasureOutageAsync(Func<Task> change)
@@ -86,7 +86,7 @@ internal static class VolumeMoveSpeed
                 await Eventually.FindAsync(
                     async _ => await ReadWritesAsync() is var times && times.Count >= desired ? times : null,
                     Deadline,
-                    () => cluster.StoryAsync("the client writes"),
+                    () => cluster.FormatDiagnosticsAsync("the client writes"),
                     ct
                 )
             ).Found;
@@ -99,7 +99,7 @@ internal static class VolumeMoveSpeed
                 .Single(r => r.c.Slot == "pg_client.1");
             return
             [
-                .. (await engine.DockerAsync(ct, "logs", client.Id))
+                .. (await engine.RunDockerAsync(ct, "logs", client.Id))
                     .Split('\n', StringSplitOptions.RemoveEmptyEntries)
                     .Select(line => double.Parse(line, CultureInfo.InvariantCulture)),
             ];

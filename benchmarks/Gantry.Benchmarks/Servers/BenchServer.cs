@@ -28,7 +28,7 @@ internal sealed class BenchServer : IAsyncDisposable
         _begin = _time.GetTimestamp();
         var ports = FreePorts(2);
         Https = new Uri($"https://127.0.0.1:{ports[0]}");
-        Http = new HttpClient(UnixSocketHttp.HandlerFor(SocketPath))
+        Http = new HttpClient(UnixSocketHttp.CreateHandler(SocketPath))
         {
             BaseAddress = new Uri("http://gantry"),
             Timeout = WaitTimeout,
@@ -97,7 +97,7 @@ internal sealed class BenchServer : IAsyncDisposable
         var server = new BenchServer(run);
         try
         {
-            await server.UntilAsync(server.IsReadyAsync, ct);
+            await server.WaitUntilAsync(server.IsReadyAsync, ct);
             server.ClusterId = (await server.GetAsync("/v1/system", ApiJsonContext.Default.ServerStatus, ct)).ClusterId;
             return server;
         }
@@ -131,7 +131,7 @@ internal sealed class BenchServer : IAsyncDisposable
     {
         using (var response = await Http.DeleteAsync($"/v1/stacks/{stack}", ct))
             response.EnsureSuccessStatusCode();
-        await UntilAsync(
+        await WaitUntilAsync(
             async token =>
                 (await GetAsync("/v1/stacks", ApiJsonContext.Default.ListResponseStackItem, token)).Items.All(s =>
                     s.Name != stack
@@ -140,7 +140,7 @@ internal sealed class BenchServer : IAsyncDisposable
         );
     }
 
-    public async Task UntilAsync(Func<CancellationToken, Task<bool>> condition, CancellationToken ct)
+    public async Task WaitUntilAsync(Func<CancellationToken, Task<bool>> condition, CancellationToken ct)
     {
         using var timeoutCts = new CancellationTokenSource(WaitTimeout, _time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);

@@ -16,7 +16,7 @@ internal static class IdleMemory
     {
         await using var server = await BenchServer.StartAsync(run, ct);
         await server.DeployAsync("bench-idle", Sleeper.Compose(Tasks), ct);
-        await server.UntilAsync(
+        await server.WaitUntilAsync(
             async token =>
                 (await server.GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, token)).Items
                     is [{ InService: Tasks }],

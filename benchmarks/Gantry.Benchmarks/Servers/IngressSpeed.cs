@@ -38,9 +38,9 @@ internal static partial class IngressSpeed
             var (script, config) = (Path.Combine(folder.FullName, "hosts.lua"), CreateConfig(tasks, certificate));
             await File.WriteAllTextAsync(script, Script, ct);
             var (ours, caddys, earliers) = (
-                (Ports.Free(), Ports.Free()),
-                (Ports.Free(), Ports.Free()),
-                (Ports.Free(), Ports.Free())
+                (Ports.FindFree(), Ports.FindFree()),
+                (Ports.FindFree(), Ports.FindFree()),
+                (Ports.FindFree(), Ports.FindFree())
             );
             await using var gantry = await ProxyProcess.StartGantryAsync(
                 run.Binary,

@@ -40,14 +40,14 @@ internal static class OpenPages
     {
         await using var server = await BenchServer.StartAsync(run, ct);
         await server.DeployAsync(Stack, Compose(), ct);
-        await server.UntilAsync(
+        await server.WaitUntilAsync(
             async timeout =>
                 (
                     await server.GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, timeout)
                 ).Items.Sum(s => s.InService) == Services,
             ct
         );
-        var token = await TokenAsync(server, ct);
+        var token = await CreateTokenAsync(server, ct);
         using (await OpenAsync(server, token, ct))
             await Task.Delay(Settle, run.Time, ct);
         var before = server.ResidentMegabytes;
@@ -101,7 +101,7 @@ internal static class OpenPages
         return text.ToString();
     }
 
-    private static async Task<string> TokenAsync(BenchServer server, CancellationToken ct)
+    private static async Task<string> CreateTokenAsync(BenchServer server, CancellationToken ct)
     {
         using var user = await server.Http.PutAsJsonAsync(
             "/v1/users/reader",

@@ -86,7 +86,7 @@ internal static class ReleaseSpeed
             """,
             ct
         );
-        await server.UntilAsync(
+        await server.WaitUntilAsync(
             async token =>
                 (
                     await server.GetAsync(

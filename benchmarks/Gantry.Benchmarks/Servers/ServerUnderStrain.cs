@@ -35,7 +35,7 @@ internal static class ServerUnderStrain
 
         var before = ReadMegabytes(server, "RssAnon");
         await server.DeployAsync(Stack, Burst, ct);
-        await server.UntilAsync(
+        await server.WaitUntilAsync(
             async token =>
                 (await server.Http.GetStringAsync("/v1/tasks", token)).Contains(
                     $"{Stack}_one.5000",

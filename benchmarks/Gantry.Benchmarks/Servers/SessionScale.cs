@@ -54,7 +54,7 @@ internal static class SessionScale
         Console.WriteLine(
             $"   {Tasks} tasks with their workers after {run.Time.GetElapsedTime(begin).TotalSeconds:0.0} s"
         );
-        await RunningAsync(server, Tasks, ct);
+        await WaitUntilRunningAsync(server, Tasks, ct);
         Console.WriteLine($"   and seen to run after {run.Time.GetElapsedTime(begin).TotalSeconds:0.0} s");
         await Task.Delay(Settle, run.Time, ct);
 
@@ -65,7 +65,7 @@ internal static class SessionScale
         await server.DeployAsync("bench-more", Compose(MoreServices), ct);
         await all.WaitAsync(TimeSpan.FromMinutes(5), run.Time, ct);
         var assigned = run.Time.GetElapsedTime(begin);
-        await RunningAsync(server, Tasks + MoreTasks, ct);
+        await WaitUntilRunningAsync(server, Tasks + MoreTasks, ct);
         Console.WriteLine(
             $"   and seen to run after {run.Time.GetElapsedTime(begin).TotalSeconds:0.0} s, {server.ResidentMegabytes:0} MB"
         );
@@ -107,8 +107,8 @@ internal static class SessionScale
         return text.ToString();
     }
 
-    private static async Task RunningAsync(BenchServer server, int tasks, CancellationToken ct) =>
-        await server.UntilAsync(
+    private static async Task WaitUntilRunningAsync(BenchServer server, int tasks, CancellationToken ct) =>
+        await server.WaitUntilAsync(
             async token =>
                 (
                     await server.GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, token)

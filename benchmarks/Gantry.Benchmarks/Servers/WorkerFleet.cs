@@ -22,7 +22,7 @@ internal sealed class WorkerFleet : IAsyncDisposable
     )
     {
         var workers = new WorkerFleet();
-        var token = await TokenAsync(server, count, ct);
+        var token = await CreateTokenAsync(server, count, ct);
         using var semaphore = new SemaphoreSlim(atOnce);
         workers._workers = await Task.WhenAll(Enumerable.Range(1, count).Select(JoinAsync));
         return workers;
@@ -55,7 +55,7 @@ internal sealed class WorkerFleet : IAsyncDisposable
         _folder.Delete(recursive: true);
     }
 
-    private static async Task<EncodedJoinToken> TokenAsync(BenchServer server, int uses, CancellationToken ct)
+    private static async Task<EncodedJoinToken> CreateTokenAsync(BenchServer server, int uses, CancellationToken ct)
     {
         using var response = await server.Http.PostAsJsonAsync(
             "/v1/join-tokens",

@@ -44,7 +44,7 @@ internal static partial class StandIns
                 .Where(i => !i.StartsWith("busybox", StringComparison.Ordinal))
                 .Distinct()
         )
-            await engine.DockerAsync(ct, "tag", $"{name}:1", image);
+            await engine.RunDockerAsync(ct, "tag", $"{name}:1", image);
     }
 
     private static async Task<Stream> TarAsync(StackSpec stack, CancellationToken ct)

@@ -30,7 +30,7 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         "Dokploy/templates/blueprints/taiga/docker-compose.yml",
     ];
 
-    public static TheoryData<string> Paths => [.. LongRun.IsAsked ? AllPaths : AllPaths[..3]];
+    public static TheoryData<string> Paths => [.. LongRun.IsEnabled ? AllPaths : AllPaths[..3]];
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -43,10 +43,10 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         using var project = CorpusProject.Create(corpus, path);
         var stack = await ReadAsync(project);
         await StandIns.MakeAsync(host.Engine, stack, Ct);
-        var before = await TracesAsync();
+        var before = await GetTracesAsync();
 
         (
-            await GantryAsync(
+            await RunGantryAsync(
                 "deploy",
                 stack.Name,
                 "-f",
@@ -63,23 +63,23 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
 
         foreach (var service in stack.Services)
             await AssertOrderAsync(stack, service);
-        var during = await TracesAsync();
+        var during = await GetTracesAsync();
         Assert.All(["containers", "networks", "rules", "mounts", "lists", "records"], kind =>
             Assert.NotEqual(before[kind], during[kind])
         );
-        (await GantryAsync("stack", "rm", stack.Name, "--volumes", "--yes")).Expect(0);
+        (await RunGantryAsync("stack", "rm", stack.Name, "--volumes", "--yes")).Expect(0);
         await Eventually.HoldsAsync(
-            async _ => DescribeChanges(before, await TracesAsync()).Length == 0,
+            async _ => DescribeChanges(before, await GetTracesAsync()).Length == 0,
             Eventually.WaitTimeout,
-            async () => $"all is as before. {DescribeChanges(before, await TracesAsync())}",
+            async () => $"all is as before. {DescribeChanges(before, await GetTracesAsync())}",
             Ct
         );
     }
 
     private async Task<StackSpec> ReadAsync(CorpusProject project)
     {
-        var name = RandomStack.Named("known");
-        var config = (await GantryAsync("stack", "config", "-f", project.File, name, "--env-file", project.EnvFile))
+        var name = RandomStack.CreateName("known");
+        var config = (await RunGantryAsync("stack", "config", "-f", project.File, name, "--env-file", project.EnvFile))
             .Expect(0)
             .Output;
         var bundle = new Bundle([new BundleFile("compose.yaml", config)], [], new Dictionary<string, string>(), [])
@@ -126,7 +126,7 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         // The worker runs the check before the engine does, so the engine's log lacks the first pass.
         const string ReadTime = $"busybox stat -c %y {StandIns.CheckedFile} 2>/dev/null; true";
         if (
-            await DockerAsync("exec", container.GetProperty("Id").GetString()!, "sh", "-c", ReadTime) is
+            await RunDockerAsync("exec", container.GetProperty("Id").GetString()!, "sh", "-c", ReadTime) is
             { Length: > 0 } passed
         )
             return DateTimeOffset.Parse(passed, CultureInfo.InvariantCulture);
@@ -137,7 +137,7 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
 
     private async Task<IReadOnlyList<JsonElement>> InspectAsync(string stack, string service)
     {
-        var ids = await DockerAsync(
+        var ids = await RunDockerAsync(
             "ps",
             "-aq",
             "--filter",
@@ -146,7 +146,7 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
             $"label=dev.gantry.service={service}"
         );
         Assert.NotEqual("", ids);
-        using var states = JsonDocument.Parse(await DockerAsync(["inspect", .. ids.Split('\n')]));
+        using var states = JsonDocument.Parse(await RunDockerAsync(["inspect", .. ids.Split('\n')]));
         return [.. states.RootElement.EnumerateArray().Select(c => c.Clone())];
     }
 
@@ -157,7 +157,7 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         );
 
     // Collects leftovers on the engine, in the kernel and in Gantry's data, which may keep only history.
-    private async Task<Dictionary<string, string>> TracesAsync()
+    private async Task<Dictionary<string, string>> GetTracesAsync()
     {
         string[] places = [host.Engine.Folder, host.Server.Folder];
         var mounts = (await File.ReadAllLinesAsync(host.Engine.MountsPath, Ct))
@@ -165,9 +165,9 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
             .Where(m => places.Any(p => m.StartsWith(p, StringComparison.Ordinal)));
         return new()
         {
-            ["containers"] = await DockerAsync("ps", "-aq", "--no-trunc"),
-            ["networks"] = await DockerAsync("network", "ls", "-q", "--no-trunc"),
-            ["volumes"] = await DockerAsync("volume", "ls", "-q"),
+            ["containers"] = await RunDockerAsync("ps", "-aq", "--no-trunc"),
+            ["networks"] = await RunDockerAsync("network", "ls", "-q", "--no-trunc"),
+            ["volumes"] = await RunDockerAsync("volume", "ls", "-q"),
             ["rules"] = await host.Network.RunAsync(Ct, "nft", "-s", "list", "ruleset"),
             ["interfaces"] = await host.Network.RunAsync(Ct, "ip", "-brief", "link"),
             ["mounts"] = string.Join('\n', mounts.Order(StringComparer.Ordinal)),
@@ -222,8 +222,8 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         return string.Join('\n', counts);
     }
 
-    private Task<string> DockerAsync(params string[] args) => host.Engine.DockerAsync(Ct, args);
+    private Task<string> RunDockerAsync(params string[] args) => host.Engine.RunDockerAsync(Ct, args);
 
-    private Task<CommandOutcome> GantryAsync(params string[] args) =>
+    private Task<CommandOutcome> RunGantryAsync(params string[] args) =>
         new GantryCommand(host.Server.Folder).RunAsync(Ct, [.. args, "--host", $"unix://{host.Server.SocketPath}"]);
 }

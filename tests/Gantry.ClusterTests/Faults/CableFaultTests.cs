@@ -7,11 +7,11 @@ public sealed class CableFaultTests(FaultCluster cluster) : IClassFixture<FaultC
 {
     [Fact]
     public Task A_machine_without_its_cable_is_replaced_and_gives_up_what_it_has_twice() =>
-        cluster.EachAsync(
+        cluster.RunForEachSeedAsync(
             async (run, ct) =>
             {
                 await run.BreakAsync(containersDie: false, () => run.Machine.CutAsync(ct), ct);
-                await run.UntilReplacedAsync(ct);
+                await run.WaitUntilReplacedAsync(ct);
                 await FaultRun.PassAsync(run.Between(0, 6), ct);
 
                 await run.Machine.HealAsync(ct);
@@ -21,7 +21,7 @@ public sealed class CableFaultTests(FaultCluster cluster) : IClassFixture<FaultC
 
     [Fact]
     public Task A_machine_that_only_the_server_does_not_hear_is_replaced_too() =>
-        cluster.EachAsync(
+        cluster.RunForEachSeedAsync(
             async (run, ct) =>
             {
                 await run.BreakAsync(
@@ -29,7 +29,7 @@ public sealed class CableFaultTests(FaultCluster cluster) : IClassFixture<FaultC
                     () => Lab.DropAsync(run.Cluster.ServerMachine, run.Machine, ct),
                     ct
                 );
-                await run.UntilReplacedAsync(ct);
+                await run.WaitUntilReplacedAsync(ct);
                 await FaultRun.PassAsync(run.Between(0, 6), ct);
 
                 await Lab.UndropAsync(run.Cluster.ServerMachine, run.Machine, ct);
@@ -39,7 +39,7 @@ public sealed class CableFaultTests(FaultCluster cluster) : IClassFixture<FaultC
 
     [Fact]
     public Task A_cable_that_comes_and_goes_does_not_have_the_work_moved_again_and_again() =>
-        cluster.EachAsync(
+        cluster.RunForEachSeedAsync(
             async (run, ct) =>
             {
                 await run.BreakAsync(containersDie: false, () => Task.CompletedTask, ct);
@@ -61,7 +61,7 @@ public sealed class CableFaultTests(FaultCluster cluster) : IClassFixture<FaultC
     // The test does not control how long the reboot takes, so time is measured from the start of the worker.
     [Fact]
     public Task A_machine_that_is_rebooted_at_once_has_its_work_again_or_others_have() =>
-        cluster.EachAsync(
+        cluster.RunForEachSeedAsync(
             async (run, ct) =>
             {
                 await run.BreakAsync(containersDie: true, () => run.Machine.PowerOffAsync(ct), ct);

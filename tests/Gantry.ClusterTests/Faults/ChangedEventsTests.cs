@@ -15,14 +15,14 @@ public sealed class ChangedEventsTests(LocalEngine engine)
         await using var server = await ServerProcess.StartAsync(engine, Ct);
 
         // Keep the node's initial events from appearing between the user events.
-        await server.UntilItsNodeIsReadyAsync(Ct);
+        await server.WaitForLocalNodeAsync(Ct);
         foreach (var user in (string[])["ana", "eve", "zoe"])
-            (await GantryAsync(server, "user", "create", user, "--role", "viewer", "--no-password")).Expect(0);
+            (await RunGantryAsync(server, "user", "create", user, "--role", "viewer", "--no-password")).Expect(0);
         await server.TerminateAsync(Ct);
         await server.StartAgainAsync(Ct);
         Assert.StartsWith(
             "All ",
-            (await GantryAsync(server, "event", "verify")).Expect(0).Output,
+            (await RunGantryAsync(server, "event", "verify")).Expect(0).Output,
             StringComparison.Ordinal
         );
         await server.TerminateAsync(Ct);
@@ -35,10 +35,10 @@ public sealed class ChangedEventsTests(LocalEngine engine)
         }
 
         await server.StartAgainAsync(Ct);
-        var found = (await GantryAsync(server, "event", "verify")).Expect(1);
+        var found = (await RunGantryAsync(server, "event", "verify")).Expect(1);
         Assert.Matches("missing: one or more events between .*created user ana.* and .*created user zoe", found.Errors);
     }
 
-    private static Task<CommandOutcome> GantryAsync(ServerProcess server, params string[] args) =>
+    private static Task<CommandOutcome> RunGantryAsync(ServerProcess server, params string[] args) =>
         new GantryCommand(server.Folder).RunAsync(Ct, [.. args, "--host", $"unix://{server.SocketPath}"]);
 }

@@ -11,7 +11,7 @@ public sealed class ConcurrentDeployTests(SharedServer shared) : IClassFixture<S
     public async Task Clients_that_deploy_one_stack_at_once_get_a_revision_each_and_the_last_one_wins()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("race");
+        var stack = RandomStack.CreateName("race");
         const int Clients = 12;
 
         var answers = await Task.WhenAll(
@@ -19,7 +19,7 @@ public sealed class ConcurrentDeployTests(SharedServer shared) : IClassFixture<S
                 .Range(1, Clients)
                 .Select(n => _server.Api.TryDeployAsync(stack, Composes.Sleeper(tag: $"{n}"), ct))
         );
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             token => _server.IsInServiceAsync(stack, token),
             Eventually.WaitTimeout,
             "race is in service",
@@ -32,9 +32,9 @@ public sealed class ConcurrentDeployTests(SharedServer shared) : IClassFixture<S
         );
         Assert.Equal(Enumerable.Range(1, Clients), deployments.Select(d => d.ToRevision).Order());
         var last = deployments.Select((d, n) => (d.ToRevision, Tag: n + 1)).MaxBy(d => d.ToRevision);
-        Assert.Equal(Clients, (await _server.Api.StacksAsync(ct)).Items.Single(s => s.Name == stack).Revision);
+        Assert.Equal(Clients, (await _server.Api.GetStacksAsync(ct)).Items.Single(s => s.Name == stack).Revision);
         var running = await _server.Cluster.InspectAsync(
-            (await _server.Cluster.RunningAsync(stack, ct)).Single().Id,
+            (await _server.Cluster.GetRunningAsync(stack, ct)).Single().Id,
             ct
         );
         Assert.Contains($"TAG={last.Tag}", running.Config.Env ?? []);
@@ -44,7 +44,7 @@ public sealed class ConcurrentDeployTests(SharedServer shared) : IClassFixture<S
     public async Task Of_clients_that_saw_the_same_revision_exactly_one_may_change_it()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("matched");
+        var stack = RandomStack.CreateName("matched");
         await _server.DeployAndWaitAsync(stack, Composes.Sleeper(tag: "first"), ct);
 
         var seen = await _server.Api.TagAsync(stack, ct);

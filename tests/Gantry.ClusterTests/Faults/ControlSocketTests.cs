@@ -27,7 +27,7 @@ public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<Shar
 
         await _server.StartAgainAsync(Ct);
 
-        Assert.NotNull(await _server.TrySystemAsync(Ct));
+        Assert.NotNull(await _server.TryGetStatusAsync(Ct));
     }
 
     [Fact]
@@ -40,19 +40,19 @@ public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<Shar
         Assert.Contains($"listens on {_server.SocketPath}", rejected.Errors, StringComparison.Ordinal);
         Assert.Contains("--socket", rejected.Errors, StringComparison.Ordinal);
         Assert.False(Directory.Exists(data));
-        Assert.NotNull(await _server.TrySystemAsync(Ct));
+        Assert.NotNull(await _server.TryGetStatusAsync(Ct));
     }
 
     [Fact]
     public async Task A_second_server_on_the_same_data_is_refused_and_the_first_goes_on()
     {
-        var rejected = (await RunSecondServerAsync(_server.DataDirectory, Path.Combine(_server.Folder, "another"))).Expect(
-            StoreRefusedExitCode
-        );
+        var rejected = (
+            await RunSecondServerAsync(_server.DataDirectory, Path.Combine(_server.Folder, "another"))
+        ).Expect(StoreRefusedExitCode);
 
         Assert.Contains("is in use by another process", rejected.Errors, StringComparison.Ordinal);
         Assert.Contains("--data-dir", rejected.Errors, StringComparison.Ordinal);
-        Assert.NotNull(await _server.TrySystemAsync(Ct));
+        Assert.NotNull(await _server.TryGetStatusAsync(Ct));
     }
 
     [Fact]
@@ -76,9 +76,9 @@ public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<Shar
             "--socket",
             socket,
             "--api-listen",
-            $"127.0.0.1:{Ports.Free()}",
+            $"127.0.0.1:{Ports.FindFree()}",
             "--telemetry-listen",
-            $"127.0.0.1:{Ports.Free()}",
+            $"127.0.0.1:{Ports.FindFree()}",
             "--dns-listen",
             "off"
         );

@@ -24,7 +24,7 @@ public sealed class CopiedMachineTests
         await Eventually.HoldsAsync(
             _ => Task.FromResult(copy.Log.Contains(rejection, StringComparison.Ordinal)),
             Eventually.WaitTimeout,
-            () => cluster.StoryAsync("the copy is refused"),
+            () => cluster.FormatDiagnosticsAsync("the copy is refused"),
             ct
         );
 
@@ -32,14 +32,14 @@ public sealed class CopiedMachineTests
         await copy.KillAsync(ct);
         File.Delete(Path.Combine(copy.DataDirectory, "node.key"));
         File.Delete(Path.Combine(copy.DataDirectory, "node.json"));
-        copy.StartWith(await cluster.TokenAsync(uses: 1, ct));
+        copy.StartWith(await cluster.CreateTokenAsync(uses: 1, ct));
         await Eventually.HoldsAsync(
             async token =>
-                await cluster.NodesAsync(token) is { } nodes
+                await cluster.GetNodesAsync(token) is { } nodes
                 && nodes.GetValueOrDefault($"{copy.Machine.Name}-2") == NodeState.Ready
                 && nodes[first.Machine.Name] == NodeState.Ready,
             Eventually.WaitTimeout,
-            () => cluster.StoryAsync("both are nodes"),
+            () => cluster.FormatDiagnosticsAsync("both are nodes"),
             ct
         );
     }

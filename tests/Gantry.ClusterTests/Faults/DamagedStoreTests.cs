@@ -15,21 +15,21 @@ public sealed class DamagedStoreTests(LocalEngine engine)
     public async Task A_damaged_store_ends_the_start_with_13_and_is_left_as_it_is(double place, string what)
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("kept");
+        var stack = RandomStack.CreateName("kept");
         await using var server = await ServerProcess.StartAsync(engine, ct);
         await server.DeployAndWaitAsync(stack, Composes.Sleeper(), ct);
-        var before = await server.Cluster.StartsAsync(stack, ct);
+        var before = await server.Cluster.GetStartTimesAsync(stack, ct);
         await server.TerminateAsync(ct);
         await DamageAsync(Path.Combine(server.DataDirectory, "state.db"), place, ct);
         var bytes = await BytesAsync(server.DataDirectory, ct);
 
-        server.StartToDie("none");
+        server.StartWithFailpoint("none");
         var exitCode = await server.ExitAsync(ct);
 
         Assert.True(exitCode == StoreRefused, $"Damaged {what}: exit code {exitCode}.\n{server.Log}");
         Assert.Contains("state.db", server.Log, StringComparison.Ordinal);
         Assert.Equal(bytes, await BytesAsync(server.DataDirectory, ct));
-        Assert.Equal(before, await server.Cluster.StartsAsync(stack, ct));
+        Assert.Equal(before, await server.Cluster.GetStartTimesAsync(stack, ct));
     }
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class DamagedStoreTests(LocalEngine engine)
         await RaiseSchemaAsync(Path.Combine(server.DataDirectory, "state.db"), ct);
         var bytes = await BytesAsync(server.DataDirectory, ct);
 
-        server.StartToDie("none");
+        server.StartWithFailpoint("none");
         var exitCode = await server.ExitAsync(ct);
 
         Assert.True(exitCode == StoreRefused, $"Exit code {exitCode}.\n{server.Log}");
@@ -76,7 +76,7 @@ public sealed class DamagedStoreTests(LocalEngine engine)
             File.Delete(path);
         var bytes = await BytesAsync(server.DataDirectory, ct);
 
-        server.StartToDie("none");
+        server.StartWithFailpoint("none");
         var exitCode = await server.ExitAsync(ct);
 
         Assert.True(exitCode == StoreRefused, $"Exit code {exitCode}.\n{server.Log}");

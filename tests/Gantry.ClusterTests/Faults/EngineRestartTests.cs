@@ -10,36 +10,36 @@ public sealed class EngineRestartTests
     public async Task An_engine_that_is_restarted_has_every_service_back_and_nothing_twice()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("restarted");
+        var stack = RandomStack.CreateName("restarted");
         await using var engine = await OwnEngine.StartAsync(ct);
         await using var server = await ServerProcess.StartAsync(
             new ServerPlace(engine.Engine, engine.SocketPath) { EngineGoesToo = true },
             ct
         );
         await server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 4), ct);
-        var before = await server.Cluster.RunningAsync(stack, ct);
+        var before = await server.Cluster.GetRunningAsync(stack, ct);
 
         await engine.StopAsync(ct);
-        await server.UntilAsync(
-            async token => (await server.Api.NodesAsync(token)).Items.Single().State == NodeState.EngineDown,
+        await server.WaitUntilAsync(
+            async token => (await server.Api.GetNodesAsync(token)).Items.Single().State == NodeState.EngineDown,
             Eventually.WaitTimeout,
             "the engine is missed",
             ct
         );
         await engine.StartAgainAsync(ct);
         await using var sampler = new InvariantSampler(server.Cluster);
-        await server.UntilAsync(
+        await server.WaitUntilAsync(
             async token =>
                 await server.IsInServiceAsync(stack, token)
-                && (await server.Cluster.RunningAsync(stack, token)).Count == 4,
+                && (await server.Cluster.GetRunningAsync(stack, token)).Count == 4,
             Eventually.WaitTimeout,
             "all four run again",
             ct
         );
 
-        var after = await server.Cluster.RunningAsync(stack, ct);
+        var after = await server.Cluster.GetRunningAsync(stack, ct);
         Assert.Equal(before.Select(c => c.Slot), after.Select(c => c.Slot));
-        Assert.Equal(4, (await server.Api.TasksAsync(stack, all: true, ct)).Count(t => t.State == "running"));
+        Assert.Equal(4, (await server.Api.GetTasksAsync(stack, all: true, ct)).Count(t => t.State == "running"));
         await sampler.AssertHeldAsync();
         Assert.False(server.HasExited);
     }

@@ -28,10 +28,10 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
     public async Task A_deploy_while_the_engine_is_down_is_accepted_and_carried_out_when_it_is_back()
     {
         var ct = TestContext.Current.CancellationToken;
-        var beforeStack = RandomStack.Named("before");
-        var duringStack = RandomStack.Named("during");
+        var beforeStack = RandomStack.CreateName("before");
+        var duringStack = RandomStack.CreateName("during");
         await _server.DeployAndWaitAsync(beforeStack, Composes.Sleeper(), ct);
-        var before = await _server.Cluster.StartsAsync(beforeStack, ct);
+        var before = await _server.Cluster.GetStartTimesAsync(beforeStack, ct);
         _proxy.GoDown();
         await UntilNodeIsAsync(NodeState.EngineDown, ct);
 
@@ -44,14 +44,14 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
 
         var ended = await _server.WaitForDeploymentAsync(response.DeploymentId.Value, Eventually.WaitTimeout, ct);
         Assert.Equal(DeploymentState.Succeeded, ended.State);
-        Assert.Equal(before, await _server.Cluster.StartsAsync(beforeStack, ct));
+        Assert.Equal(before, await _server.Cluster.GetStartTimesAsync(beforeStack, ct));
     }
 
     [Fact]
     public async Task A_server_that_starts_without_an_engine_works_once_there_is_one()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("late");
+        var stack = RandomStack.CreateName("late");
         await _server.TerminateAsync(ct);
         _proxy.GoDown();
         await _server.StartAgainAsync(ct);
@@ -67,10 +67,10 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
     public async Task An_engine_that_hangs_is_noticed_and_stops_nothing_else()
     {
         var ct = TestContext.Current.CancellationToken;
-        var hungStack = RandomStack.Named("hung");
-        var waitingStack = RandomStack.Named("waiting");
+        var hungStack = RandomStack.CreateName("hung");
+        var waitingStack = RandomStack.CreateName("waiting");
         await _server.DeployAndWaitAsync(hungStack, Composes.Sleeper(replicas: 2), ct);
-        var before = await _server.Cluster.StartsAsync(hungStack, ct);
+        var before = await _server.Cluster.GetStartTimesAsync(hungStack, ct);
 
         _proxy.Hang();
         await UntilNodeIsAsync(NodeState.EngineDown, ct);
@@ -82,16 +82,16 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
             DeploymentState.Succeeded,
             (await _server.WaitForDeploymentAsync(response.DeploymentId!.Value, Eventually.WaitTimeout, ct)).State
         );
-        Assert.Equal(before, await _server.Cluster.StartsAsync(hungStack, ct));
+        Assert.Equal(before, await _server.Cluster.GetStartTimesAsync(hungStack, ct));
     }
 
     [Fact]
     public async Task Events_that_were_lost_are_made_up_for_by_looking()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("blind");
+        var stack = RandomStack.CreateName("blind");
         await _server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 3), ct);
-        var victims = await _server.Cluster.RunningAsync(stack, ct);
+        var victims = await _server.Cluster.GetRunningAsync(stack, ct);
 
         // Kill a different container during each engine outage.
         foreach (var victim in victims)
@@ -101,9 +101,9 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
             _proxy.ComeUp();
         }
 
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             async token =>
-                (await _server.Cluster.RunningAsync(stack, token)) is { Count: 3 } running
+                (await _server.Cluster.GetRunningAsync(stack, token)) is { Count: 3 } running
                 && !running.Any(r => victims.Any(v => v.Id == r.Id)),
             Eventually.WaitTimeout,
             "all three are replaced",
@@ -117,7 +117,7 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
     public async Task A_call_whose_answer_is_lost_is_not_carried_out_twice(string call)
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("once");
+        var stack = RandomStack.CreateName("once");
         const int Replicas = 6;
         var folder = Directory.CreateDirectory(Path.Combine(_server.Folder, "out")).FullName;
         _proxy.LoseAnswersTo(call, times: Replicas);
@@ -133,13 +133,13 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
 
         Assert.Equal(Replicas, _proxy.Lost);
         Assert.Equal(Replicas, (await File.ReadAllLinesAsync(Path.Combine(folder, "runs"), ct)).Length);
-        Assert.Equal(Replicas, (await _server.Cluster.ContainersAsync(ct)).Count);
+        Assert.Equal(Replicas, (await _server.Cluster.GetContainersAsync(ct)).Count);
         await sampler.AssertHeldAsync();
     }
 
     private Task<TimeSpan> UntilNodeIsAsync(NodeState state, CancellationToken ct) =>
-        _server.UntilAsync(
-            async token => (await _server.Api.NodesAsync(token)).Items.SingleOrDefault()?.State == state,
+        _server.WaitUntilAsync(
+            async token => (await _server.Api.GetNodesAsync(token)).Items.SingleOrDefault()?.State == state,
             Eventually.WaitTimeout,
             $"the node is {state}",
             ct

@@ -14,7 +14,7 @@ public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<Sh
     public async Task A_published_port_that_a_foreign_process_has_stays_its_own_until_it_lets_go()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("held");
+        var stack = RandomStack.CreateName("held");
         using var foreign = new TcpListener(IPAddress.Loopback, 0);
         foreign.Start();
         var port = ((IPEndPoint)foreign.LocalEndpoint).Port;
@@ -24,13 +24,13 @@ public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<Sh
         var id = Assert.NotNull(
             (await _server.Api.DeployAsync(stack, Composes.Web(port, replicas: 1), ct)).DeploymentId
         );
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             token => _server.IsInServiceAsync(stack, token),
             Eventually.WaitTimeout,
             "its task serves",
             ct
         );
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             async token => (await _server.Api.DeploymentAsync(id, token)).Services.Any(s => s.Blocked == reason),
             Eventually.WaitTimeout,
             reason,
@@ -40,9 +40,11 @@ public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<Sh
         Assert.Equal(DeploymentState.Running, (await _server.Api.DeploymentAsync(id, ct)).State);
         Assert.Equal(
             ("updating", reason),
-            (await _server.Api.ServicesAsync(stack, ct)) is [var service] ? (service.State, service.Blocked) : default
+            (await _server.Api.GetServicesAsync(stack, ct)) is [var service]
+                ? (service.State, service.Blocked)
+                : default
         );
-        Assert.Contains((await _server.Api.SystemAsync(ct)).Checks, c =>
+        Assert.Contains((await _server.Api.GetStatusAsync(ct)).Checks, c =>
             c.Name == "published ports" && c.Problem?.Contains($"{port}/tcp", StringComparison.Ordinal) == true
         );
         await AssertReachesAsync(foreign, port, ct);
@@ -50,7 +52,7 @@ public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<Sh
         foreign.Stop();
         var ended = await _server.WaitForDeploymentAsync(id, Eventually.WaitTimeout, ct);
         await using var caller = new PortCaller(port);
-        await caller.UntilAnsweredAsync(3, ct);
+        await caller.WaitUntilAnsweredAsync(3, ct);
 
         Assert.Equal(DeploymentState.Succeeded, ended.State);
     }
@@ -59,8 +61,8 @@ public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<Sh
     public async Task A_process_that_comes_after_us_takes_nothing_even_over_a_kill_of_the_server()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("kept");
-        var port = Ports.Free();
+        var stack = RandomStack.CreateName("kept");
+        var port = Ports.FindFree();
         await _server.DeployAndWaitAsync(stack, Composes.Web(port, replicas: 1), ct);
         using var foreign = new TcpListener(IPAddress.Loopback, port);
         foreign.Start();
@@ -70,12 +72,16 @@ public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<Sh
         await using var caller = new PortCaller(port);
 
         // Once the worker has applied a route change, it has checked all of its routes.
-        await _server.DeployAndWaitAsync(RandomStack.Named("later"), Composes.Web(Ports.Free(), replicas: 1), ct);
-        await caller.UntilAnsweredAsync(3, ct);
+        await _server.DeployAndWaitAsync(
+            RandomStack.CreateName("later"),
+            Composes.Web(Ports.FindFree(), replicas: 1),
+            ct
+        );
+        await caller.WaitUntilAnsweredAsync(3, ct);
 
         Assert.True(
             caller.Failures.Count == 0,
-            string.Join("\n", caller.Failures) + await _server.StoryAsync("no failures")
+            string.Join("\n", caller.Failures) + await _server.FormatDiagnosticsAsync("no failures")
         );
         Assert.False(foreign.Pending());
     }

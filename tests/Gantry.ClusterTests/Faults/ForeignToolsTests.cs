@@ -12,9 +12,9 @@ public sealed class ForeignToolsTests(SharedServer shared) : IClassFixture<Share
     public async Task Compose_down_of_a_project_of_the_same_name_takes_nothing_of_ours()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("theirs");
+        var stack = RandomStack.CreateName("theirs");
         await _server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 2), ct);
-        var before = await _server.Cluster.StartsAsync(stack, ct);
+        var before = await _server.Cluster.GetStartTimesAsync(stack, ct);
         var folder = Directory.CreateDirectory(Path.Combine(_server.Folder, stack)).FullName;
         var file = Path.Combine(folder, "docker-compose.yml");
         await File.WriteAllTextAsync(
@@ -39,8 +39,8 @@ public sealed class ForeignToolsTests(SharedServer shared) : IClassFixture<Share
 
         Assert.True(up == 0, upErrors);
         Assert.True(downErrors.Contains("active endpoints", StringComparison.Ordinal), downErrors);
-        Assert.Equal(before, await _server.Cluster.StartsAsync(stack, ct));
-        Assert.Contains($"{stack}_default", await _server.Cluster.NetworksAsync(ct));
+        Assert.Equal(before, await _server.Cluster.GetStartTimesAsync(stack, ct));
+        Assert.Contains($"{stack}_default", await _server.Cluster.GetNetworksAsync(ct));
         Assert.Equal(
             "",
             await HostTool.RunAsync(
@@ -62,9 +62,9 @@ public sealed class ForeignToolsTests(SharedServer shared) : IClassFixture<Share
     public async Task Nothing_of_ours_has_the_labels_by_which_compose_knows_its_own()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("samename");
+        var stack = RandomStack.CreateName("samename");
         await _server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 2), ct);
-        var before = await _server.Cluster.StartsAsync(stack, ct);
+        var before = await _server.Cluster.GetStartTimesAsync(stack, ct);
 
         var found =
             await ComposeSeesAsync(stack, "com.docker.compose.oneoff=False", ct)
@@ -73,7 +73,7 @@ public sealed class ForeignToolsTests(SharedServer shared) : IClassFixture<Share
 
         Assert.Equal("", found);
         Assert.True(exitCode != 0 && errors.Contains("active endpoints", StringComparison.Ordinal), errors);
-        Assert.Equal(before, await _server.Cluster.StartsAsync(stack, ct));
+        Assert.Equal(before, await _server.Cluster.GetStartTimesAsync(stack, ct));
     }
 
     private static Task<string> ComposeSeesAsync(string stack, string label, CancellationToken ct) =>

@@ -13,7 +13,7 @@ public sealed class FullDataDirectoryTests(LocalEngine engine)
     public async Task A_full_disk_refuses_changes_and_nothing_else_and_space_alone_mends_it()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("stays");
+        var stack = RandomStack.CreateName("stays");
         await using var disk = await SmallDisk.MountAsync(8, ct);
         await using var server = await ServerProcess.StartAsync(
             new ServerPlace(engine.Engine, engine.Address.SocketPath)
@@ -23,7 +23,7 @@ public sealed class FullDataDirectoryTests(LocalEngine engine)
             ct
         );
         await server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 2), ct);
-        var before = await server.Cluster.RunningAsync(stack, ct);
+        var before = await server.Cluster.GetRunningAsync(stack, ct);
 
         disk.Fill();
         var rejected = await FirstRefusalAsync(server, ct);
@@ -32,28 +32,28 @@ public sealed class FullDataDirectoryTests(LocalEngine engine)
         Assert.Equal("store_full", rejected.Problem?.Code);
         Assert.Contains("Free some disk space", rejected.Problem?.Detail, StringComparison.Ordinal);
 
-        Assert.Contains((await server.Api.SystemAsync(ct)).Checks, c =>
+        Assert.Contains((await server.Api.GetStatusAsync(ct)).Checks, c =>
             c.Problem?.Contains("changes are rejected", StringComparison.Ordinal) == true
         );
 
         // Kill one container. The other containers, the server and read requests keep working.
         await server.Cluster.KillAsync(before[0].Id, ct);
-        Assert.Contains((await server.Api.StacksAsync(ct)).Items, s => s.Name == stack);
+        Assert.Contains((await server.Api.GetStacksAsync(ct)).Items, s => s.Name == stack);
         Assert.Equal((HttpStatusCode)507, (await FirstRefusalAsync(server, ct)).Status);
-        Assert.Contains(before[1], await server.Cluster.RunningAsync(stack, ct));
+        Assert.Contains(before[1], await server.Cluster.GetRunningAsync(stack, ct));
 
         disk.Free();
-        await server.UntilAsync(
+        await server.WaitUntilAsync(
             async token =>
                 await server.IsInServiceAsync(stack, token)
-                && (await server.Cluster.RunningAsync(stack, token)).Count == 2,
+                && (await server.Cluster.GetRunningAsync(stack, token)).Count == 2,
             Eventually.WaitTimeout,
             "the one that died is replaced",
             ct
         );
-        await server.DeployAndWaitAsync(RandomStack.Named("later"), Composes.Sleeper(), ct);
-        Assert.Contains(before[1], await server.Cluster.RunningAsync(stack, ct));
-        Assert.All((await server.Api.SystemAsync(ct)).Checks, c => Assert.Null(c.Problem));
+        await server.DeployAndWaitAsync(RandomStack.CreateName("later"), Composes.Sleeper(), ct);
+        Assert.Contains(before[1], await server.Cluster.GetRunningAsync(stack, ct));
+        Assert.All((await server.Api.GetStatusAsync(ct)).Checks, c => Assert.Null(c.Problem));
         Assert.False(server.HasExited);
     }
 
@@ -63,7 +63,7 @@ public sealed class FullDataDirectoryTests(LocalEngine engine)
         for (var attempt = 0; attempt < 50; attempt++)
         {
             var compose = $"# {RandomNumberGenerator.GetHexString(PaddingBytes)}\n{Composes.Sleeper(replicas: 0)}";
-            var result = await server.Api.TryDeployAsync(RandomStack.Named("fill"), compose, ct);
+            var result = await server.Api.TryDeployAsync(RandomStack.CreateName("fill"), compose, ct);
             if (!result.IsAccepted)
                 return result;
         }

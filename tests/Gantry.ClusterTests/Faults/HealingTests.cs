@@ -17,15 +17,15 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
     public async Task A_killed_replica_has_a_successor_in_service()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("killed");
-        await _server.DeployAndWaitAsync(stack, Composes.Web(Ports.Free(), replicas: 3), ct);
-        var victim = (await _server.Cluster.RunningAsync(stack, ct))[1];
+        var stack = RandomStack.CreateName("killed");
+        await _server.DeployAndWaitAsync(stack, Composes.Web(Ports.FindFree(), replicas: 3), ct);
+        var victim = (await _server.Cluster.GetRunningAsync(stack, ct))[1];
 
         await _server.Cluster.KillAsync(victim.Id, ct);
 
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             async token =>
-                (await _server.Api.TasksAsync(stack, all: false, token)) is { Count: 3 } tasks
+                (await _server.Api.GetTasksAsync(stack, all: false, token)) is { Count: 3 } tasks
                 && tasks.All(t => t.InService && t.Id.ToString() != victim.TaskId),
             Eventually.WaitTimeout,
             "the killed replica is replaced",
@@ -37,15 +37,15 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
     public async Task A_container_that_was_removed_behind_our_back_is_replaced_by_a_new_task()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("removed");
+        var stack = RandomStack.CreateName("removed");
         await _server.DeployAndWaitAsync(stack, Composes.Sleeper(), ct);
-        var victim = (await _server.Cluster.RunningAsync(stack, ct))[0];
+        var victim = (await _server.Cluster.GetRunningAsync(stack, ct))[0];
 
         await _server.Cluster.RemoveAsync(victim.Id, ct);
 
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             async token =>
-                (await _server.Cluster.RunningAsync(stack, token)) is [var next] && next.TaskId != victim.TaskId,
+                (await _server.Cluster.GetRunningAsync(stack, token)) is [var next] && next.TaskId != victim.TaskId,
             Eventually.WaitTimeout,
             "another task runs",
             ct
@@ -64,12 +64,12 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
     public async Task A_container_that_exits_at_once_is_started_ever_more_rarely()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("crashing");
+        var stack = RandomStack.CreateName("crashing");
         await _server.Api.DeployAsync(stack, Composes.Shell("exit 7"), ct);
 
         var (runs, _) = await Eventually.FindAsync(
             async token =>
-                (await _server.Api.TasksAsync(stack, all: true, token))
+                (await _server.Api.GetTasksAsync(stack, all: true, token))
                     .Where(t => t.Observed.FinishedAt is not null)
                     .OrderBy(t => t.CreatedAt)
                     .ToList()
@@ -77,7 +77,7 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
                     ? ended
                     : null,
             Eventually.WaitTimeout,
-            () => _server.StoryAsync("it was started four times"),
+            () => _server.FormatDiagnosticsAsync("it was started four times"),
             ct
         );
 
@@ -96,7 +96,7 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
     public async Task A_container_that_takes_more_memory_than_its_limit_is_told_apart_from_other_deaths()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("greedy");
+        var stack = RandomStack.CreateName("greedy");
         await _server.Api.DeployAsync(
             stack,
             Composes.Shell("exec tail /dev/zero", "deploy: {resources: {limits: {memory: 16M}}}"),
@@ -105,9 +105,9 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
 
         var task = await _server.TaskAsync(stack, t => t.State == "failed", ct);
 
-        Assert.True(task.Observed.OomKilled, await _server.StoryAsync($"{task.Observed}"));
+        Assert.True(task.Observed.OomKilled, await _server.FormatDiagnosticsAsync($"{task.Observed}"));
         Assert.Contains("exceeding its memory limit", task.Observed.Message, StringComparison.Ordinal);
-        var node = (await _server.Api.NodesAsync(ct)).Items.Single();
+        var node = (await _server.Api.GetNodesAsync(ct)).Items.Single();
         Assert.Equal(Model.Nodes.NodeState.Ready, node.State);
     }
 
@@ -115,9 +115,9 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
     public async Task A_missing_image_fails_the_deployment_by_name_and_leaves_what_runs()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("missing");
+        var stack = RandomStack.CreateName("missing");
         await _server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 2), ct);
-        var before = await _server.Cluster.StartsAsync(stack, ct);
+        var before = await _server.Cluster.GetStartTimesAsync(stack, ct);
         const string Image = "127.0.0.1:9/nobody/has-this:1";
 
         var ended = await _server.DeployAndSeeAsync(
@@ -128,14 +128,14 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
 
         Assert.Equal(DeploymentState.Failed, ended.State);
         Assert.Contains(Image, ended.Reason, StringComparison.Ordinal);
-        Assert.Equal(before, await _server.Cluster.StartsAsync(stack, ct));
+        Assert.Equal(before, await _server.Cluster.GetStartTimesAsync(stack, ct));
     }
 
     [Fact]
     public async Task A_host_port_that_a_foreign_process_has_is_named_and_taken_once_it_is_free()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("taken");
+        var stack = RandomStack.CreateName("taken");
         using var foreign = new TcpListener(IPAddress.Loopback, 0);
         foreign.Start();
         var port = ((IPEndPoint)foreign.LocalEndpoint).Port;
@@ -148,14 +148,14 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
         var response = await _server.Api.DeployAsync(stack, compose, ct);
         var rejected = await _server.TaskAsync(stack, t => t.State == "failed", ct);
         foreign.Stop();
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             token => _server.IsInServiceAsync(stack, token),
             Eventually.WaitTimeout,
             "the port is taken once it is free",
             ct
         );
         await using var caller = new PortCaller(port);
-        await caller.UntilAnsweredAsync(1, ct);
+        await caller.WaitUntilAnsweredAsync(1, ct);
 
         Assert.Contains($"{port}", rejected.Observed.Message, StringComparison.Ordinal);
         Assert.NotNull(response.DeploymentId);

@@ -17,7 +17,7 @@ public sealed class JobKillTests(SharedServer shared) : IClassFixture<SharedServ
     public async Task A_kill_between_start_and_report_runs_no_completion_twice(string failpoint)
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("job");
+        var stack = RandomStack.CreateName("job");
         var notes = Directory.CreateDirectory(Path.Combine(_server.Folder, stack));
         var compose = $$$"""
             services:
@@ -29,12 +29,12 @@ public sealed class JobKillTests(SharedServer shared) : IClassFixture<SharedServ
                 x-gantry: {job: {completions: 3, parallelism: 2}}
             """;
         await _server.TerminateAsync(ct);
-        _server.StartToDie(failpoint);
+        _server.StartWithFailpoint(failpoint);
         await DeployUntilDeadAsync(stack, compose, ct);
         await _server.StartAgainAsync(ct);
 
         await _server.Api.DeployAsync(stack, compose, ct);
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             async token =>
                 (await _server.Api.GetTextAsync($"/v1/services/{stack}_count/runs", token)).Contains(
                     "\"succeeded\":3",
@@ -58,9 +58,9 @@ public sealed class JobKillTests(SharedServer shared) : IClassFixture<SharedServ
         const int Seed = 20;
         var ct = TestContext.Current.CancellationToken;
         var random = new Random(Seed);
-        var kills = LongRun.IsAsked ? 30 : 5;
+        var kills = LongRun.IsEnabled ? 30 : 5;
         var completions = 2 * kills;
-        var stack = RandomStack.Named("jobs");
+        var stack = RandomStack.CreateName("jobs");
         var notes = Directory.CreateDirectory(Path.Combine(_server.Folder, stack));
         await _server.Api.DeployAsync(
             stack,
@@ -88,10 +88,10 @@ public sealed class JobKillTests(SharedServer shared) : IClassFixture<SharedServ
             await _server.StartAgainAsync(ct);
         }
 
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             async token =>
-                await _server.Api.RunsAsync($"{stack}_count", token) is [{ HasFinished: true }]
-                && (await _server.Api.RunsAsync($"{stack}_tick", token)).Any(r => r.HasFinished),
+                await _server.Api.GetRunsAsync($"{stack}_count", token) is [{ HasFinished: true }]
+                && (await _server.Api.GetRunsAsync($"{stack}_tick", token)).Any(r => r.HasFinished),
             TimeSpan.FromMinutes(3),
             "the job is done, and the schedule was due",
             ct
@@ -106,8 +106,8 @@ public sealed class JobKillTests(SharedServer shared) : IClassFixture<SharedServ
                 $"{stack}_tick"
             )
         ).Expect(0);
-        await _server.UntilAsync(
-            async token => (await _server.Api.RunsAsync($"{stack}_tick", token)).All(r => r.HasFinished),
+        await _server.WaitUntilAsync(
+            async token => (await _server.Api.GetRunsAsync($"{stack}_tick", token)).All(r => r.HasFinished),
             Eventually.WaitTimeout,
             "no run is under way",
             ct
@@ -115,7 +115,7 @@ public sealed class JobKillTests(SharedServer shared) : IClassFixture<SharedServ
 
         var counted = await File.ReadAllLinesAsync(Path.Combine(notes.FullName, "count"), ct);
         Assert.Equal(Enumerable.Range(1, completions), counted.Select(int.Parse).Order());
-        var ticks = await _server.Api.RunsAsync($"{stack}_tick", ct);
+        var ticks = await _server.Api.GetRunsAsync($"{stack}_tick", ct);
         Assert.All(ticks, run => Assert.Equal((1, 0), (run.Succeeded, run.Failed)));
         Assert.Distinct(ticks.Select(run => run.ScheduledFor));
         Assert.Equal(ticks.Count, (await File.ReadAllLinesAsync(Path.Combine(notes.FullName, "tick"), ct)).Length);

@@ -12,7 +12,7 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
 {
     private static readonly TimeSpan OrphansGoneTimeout = TimeSpan.FromSeconds(60);
 
-    private static readonly string Steady = RandomStack.Named("steady");
+    private static readonly string Steady = RandomStack.CreateName("steady");
 
     private readonly ServerProcess _server = shared.Process;
 
@@ -46,46 +46,46 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
         // What a failed case has left must not fail this one.
         await AssertNothingStaysAsync(ct);
         await _server.Api.DeployAsync(Steady, Composes.Sleeper(replicas: 2), ct);
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             token => _server.IsInServiceAsync(Steady, token),
             Eventually.WaitTimeout,
             "steady is in service",
             ct
         );
-        var clock = await _server.Cluster.StartsAsync(Steady, ct);
+        var clock = await _server.Cluster.GetStartTimesAsync(Steady, ct);
         await using var foreign = await ForeignThings.MakeAsync(engine, ct);
         await using var sampler = new InvariantSampler(_server.Cluster, async token =>
-            [.. await _server.Cluster.StartsAsync(Steady, token), .. await foreign.ListAsync(token)]
+            [.. await _server.Cluster.GetStartTimesAsync(Steady, token), .. await foreign.ListAsync(token)]
         );
         var stream = new DeployStream(_server.Api);
 
         await _server.TerminateAsync(ct);
-        _server.StartToDie(failpoint);
+        _server.StartWithFailpoint(failpoint);
         await stream.RunUntilAsync(() => _server.HasExited, ct);
         await _server.StartAgainAsync(ct);
 
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             token => stream.IsKeptAsync(_server, token),
             Eventually.WaitTimeout,
             $"after {failpoint} all is as acknowledged: {stream.Words}",
             ct
         );
-        Assert.Equal(clock, await _server.Cluster.StartsAsync(Steady, ct));
+        Assert.Equal(clock, await _server.Cluster.GetStartTimesAsync(Steady, ct));
         await AssertNothingStaysAsync(ct);
         await sampler.AssertHeldAsync();
     }
 
-    private static IEnumerable<int> Chosen(int[] hits) => LongRun.IsAsked ? hits : hits.Take(1);
+    private static IEnumerable<int> Chosen(int[] hits) => LongRun.IsEnabled ? hits : hits.Take(1);
 
     private async Task AssertNothingStaysAsync(CancellationToken ct)
     {
-        foreach (var stack in (await _server.Api.StacksAsync(ct)).Items.Where(s => s.Name != Steady))
+        foreach (var stack in (await _server.Api.GetStacksAsync(ct)).Items.Where(s => s.Name != Steady))
             await _server.Api.TryRemoveAsync(stack.Name, ct);
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             async token =>
-                (await _server.Cluster.ContainersAsync(token)).All(c => c.Stack == Steady)
-                && (await _server.Cluster.NetworksAsync(token)).All(n => n == $"{Steady}_default")
-                && (await _server.Api.StacksAsync(token)).Items.All(s => s.Name == Steady),
+                (await _server.Cluster.GetContainersAsync(token)).All(c => c.Stack == Steady)
+                && (await _server.Cluster.GetNetworksAsync(token)).All(n => n == $"{Steady}_default")
+                && (await _server.Api.GetStacksAsync(token)).Items.All(s => s.Name == Steady),
             OrphansGoneTimeout,
             "nothing of the removed stacks is left",
             ct

@@ -33,7 +33,7 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
             new ServerPlace(engine.Engine, engine.Address.SocketPath) { Tracer = restricted },
             Ct
         );
-        var stack = RandomStack.Named("least");
+        var stack = RandomStack.CreateName("least");
 
         await server.DeployAndWaitAsync(
             stack,
@@ -78,7 +78,11 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
     public async Task Where_the_cluster_forbids_root_a_deployer_runs_commands_as_the_containers_user_alone()
     {
         await using var server = await ServerProcess.StartAsync(engine, Ct);
-        var (admin, deployer, stack) = (GetAdmin(server), await server.DeployerAsync(Ct), RandomStack.Named("root"));
+        var (admin, deployer, stack) = (
+            GetAdmin(server),
+            await server.CreateDeployerAsync(Ct),
+            RandomStack.CreateName("root")
+        );
         await server.DeployAndWaitAsync(
             stack,
             $"services: {{web: {{{Web}, user: '1000', security_opt: [no-new-privileges]}}, old: {{{Web}}}}}",
@@ -96,7 +100,7 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
                 && denied.Errors.Contains("--allow-add 'user=root'", StringComparison.Ordinal),
             denied.Output + denied.Errors
         );
-        await server.UntilAsync(
+        await server.WaitUntilAsync(
             async ct =>
                 (await server.Api.GetTextAsync("/v1/events?type=request.refused", ct)).Contains(
                     "/exec",
@@ -120,11 +124,11 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
     {
         await using var server = await ServerProcess.StartAsync(engine, Ct);
         await using var foreign = await ForeignThings.MakeAsync(engine, Ct);
-        await server.UntilItsNodeIsReadyAsync(Ct);
+        await server.WaitForLocalNodeAsync(Ct);
         var before = await foreign.ListAsync(Ct);
         var (container, volume, network) = foreign.Names;
-        var stack = RandomStack.Named("takes");
-        using var http = new HttpClient(UnixSocketHttp.HandlerFor(server.SocketPath))
+        var stack = RandomStack.CreateName("takes");
+        using var http = new HttpClient(UnixSocketHttp.CreateHandler(server.SocketPath))
         {
             BaseAddress = new Uri("http://gantry"),
         };
@@ -142,8 +146,8 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
             $"services: {{web: {{{Web}, container_name: {container}, networks: [n]}}}}\nnetworks: {{n: {{name: {network}}}}}",
             Ct
         );
-        await server.UntilAsync(
-            async ct => (await server.Api.TasksAsync(stack, all: true, ct)).Any(t => t.State == "failed"),
+        await server.WaitUntilAsync(
+            async ct => (await server.Api.GetTasksAsync(stack, all: true, ct)).Any(t => t.State == "failed"),
             Eventually.WaitTimeout,
             "the node refuses the network",
             Ct

@@ -11,7 +11,7 @@ public sealed class LongGraceTests(LocalEngine engine)
     public async Task A_long_grace_is_not_cut_by_a_kill_of_the_server_in_its_middle()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("patient");
+        var stack = RandomStack.CreateName("patient");
         await using var server = await ServerProcess.StartAsync(engine, ct);
         await server.DeployAndWaitAsync(
             stack,
@@ -21,11 +21,11 @@ public sealed class LongGraceTests(LocalEngine engine)
             ),
             ct
         );
-        var container = (await server.Cluster.RunningAsync(stack, ct)).Single();
+        var container = (await server.Cluster.GetRunningAsync(stack, ct)).Single();
 
         var requested = TimeProvider.System.GetUtcNow();
         await server.Api.ScaleAsync($"{stack}_main", 0, ct);
-        await server.UntilAsync(
+        await server.WaitUntilAsync(
             token => HasBeenAskedAsync(container.Id, token),
             Eventually.WaitTimeout,
             "the stop signal has come",
@@ -33,7 +33,7 @@ public sealed class LongGraceTests(LocalEngine engine)
         );
         await server.KillAsync(ct);
         await server.StartAgainAsync(ct);
-        await server.UntilAsync(
+        await server.WaitUntilAsync(
             async token => !(await server.Cluster.InspectAsync(container.Id, token)).State.Running,
             Eventually.WaitTimeout,
             "it ends",

@@ -8,11 +8,11 @@ public sealed class NodeFaultTests(FaultCluster cluster) : IClassFixture<FaultCl
 {
     [Fact]
     public Task A_machine_that_loses_its_power_is_replaced_and_comes_back_empty() =>
-        cluster.EachAsync(
+        cluster.RunForEachSeedAsync(
             async (run, ct) =>
             {
                 await run.BreakAsync(containersDie: true, () => run.Machine.PowerOffAsync(ct), ct);
-                await run.UntilReplacedAsync(ct);
+                await run.WaitUntilReplacedAsync(ct);
                 await FaultRun.PassAsync(run.Between(0, 3), ct);
 
                 await run.Machine.PowerOnAsync(ct);
@@ -23,11 +23,11 @@ public sealed class NodeFaultTests(FaultCluster cluster) : IClassFixture<FaultCl
 
     [Fact]
     public Task An_engine_that_dies_with_all_its_containers_is_replaced() =>
-        cluster.EachAsync(
+        cluster.RunForEachSeedAsync(
             async (run, ct) =>
             {
                 await run.BreakAsync(containersDie: true, () => run.Machine.KillEngineAsync(ct), ct);
-                await run.UntilReplacedAsync(ct);
+                await run.WaitUntilReplacedAsync(ct);
                 await FaultRun.PassAsync(run.Between(0, 3), ct);
 
                 await run.Machine.BootEngineAsync(ct);
@@ -39,11 +39,11 @@ public sealed class NodeFaultTests(FaultCluster cluster) : IClassFixture<FaultCl
     // twice.
     [Fact]
     public Task An_engine_that_hangs_is_noticed_and_gives_up_what_was_replaced_when_it_is_back() =>
-        cluster.EachAsync(
+        cluster.RunForEachSeedAsync(
             async (run, ct) =>
             {
                 await run.BreakAsync(containersDie: false, FreezeAsync, ct);
-                await run.UntilNodeAsync(
+                await run.WaitForNodeAsync(
                     state => state != NodeState.Ready,
                     $"the hung engine of {run.Machine.Name} is noticed",
                     ct
@@ -51,10 +51,10 @@ public sealed class NodeFaultTests(FaultCluster cluster) : IClassFixture<FaultCl
                 if (run.Seed == 1)
                     await FaultRun.PassAsync(run.Between(0, 5), ct);
                 else
-                    await run.UntilReplacedAsync(ct);
+                    await run.WaitUntilReplacedAsync(ct);
 
                 run.Machine.Engine.Thaw();
-                await run.UntilNodeAsync(
+                await run.WaitForNodeAsync(
                     state => state == NodeState.Ready,
                     $"the engine of {run.Machine.Name} is back",
                     ct

@@ -7,11 +7,11 @@ public sealed class ProcessFaultTests(FaultCluster cluster) : IClassFixture<Faul
 {
     [Fact]
     public Task A_worker_that_dies_alone_is_replaced_and_takes_over_or_stops_what_runs_when_it_is_back() =>
-        cluster.EachAsync(
+        cluster.RunForEachSeedAsync(
             async (run, ct) =>
             {
                 await run.BreakAsync(containersDie: false, () => run.Victim.KillAsync(ct), ct);
-                await run.UntilReplacedAsync(ct);
+                await run.WaitUntilReplacedAsync(ct);
                 await FaultRun.PassAsync(run.Between(0, 3), ct);
 
                 run.Victim.StartAgain();
@@ -21,7 +21,7 @@ public sealed class ProcessFaultTests(FaultCluster cluster) : IClassFixture<Faul
 
     [Fact]
     public Task A_worker_that_is_started_again_soon_moves_nothing() =>
-        cluster.EachAsync(
+        cluster.RunForEachSeedAsync(
             async (run, ct) =>
             {
                 await run.BreakQuietlyAsync(() => run.Victim.KillAsync(ct), ct);
@@ -34,7 +34,7 @@ public sealed class ProcessFaultTests(FaultCluster cluster) : IClassFixture<Faul
 
     [Fact]
     public Task A_server_that_dies_stops_nothing_and_moves_nothing_when_it_is_back() =>
-        cluster.EachAsync(
+        cluster.RunForEachSeedAsync(
             async (run, ct) =>
             {
                 await run.BreakQuietlyAsync(() => run.Cluster.Server.KillAsync(ct), ct);
@@ -48,7 +48,7 @@ public sealed class ProcessFaultTests(FaultCluster cluster) : IClassFixture<Faul
     // To the server, all nodes seem to have died at once. It must not act on that.
     [Fact]
     public Task A_server_that_is_cut_off_from_all_others_stops_nothing_and_moves_nothing() =>
-        cluster.EachAsync(
+        cluster.RunForEachSeedAsync(
             async (run, ct) =>
             {
                 await run.BreakQuietlyAsync(() => run.Cluster.ServerMachine.CutAsync(ct), ct);

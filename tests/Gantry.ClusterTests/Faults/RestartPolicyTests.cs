@@ -32,7 +32,7 @@ public sealed class RestartPolicyTests(SharedServer shared) : IClassFixture<Shar
             (await project.RunAsync("stack", "start", project.Name)).Expect(0);
         }
 
-        Assert.Single(await project.RunningAsync(Ct));
+        Assert.Single(await project.GetRunningAsync(Ct));
     }
 
     [Fact]
@@ -47,7 +47,7 @@ public sealed class RestartPolicyTests(SharedServer shared) : IClassFixture<Shar
         (await project.DeployAsync(compose, "--detach")).Expect(0);
         using var http = new HttpClient();
 
-        await Server.UntilAsync(
+        await Server.WaitUntilAsync(
             async ct =>
                 (await http.GetStringAsync(new Uri(Server.Telemetry, "/metrics"), ct)).Contains(
                     "gantry_tasks{state=\"crash loop\"} 1",

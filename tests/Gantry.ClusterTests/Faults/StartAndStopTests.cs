@@ -11,16 +11,16 @@ public sealed class StartAndStopTests(LocalEngine engine)
     public async Task Stops_on_SIGTERM_and_no_container_stops_with_it()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("web");
+        var stack = RandomStack.CreateName("web");
         await using var server = await ServerProcess.StartAsync(engine, ct);
-        await server.DeployAndWaitAsync(stack, Composes.Web(Ports.Free(), replicas: 2), ct);
-        var before = await server.Cluster.StartsAsync(stack, ct);
+        await server.DeployAndWaitAsync(stack, Composes.Web(Ports.FindFree(), replicas: 2), ct);
+        var before = await server.Cluster.GetStartTimesAsync(stack, ct);
 
         var (exitCode, _) = await server.TerminateAsync(ct);
         await server.StartAgainAsync(ct);
 
         Assert.Equal(0, exitCode);
-        Assert.Equal(before, await server.Cluster.StartsAsync(stack, ct));
+        Assert.Equal(before, await server.Cluster.GetStartTimesAsync(stack, ct));
         Assert.Equal(2, before.Count);
     }
 
@@ -31,7 +31,7 @@ public sealed class StartAndStopTests(LocalEngine engine)
         var folder = Directory.CreateTempSubdirectory("gc-");
         try
         {
-            var port = Ports.Free();
+            var port = Ports.FindFree();
             await File.WriteAllTextAsync(
                 Path.Combine(folder.FullName, "appsettings.json"),
                 """{"Kestrel":{"Limits":{"MaxRequestBodySize":1},"Endpoints":{"Plain":{"Url":"http://127.0.0.1:PORT"}}}}""".Replace(
@@ -47,7 +47,7 @@ public sealed class StartAndStopTests(LocalEngine engine)
             );
 
             await server.DeployAndWaitAsync(
-                RandomStack.Named("web"),
+                RandomStack.CreateName("web"),
                 Composes.Shell("sleep 3600", "stop_signal: SIGKILL"),
                 ct
             );
@@ -67,7 +67,7 @@ public sealed class StartAndStopTests(LocalEngine engine)
     public async Task Stops_while_clients_follow_logs_hold_a_command_and_watch()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("held");
+        var stack = RandomStack.CreateName("held");
         await using var server = await ServerProcess.StartAsync(engine, ct);
         await server.DeployAndWaitAsync(
             stack,
@@ -91,28 +91,28 @@ public sealed class StartAndStopTests(LocalEngine engine)
     public async Task A_killed_server_is_missed_by_nobody_and_takes_its_containers_up_again()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("web");
-        var port = Ports.Free();
+        var stack = RandomStack.CreateName("web");
+        var port = Ports.FindFree();
         await using var server = await ServerProcess.StartAsync(engine, ct);
         await server.DeployAndWaitAsync(stack, Composes.Web(port, replicas: 3), ct);
-        var before = await server.Cluster.StartsAsync(stack, ct);
+        var before = await server.Cluster.GetStartTimesAsync(stack, ct);
         await using var caller = new PortCaller(port);
 
         await server.KillAsync(ct);
-        await caller.UntilAnsweredAsync(10, ct);
+        await caller.WaitUntilAnsweredAsync(10, ct);
         await server.StartAgainAsync(ct);
-        await server.UntilAsync(
+        await server.WaitUntilAsync(
             token => server.IsInServiceAsync(stack, token),
             Eventually.WaitTimeout,
             "web runs after the restart",
             ct
         );
-        await caller.UntilAnsweredAsync(20, ct);
+        await caller.WaitUntilAnsweredAsync(20, ct);
 
-        Assert.Equal(before, await server.Cluster.StartsAsync(stack, ct));
+        Assert.Equal(before, await server.Cluster.GetStartTimesAsync(stack, ct));
         Assert.True(
             caller.Failures.Count == 0,
-            await server.StoryAsync($"The published port failed: {string.Join("; ", caller.Failures)}")
+            await server.FormatDiagnosticsAsync($"The published port failed: {string.Join("; ", caller.Failures)}")
         );
     }
 
@@ -120,11 +120,11 @@ public sealed class StartAndStopTests(LocalEngine engine)
     public async Task Names_are_answered_again_after_the_restart_of_a_killed_server()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("names");
+        var stack = RandomStack.CreateName("names");
         await using var server = await ServerProcess.StartAsync(engine, ct);
         await server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 2), ct);
-        var asker = (await server.Cluster.RunningAsync(stack, ct))[0];
-        await server.UntilAsync(
+        var asker = (await server.Cluster.GetRunningAsync(stack, ct))[0];
+        await server.WaitUntilAsync(
             token => ResolvesAsync(asker.Id, token),
             Eventually.WaitTimeout,
             "the name 'main' resolves at first",
@@ -134,7 +134,7 @@ public sealed class StartAndStopTests(LocalEngine engine)
         await server.KillAsync(ct);
         await server.StartAgainAsync(ct);
 
-        await server.UntilAsync(
+        await server.WaitUntilAsync(
             token => ResolvesAsync(asker.Id, token),
             Eventually.WaitTimeout,
             "the name 'main' resolves again",

@@ -30,7 +30,7 @@ public sealed class StopAfterTests
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await LabCluster.StartAsync(workers: 1, ct);
-        var stack = RandomStack.Named("cut");
+        var stack = RandomStack.CreateName("cut");
         await cluster.Server.DeployAndWaitAsync(stack, Compose, ct);
         var machine = cluster.Workers[0].Machine;
         Assert.Equal(["leaves", "stays"], ServicesOn(machine));
@@ -39,15 +39,15 @@ public sealed class StopAfterTests
         var after = await Eventually.HoldsAsync(
             _ => Task.FromResult(!ServicesOn(machine).Contains("leaves")),
             Eventually.WaitTimeout,
-            () => cluster.StoryAsync($"{machine.Name} has stopped what is to stop after {StopsAfter}"),
+            () => cluster.FormatDiagnosticsAsync($"{machine.Name} has stopped what is to stop after {StopsAfter}"),
             ct
         );
         Assert.True(after >= StopsAfter - Tolerance, $"It stopped after {after} already.");
 
         await Eventually.HoldsAsync(
-            async token => (await cluster.NodesAsync(token))?[machine.Name] == NodeState.Down,
+            async token => (await cluster.GetNodesAsync(token))?[machine.Name] == NodeState.Down,
             Eventually.WaitTimeout,
-            () => cluster.StoryAsync($"{machine.Name} is down"),
+            () => cluster.FormatDiagnosticsAsync($"{machine.Name} is down"),
             ct
         );
         Assert.Equal(["stays"], ServicesOn(machine));

@@ -15,7 +15,7 @@ public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedSer
     public async Task A_container_that_needs_a_while_to_stop_gets_it()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("tidy");
+        var stack = RandomStack.CreateName("tidy");
         await _server.DeployAndWaitAsync(
             stack,
             Composes.Shell("trap 'sleep 2; exit 0' TERM; while true; do sleep 0.1; done", "stop_grace_period: 8s"),
@@ -33,7 +33,7 @@ public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedSer
     public async Task A_container_that_ignores_the_stop_signal_is_killed_when_its_grace_is_over()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("deaf");
+        var stack = RandomStack.CreateName("deaf");
 
         // Longer than the default of 10 s, so that a lower bound shows that the setting applies, however slow the
         // machine is.
@@ -53,10 +53,10 @@ public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedSer
     public async Task Services_start_in_the_order_of_their_dependencies()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("ordered");
+        var stack = RandomStack.CreateName("ordered");
         await _server.DeployAndWaitAsync(stack, Ordered, ct);
 
-        var tasks = (await _server.Api.TasksAsync(stack, all: true, ct)).ToDictionary(t => t.Service);
+        var tasks = (await _server.Api.GetTasksAsync(stack, all: true, ct)).ToDictionary(t => t.Service);
         var started = tasks.ToDictionary(t => t.Key, t => t.Value.Observed.StartedAt!.Value);
         Assert.True(started["afterstart"] >= started["base"], "afterstart waits until base has started");
         Assert.True(
@@ -71,7 +71,7 @@ public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedSer
     public async Task A_dependency_that_cannot_be_is_told_while_its_waiters_do_not_start()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("hopeless");
+        var stack = RandomStack.CreateName("hopeless");
         const string Compose = """
             services:
               job:
@@ -88,8 +88,8 @@ public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedSer
 
         Assert.Equal(Model.Deployments.DeploymentState.Failed, ended.State);
         Assert.Contains("code 1", ended.Reason, StringComparison.Ordinal);
-        Assert.Empty(await _server.Cluster.RunningAsync(stack, ct));
-        var after = (await _server.Api.ServicesAsync(stack, ct)).Single(s => s.Name == "after");
+        Assert.Empty(await _server.Cluster.GetRunningAsync(stack, ct));
+        var after = (await _server.Api.GetServicesAsync(stack, ct)).Single(s => s.Name == "after");
         Assert.Contains("waiting for job to complete", after.Blocked, StringComparison.Ordinal);
     }
 
@@ -97,7 +97,7 @@ public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedSer
     public async Task A_cycle_of_dependencies_is_refused_by_name()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("cycle");
+        var stack = RandomStack.CreateName("cycle");
         const string Compose = """
             services:
               one: {image: "busybox:1.36", depends_on: [two]}

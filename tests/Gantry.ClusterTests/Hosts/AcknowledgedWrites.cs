@@ -11,7 +11,7 @@ internal sealed class AcknowledgedWrites : IAsyncDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromSeconds(1);
 
-    private readonly string _stack = RandomStack.Named("written");
+    private readonly string _stack = RandomStack.CreateName("written");
     private readonly CancellationTokenSource _end = new();
     private readonly ServerApi _api;
     private readonly Task _writing;
@@ -40,7 +40,7 @@ internal sealed class AcknowledgedWrites : IAsyncDisposable
         await Eventually.HoldsAsync(
             async token =>
             {
-                retained = (await _api.ServicesAsync(_stack, token))
+                retained = (await _api.GetServicesAsync(_stack, token))
                     .Select(s => s.Spec.Container.Environment.GetValueOrDefault("TAG"))
                     .SingleOrDefault();
                 return retained is not null && _possible.Contains(retained);

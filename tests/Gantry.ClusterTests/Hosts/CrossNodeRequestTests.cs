@@ -9,7 +9,7 @@ namespace Gantry.ClusterTests.Hosts;
 /// <summary>Requests whose client, ingress and services are on different machines.</summary>
 public sealed class CrossNodeRequestTests(VolumeCluster lab) : IClassFixture<VolumeCluster>
 {
-    private readonly string _stack = RandomStack.Named("cross");
+    private readonly string _stack = RandomStack.CreateName("cross");
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 

@@ -42,13 +42,13 @@ public sealed class DatabaseReachabilityTests
         await cluster.Server.Api.DeployAsync("shop", Compose, Ct);
         await WaitAsync(
             async () =>
-                (await cluster.GantryAsync(Ct, "exec", "shop_client", "nslookup", "-type=a", "db")).ExitCode == 0,
+                (await cluster.RunGantryAsync(Ct, "exec", "shop_client", "nslookup", "-type=a", "db")).ExitCode == 0,
             "the name resolves"
         );
         await RunAsync("exec", "shop_db", "touch", "/data/go");
         await WaitAsync(
             async () =>
-                (await cluster.GantryAsync(Ct, "exec", "shop_client", "wget", "-qO-", "http://db/go")).ExitCode == 0,
+                (await cluster.RunGantryAsync(Ct, "exec", "shop_client", "wget", "-qO-", "http://db/go")).ExitCode == 0,
             "the database serves"
         );
         await RunAsync("exec", "-d", "shop_client", "sh", "-c", Requests);
@@ -59,18 +59,18 @@ public sealed class DatabaseReachabilityTests
         await worker.TerminateAsync(Ct);
         await WaitAsync(
             async () =>
-                (await cluster.Server.Api.NodeEventsAsync(Ct)).Any(e => e.Event.Type == EventType.NodeWorkerStopped),
+                (await cluster.Server.Api.GetNodeEventsAsync(Ct)).Any(e => e.Event.Type == EventType.NodeWorkerStopped),
             "the worker has said that it stops"
         );
         await AssertReachableAsync();
         await WaitAsync(
-            async () => (await cluster.NodesAsync(Ct))?[worker.Machine.Name] == NodeState.Down,
+            async () => (await cluster.GetNodesAsync(Ct))?[worker.Machine.Name] == NodeState.Down,
             "the node is down"
         );
         await AssertReachableAsync();
 
         worker.StartAgain();
-        await cluster.UntilReadyAsync(Eventually.WaitTimeout, Ct);
+        await cluster.WaitUntilReadyAsync(Eventually.WaitTimeout, Ct);
         await AssertReachableAsync();
 
         async Task AssertReachableAsync()
@@ -83,12 +83,17 @@ public sealed class DatabaseReachabilityTests
                 ": >/answered; until [ -s /failed ] || [ $(wc -l </answered) -ge 10 ]; do sleep 0.1; done"
             );
             var failures = await RunAsync("exec", "shop_client", "cat", "/failed");
-            Assert.True(failures.Length == 0, await cluster.StoryAsync($"Requests failed:\n{failures}"));
+            Assert.True(failures.Length == 0, await cluster.FormatDiagnosticsAsync($"Requests failed:\n{failures}"));
         }
 
-        async Task<string> RunAsync(params string[] args) => (await cluster.GantryAsync(Ct, args)).Expect(0).Output;
+        async Task<string> RunAsync(params string[] args) => (await cluster.RunGantryAsync(Ct, args)).Expect(0).Output;
 
         Task WaitAsync(Func<Task<bool>> condition, string claim) =>
-            Eventually.HoldsAsync(_ => condition(), Eventually.WaitTimeout, () => cluster.StoryAsync(claim), Ct);
+            Eventually.HoldsAsync(
+                _ => condition(),
+                Eventually.WaitTimeout,
+                () => cluster.FormatDiagnosticsAsync(claim),
+                Ct
+            );
     }
 }

@@ -23,7 +23,7 @@ public sealed class FaultCluster : IAsyncLifetime
 
     /// <summary>Injects the fault once per seed, and checks that the cluster stays stable after each.</summary>
     /// <param name="atLeast">The number of seeds needed to cover the test's cases. A long run uses all seeds.</param>
-    internal async Task EachAsync(
+    internal async Task RunForEachSeedAsync(
         Func<FaultRun, CancellationToken, Task> fault,
         int atLeast = 1,
         [CallerMemberName] string test = ""
@@ -35,7 +35,7 @@ public sealed class FaultCluster : IAsyncLifetime
         {
             var cluster = _cluster ??= await StartAsync(ct);
             await using var run = await FaultRun.PrepareAsync(cluster, _foreign, ct);
-            foreach (var seed in Seeds.Take(LongRun.IsAsked ? Seeds.Length : atLeast))
+            foreach (var seed in Seeds.Take(LongRun.IsEnabled ? Seeds.Length : atLeast))
             {
                 under = $"Seed {seed}";
 
@@ -69,7 +69,7 @@ public sealed class FaultCluster : IAsyncLifetime
         var cluster = await LabCluster.StartAsync(Workers, ct);
         foreach (var machine in cluster.Lab.Machines)
             _foreign[machine] = await ForeignThings.MakeAsync(
-                new EngineScope(machine.Engine.Engine, RandomStack.Named("foreign")),
+                new EngineScope(machine.Engine.Engine, RandomStack.CreateName("foreign")),
                 ct
             );
         return cluster;

@@ -24,10 +24,10 @@ internal sealed class FaultRun : IAsyncDisposable
 
     private static readonly TimeSpan OrphansGoneTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan ForgivenTimeout = TimeSpan.FromSeconds(90);
-    private static readonly TimeSpan Steady = TimeSpan.FromSeconds(LongRun.IsAsked ? 30 : 15);
+    private static readonly TimeSpan Steady = TimeSpan.FromSeconds(LongRun.IsEnabled ? 30 : 15);
 
     private readonly OneShots _once = new();
-    private readonly string _stack = RandomStack.Named("spread");
+    private readonly string _stack = RandomStack.CreateName("spread");
     private readonly IReadOnlyDictionary<LabMachine, ForeignThings> _foreign;
     private readonly Dictionary<LabMachine, IReadOnlyList<string>> _foreignBefore = [];
     private readonly List<string> _disturbed = [];
@@ -134,12 +134,15 @@ internal sealed class FaultRun : IAsyncDisposable
     }
 
     /// <summary>Waits until the victim's tasks run on other nodes.</summary>
-    public async Task UntilReplacedAsync(CancellationToken ct)
+    public async Task WaitUntilReplacedAsync(CancellationToken ct)
     {
         await Eventually.HoldsAsync(
             _ => Task.FromResult(Elsewhere() is var slots && _lost.All(slots.Contains)),
             Eventually.WaitTimeout,
-            () => Cluster.StoryAsync($"{string.Join(", ", _lost.Except(Elsewhere()))} of {Machine.Name} run on others"),
+            () =>
+                Cluster.FormatDiagnosticsAsync(
+                    $"{string.Join(", ", _lost.Except(Elsewhere()))} of {Machine.Name} run on others"
+                ),
             ct
         );
         TestContext.Current.SendDiagnosticMessage(
@@ -150,14 +153,14 @@ internal sealed class FaultRun : IAsyncDisposable
             [.. Cluster.Lab.Machines.Where(m => m != Machine).SelectMany(m => m.Engine.Running()).Select(c => c.Slot)];
     }
 
-    public Task<TimeSpan> UntilNodeAsync(Predicate<NodeState> state, string claim, CancellationToken ct) =>
+    public Task<TimeSpan> WaitForNodeAsync(Predicate<NodeState> state, string claim, CancellationToken ct) =>
         Eventually.HoldsAsync(
             async token =>
-                await Cluster.NodesAsync(token) is { } nodes
+                await Cluster.GetNodesAsync(token) is { } nodes
                 && nodes.TryGetValue(Machine.Name, out var now)
                 && state(now),
             Eventually.WaitTimeout,
-            () => Cluster.StoryAsync(claim),
+            () => Cluster.FormatDiagnosticsAsync(claim),
             ct
         );
 
@@ -168,7 +171,7 @@ internal sealed class FaultRun : IAsyncDisposable
         await Eventually.HoldsAsync(
             async token => Running().SequenceEqual(_slots) && await IsAsStoredAsync(token),
             Eventually.WaitTimeout,
-            () => Cluster.StoryAsync($"every slot runs once, where the server says"),
+            () => Cluster.FormatDiagnosticsAsync($"every slot runs once, where the server says"),
             ct
         );
         TestContext.Current.SendDiagnosticMessage(
@@ -176,7 +179,7 @@ internal sealed class FaultRun : IAsyncDisposable
         );
         Sampler.AtMost = 1;
         Sampler.Needed = _slots;
-        await Cluster.UntilReadyAsync(Eventually.WaitTimeout, ct);
+        await Cluster.WaitUntilReadyAsync(Eventually.WaitTimeout, ct);
         await _once.AssertRanOnceAsync(ct);
     }
 
@@ -200,7 +203,7 @@ internal sealed class FaultRun : IAsyncDisposable
         await Eventually.HoldsAsync(
             HasNoOrphansAsync,
             OrphansGoneTimeout,
-            () => Cluster.StoryAsync("no engine has anything of the cluster that the server does not know"),
+            () => Cluster.FormatDiagnosticsAsync("no engine has anything of the cluster that the server does not know"),
             ct
         );
     }
@@ -210,11 +213,14 @@ internal sealed class FaultRun : IAsyncDisposable
     /// </summary>
     public async Task AssertNewRunsOfASlotAsync(int atMost, CancellationToken ct)
     {
-        var begun = (await Cluster.Server.Api.TasksAsync(_stack, all: true, ct)).Where(t =>
+        var begun = (await Cluster.Server.Api.GetTasksAsync(_stack, all: true, ct)).Where(t =>
             t.Observed.StartedAt > _begunAt
         );
         var max = begun.GroupBy(t => t.Slot).Select(g => g.Count()).DefaultIfEmpty().Max();
-        Assert.True(max <= atMost, await Cluster.StoryAsync($"A slot of {_stack} was begun anew {max} times."));
+        Assert.True(
+            max <= atMost,
+            await Cluster.FormatDiagnosticsAsync($"A slot of {_stack} was begun anew {max} times.")
+        );
     }
 
     /// <summary>Removes the stacks, so that the next test gets an empty cluster.</summary>
@@ -225,7 +231,7 @@ internal sealed class FaultRun : IAsyncDisposable
         await Eventually.HoldsAsync(
             _ => Task.FromResult(Cluster.Running().Count == 0),
             Eventually.WaitTimeout,
-            () => Cluster.StoryAsync("the stacks are gone"),
+            () => Cluster.FormatDiagnosticsAsync("the stacks are gone"),
             ct
         );
     }
@@ -245,9 +251,9 @@ internal sealed class FaultRun : IAsyncDisposable
     {
         // A node that was lost repeatedly accepts new tasks only after a growing delay.
         await Eventually.HoldsAsync(
-            async token => (await Cluster.Server.Api.NodesAsync(token)).Items.All(n => n.Problem is null),
+            async token => (await Cluster.Server.Api.GetNodesAsync(token)).Items.All(n => n.Problem is null),
             ForgivenTimeout,
-            () => Cluster.StoryAsync("all nodes take tasks"),
+            () => Cluster.FormatDiagnosticsAsync("all nodes take tasks"),
             ct
         );
         await Cluster.Server.DeployAndWaitAsync(_stack, Composes.Sleeper(Replicas) + Scratch, ct);
@@ -277,7 +283,7 @@ internal sealed class FaultRun : IAsyncDisposable
     // Returns the running containers, except those of one-shot tasks.
     private IEnumerable<string> Staying(LabMachine machine) =>
         machine
-            .Engine.RunningIds()
+            .Engine.GetRunningIds()
             .Except(machine.Engine.Running().Where(c => c.Stack == _once.Stack).Select(c => c.Id));
 
     private IEnumerable<string> Running() =>
@@ -286,7 +292,7 @@ internal sealed class FaultRun : IAsyncDisposable
     // Tracks by ID the containers, including foreign ones, that ran on unaffected machines when the fault began.
     private Task<IReadOnlyList<string>> StayingAsync(CancellationToken ct)
     {
-        var running = Cluster.Lab.Machines.SelectMany(m => m.Engine.RunningIds()).ToHashSet();
+        var running = Cluster.Lab.Machines.SelectMany(m => m.Engine.GetRunningIds()).ToHashSet();
         return Task.FromResult<IReadOnlyList<string>>([.. _staying.Where(running.Contains)]);
     }
 
@@ -294,7 +300,7 @@ internal sealed class FaultRun : IAsyncDisposable
     {
         try
         {
-            return (await Cluster.Server.Api.NodesAsync(ct)).Revision;
+            return (await Cluster.Server.Api.GetNodesAsync(ct)).Revision;
         }
         catch (HttpRequestException)
         {
@@ -306,7 +312,7 @@ internal sealed class FaultRun : IAsyncDisposable
     {
         try
         {
-            var stored = (await Cluster.Server.Api.TasksAsync(_stack, all: false, ct))
+            var stored = (await Cluster.Server.Api.GetTasksAsync(_stack, all: false, ct))
                 .Where(t => t.InService)
                 .Select(t => $"{t.Id} on {t.Node}");
             var running = Cluster.Lab.Machines.SelectMany(m =>
@@ -337,8 +343,10 @@ internal sealed class FaultRun : IAsyncDisposable
 
     private async Task<bool> HasNoOrphansAsync(CancellationToken ct)
     {
-        var tasks = (await Cluster.Server.Api.TasksAsync(null, all: true, ct)).Select(t => t.Id.ToString()).ToHashSet();
-        var stacks = (await Cluster.Server.Api.StacksAsync(ct)).Items.Select(s => s.Name).ToHashSet();
+        var tasks = (await Cluster.Server.Api.GetTasksAsync(null, all: true, ct))
+            .Select(t => t.Id.ToString())
+            .ToHashSet();
+        var stacks = (await Cluster.Server.Api.GetStacksAsync(ct)).Items.Select(s => s.Name).ToHashSet();
         foreach (var machine in Cluster.Lab.Machines)
         {
             var containers = await machine.Engine.Engine.Containers.ListAsync(

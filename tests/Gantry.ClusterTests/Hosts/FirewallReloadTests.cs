@@ -24,7 +24,7 @@ public sealed class FirewallReloadTests
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await LabCluster.StartAsync(workers: 0, ct);
-        var (machine, stack) = (cluster.ServerMachine, RandomStack.Named("reload"));
+        var (machine, stack) = (cluster.ServerMachine, RandomStack.CreateName("reload"));
         await cluster.Server.DeployAndWaitAsync(stack, Compose, ct);
         var web = await ExecInServiceAsync("web", "hostname -i");
 
@@ -38,7 +38,7 @@ public sealed class FirewallReloadTests
         await Eventually.HoldsAsync(
             async _ => await ReachesAsync("web", LabSwitch.GetAddress(254)),
             Eventually.WaitTimeout,
-            () => cluster.StoryAsync("a container reaches a neighbour of its node"),
+            () => cluster.FormatDiagnosticsAsync("a container reaches a neighbour of its node"),
             ct
         );
         Assert.Contains(
@@ -61,7 +61,7 @@ public sealed class FirewallReloadTests
 
         async Task<string> ExecInServiceAsync(string service, string script) =>
             (
-                await machine.Engine.DockerAsync(
+                await machine.Engine.RunDockerAsync(
                     ct,
                     "exec",
                     machine.Engine.Running().Single(c => c.Slot == $"{stack}_{service}.1").Name,

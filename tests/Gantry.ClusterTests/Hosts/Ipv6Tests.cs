@@ -34,7 +34,7 @@ public sealed class Ipv6Tests
           other: {enable_ipv6: true}
         """;
 
-    private readonly string _stack = RandomStack.Named("six");
+    private readonly string _stack = RandomStack.CreateName("six");
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -77,7 +77,7 @@ public sealed class Ipv6Tests
             );
         await UntilAllIsReachedAsync(cluster);
 
-        (await cluster.GantryAsync(Ct, "cluster", "update", "--mesh", "off")).Expect(0);
+        (await cluster.RunGantryAsync(Ct, "cluster", "update", "--mesh", "off")).Expect(0);
         await Eventually.HoldsAsync(
             async ct =>
                 !(await machines[1].Network.RunAsync(ct, "ip", "-br", "link")).Contains(
@@ -85,11 +85,11 @@ public sealed class Ipv6Tests
                     StringComparison.Ordinal
                 ),
             Eventually.WaitTimeout,
-            () => cluster.StoryAsync("WireGuard is gone"),
+            () => cluster.FormatDiagnosticsAsync("WireGuard is gone"),
             Ct
         );
         await UntilAllIsReachedAsync(cluster);
-        (await cluster.GantryAsync(Ct, "network", "check")).Expect(0);
+        (await cluster.RunGantryAsync(Ct, "network", "check")).Expect(0);
 
         var worker = cluster.Workers[0];
         await worker.KillAsync(Ct);
@@ -124,14 +124,14 @@ public sealed class Ipv6Tests
                 await Eventually.HoldsAsync(
                     async _ => (problem = await GetProblemAsync(machine, service)) is null,
                     Eventually.WaitTimeout,
-                    () => cluster.StoryAsync($"{machine.Name}: {problem}"),
+                    () => cluster.FormatDiagnosticsAsync($"{machine.Name}: {problem}"),
                     Ct
                 );
             Assert.Equal([Fixed], await GetAddressesAsync(machine, "tasks.fixed"));
             await Eventually.HoldsAsync(
                 async _ => await RequestAsync(machine, "client", Fixed) != "",
                 Eventually.WaitTimeout,
-                () => cluster.StoryAsync($"{machine.Name} reaches {Fixed}"),
+                () => cluster.FormatDiagnosticsAsync($"{machine.Name} reaches {Fixed}"),
                 Ct
             );
         }
@@ -178,6 +178,8 @@ public sealed class Ipv6Tests
         var container = machine
             .Engine.Running()
             .Single(c => c.Name.StartsWith($"{_stack}-{service}", StringComparison.Ordinal));
-        return (await machine.Engine.DockerAsync(Ct, "exec", container.Name, "sh", "-c", $"{script} || true")).Trim();
+        return (
+            await machine.Engine.RunDockerAsync(Ct, "exec", container.Name, "sh", "-c", $"{script} || true")
+        ).Trim();
     }
 }

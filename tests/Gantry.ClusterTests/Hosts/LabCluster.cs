@@ -49,7 +49,7 @@ internal sealed class LabCluster : IAsyncDisposable
             await cluster.StartServerAsync(variables ?? new Dictionary<string, string>(), ct);
             if (workers > 0)
                 await cluster.JoinAsync(ct);
-            await cluster.UntilReadyAsync(JoinedTimeout, ct);
+            await cluster.WaitUntilReadyAsync(JoinedTimeout, ct);
             return cluster;
         }
         catch
@@ -61,23 +61,23 @@ internal sealed class LabCluster : IAsyncDisposable
 
     /// <summary>Waits until every node is ready, the server's own too.</summary>
     /// <returns>How long that took.</returns>
-    public Task<TimeSpan> UntilReadyAsync(TimeSpan timeout, CancellationToken ct) =>
+    public Task<TimeSpan> WaitUntilReadyAsync(TimeSpan timeout, CancellationToken ct) =>
         Eventually.HoldsAsync(
             async token =>
-                await NodesAsync(token) is { } nodes
+                await GetNodesAsync(token) is { } nodes
                 && nodes.Count == _nodes
                 && nodes.All(n => n.Value == NodeState.Ready),
             timeout,
-            () => StoryAsync($"all {_nodes} nodes are ready"),
+            () => FormatDiagnosticsAsync($"all {_nodes} nodes are ready"),
             ct
         );
 
     /// <returns>Node states by name, or null if the server does not respond.</returns>
-    public async Task<IReadOnlyDictionary<string, NodeState>?> NodesAsync(CancellationToken ct)
+    public async Task<IReadOnlyDictionary<string, NodeState>?> GetNodesAsync(CancellationToken ct)
     {
         try
         {
-            return (await Server.Api.NodesAsync(ct)).Items.ToDictionary(n => n.Name, n => n.State);
+            return (await Server.Api.GetNodesAsync(ct)).Items.ToDictionary(n => n.Name, n => n.State);
         }
         catch (HttpRequestException)
         {
@@ -89,24 +89,24 @@ internal sealed class LabCluster : IAsyncDisposable
     public IReadOnlyList<ClusterContainer> Running() => [.. Lab.Machines.SelectMany(m => m.Engine.Running())];
 
     /// <summary>Collects diagnostics from the whole cluster for a failure message.</summary>
-    public async Task<string> StoryAsync(string claim)
+    public async Task<string> FormatDiagnosticsAsync(string claim)
     {
         using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(10));
         List<string> story = [claim, $"(told at {TimeProvider.System.GetUtcNow():HH:mm:ss.fff})", "--- nodes"];
-        story.AddRange((await NodesAsync(timeoutCts.Token))?.Select(n => $"{n.Key} {n.Value}") ?? ["(no answer)"]);
+        story.AddRange((await GetNodesAsync(timeoutCts.Token))?.Select(n => $"{n.Key} {n.Value}") ?? ["(no answer)"]);
         foreach (var machine in Lab.Machines)
             story.AddRange([$"--- running on {machine.Name}", .. machine.Engine.Running().Select(c => c.Name)]);
         try
         {
             story.Add("--- events of nodes");
             story.AddRange(
-                (await Server.Api.NodeEventsAsync(timeoutCts.Token)).Select(e =>
+                (await Server.Api.GetNodeEventsAsync(timeoutCts.Token)).Select(e =>
                     $"{e.Event.At:HH:mm:ss} {e.Event.Message}"
                 )
             );
             story.Add("--- tasks");
             story.AddRange(
-                (await Server.Api.TasksAsync(null, all: true, timeoutCts.Token)).Select(t =>
+                (await Server.Api.GetTasksAsync(null, all: true, timeoutCts.Token)).Select(t =>
                     $"{t.Name} {t.Id} on {t.Node} desired {t.Desired} {t.State} at {t.Observed.At:HH:mm:ss} {t.Observed.Message}"
                 )
             );
@@ -123,13 +123,13 @@ internal sealed class LabCluster : IAsyncDisposable
     }
 
     /// <summary>Runs a command as an administrator of the cluster.</summary>
-    public Task<CommandOutcome> GantryAsync(CancellationToken ct, params string[] args) =>
+    public Task<CommandOutcome> RunGantryAsync(CancellationToken ct, params string[] args) =>
         new GantryCommand(_home.FullName).RunAsync(ct, ["--host", $"unix://{Server.SocketPath}", .. args]);
 
     /// <summary>A new token that lets machines join.</summary>
-    public async Task<string> TokenAsync(int uses, CancellationToken ct)
+    public async Task<string> CreateTokenAsync(int uses, CancellationToken ct)
     {
-        var created = await GantryAsync(
+        var created = await RunGantryAsync(
             ct,
             "node",
             "token",
@@ -145,7 +145,7 @@ internal sealed class LabCluster : IAsyncDisposable
     // system for a worker's secrets only if it was mounted before they started.
     public async Task MountSecretFoldersAsync(CancellationToken ct)
     {
-        foreach (var node in (await Server.Api.NodesAsync(ct)).Items)
+        foreach (var node in (await Server.Api.GetNodesAsync(ct)).Items)
         {
             var folder = Directory.CreateDirectory(TaskSecretFiles.GetFolder(node.Id)).FullName;
             _secretFolders.Add(folder);
@@ -159,7 +159,7 @@ internal sealed class LabCluster : IAsyncDisposable
                 await machine.BootEngineAsync(ct);
             })
         );
-        await UntilReadyAsync(3 * Eventually.WaitTimeout, ct);
+        await WaitUntilReadyAsync(3 * Eventually.WaitTimeout, ct);
     }
 
     public async ValueTask DisposeAsync()
@@ -197,7 +197,7 @@ internal sealed class LabCluster : IAsyncDisposable
         var machines = Lab.Machines.Skip(1).Take(_nodes - 1).ToList();
 
         // Use one token per worker, as provisioning tools do, so that the joins do not update a shared object.
-        var tokens = await Task.WhenAll(machines.Select(_ => TokenAsync(uses: 1, ct)));
+        var tokens = await Task.WhenAll(machines.Select(_ => CreateTokenAsync(uses: 1, ct)));
         _workers.AddRange(
             machines.Zip(tokens, (m, token) =>
                 new WorkerProcess(m, new Uri($"https://{ServerMachine.Address}:{Port}"), token)

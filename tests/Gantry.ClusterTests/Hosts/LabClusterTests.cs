@@ -10,14 +10,14 @@ public sealed class LabClusterTests
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await LabCluster.StartAsync(workers: 0, ct);
-        var stack = RandomStack.Named("power");
+        var stack = RandomStack.CreateName("power");
         await cluster.Server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 3), ct);
         var before = cluster.Running();
         Assert.Equal(await IdsAsync(cluster, stack, ct), before.Select(c => c.Id).Order(StringComparer.Ordinal));
         await using var sampler = new InvariantSampler(
             _ => Task.FromResult(cluster.Running()),
             _ => Task.FromResult<IReadOnlyList<string>>([]),
-            async token => cluster.Server.HasExited ? null : (await cluster.Server.TrySystemAsync(token))?.Revision
+            async token => cluster.Server.HasExited ? null : (await cluster.Server.TryGetStatusAsync(token))?.Revision
         );
 
         await cluster.ServerMachine.PowerOffAsync(ct);
@@ -26,7 +26,7 @@ public sealed class LabClusterTests
         await cluster.ServerMachine.PowerOnAsync(ct);
         await cluster.Server.StartAgainAsync(ct);
 
-        await cluster.Server.UntilAsync(
+        await cluster.Server.WaitUntilAsync(
             async token => cluster.Running() is { Count: 3 } && await cluster.Server.IsInServiceAsync(stack, token),
             Eventually.WaitTimeout,
             "all three run again",
@@ -37,5 +37,5 @@ public sealed class LabClusterTests
     }
 
     private static async Task<IReadOnlyList<string>> IdsAsync(LabCluster cluster, string stack, CancellationToken ct) =>
-        [.. (await cluster.Server.Cluster.RunningAsync(stack, ct)).Select(c => c.Id).Order(StringComparer.Ordinal)];
+        [.. (await cluster.Server.Cluster.GetRunningAsync(stack, ct)).Select(c => c.Id).Order(StringComparer.Ordinal)];
 }

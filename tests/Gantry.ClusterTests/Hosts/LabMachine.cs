@@ -87,7 +87,7 @@ internal sealed class LabMachine : IAsyncDisposable
     }
 
     /// <summary>Reverts all faults: a cut link, packet rules, a frozen or killed engine, or a power-off.</summary>
-    public async Task MendAsync(CancellationToken ct)
+    public async Task RepairAsync(CancellationToken ct)
     {
         if (!_isOn)
         {

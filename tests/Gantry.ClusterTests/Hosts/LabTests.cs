@@ -20,7 +20,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
     public async ValueTask InitializeAsync()
     {
         foreach (var machine in lab.Machines)
-            await machine.MendAsync(TestContext.Current.CancellationToken);
+            await machine.RepairAsync(TestContext.Current.CancellationToken);
     }
 
     public ValueTask DisposeAsync() => ValueTask.CompletedTask;
@@ -222,7 +222,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
         Assert.Equal(before, HostTraces.All());
     }
 
-    private static EngineScope Scope(LabMachine machine) => new(machine.Engine.Engine, RandomStack.Named("lab"));
+    private static EngineScope Scope(LabMachine machine) => new(machine.Engine.Engine, RandomStack.CreateName("lab"));
 
     /// <returns>The ID of a container that is labelled as a Gantry task.</returns>
     private static Task<string> RunAsync(EngineScope scope, CancellationToken ct)

@@ -85,13 +85,13 @@ public sealed class MeshTests
     {
         await using var cluster = await LabCluster.StartAsync(workers: 2, Ct);
         var machines = cluster.Lab.Machines;
-        var (shop, stranger) = (RandomStack.Named("shop"), RandomStack.Named("stranger"));
+        var (shop, stranger) = (RandomStack.CreateName("shop"), RandomStack.CreateName("stranger"));
         await cluster.Server.DeployAndWaitAsync(shop, Shop, Ct);
         await cluster.Server.DeployAndWaitAsync(stranger, Stranger, Ct);
         await cluster.Lab.Switch.RecordAsync(Ct);
 
         await CheckAsync(shop, Port);
-        var own = RandomStack.Named("own");
+        var own = RandomStack.CreateName("own");
         await cluster.Server.DeployAndWaitAsync(
             own,
             Shop.Replace("8080:8080", $"{OtherPort}:8080", StringComparison.Ordinal)
@@ -133,18 +133,18 @@ public sealed class MeshTests
                     StringComparison.Ordinal
                 ),
             Eventually.WaitTimeout,
-            () => cluster.StoryAsync("the table is back"),
+            () => cluster.FormatDiagnosticsAsync("the table is back"),
             Ct
         );
         await Eventually.HoldsAsync(
             async ct =>
-                (await cluster.GantryAsync(ct, "network", "check")).ExitCode == 0
-                && (await cluster.GantryAsync(ct, "events")).Output.Contains(
+                (await cluster.RunGantryAsync(ct, "network", "check")).ExitCode == 0
+                && (await cluster.RunGantryAsync(ct, "events")).Output.Contains(
                     "node.rules_repaired",
                     StringComparison.Ordinal
                 ),
             Eventually.WaitTimeout,
-            () => cluster.StoryAsync("the packet rules are repaired"),
+            () => cluster.FormatDiagnosticsAsync("the packet rules are repaired"),
             Ct
         );
 
@@ -160,13 +160,13 @@ public sealed class MeshTests
         await Eventually.HoldsAsync(
             async ct => await machines[1].Network.RunAsync(ct, "sh", "-c", $"wg show {MeshLink} peers | wc -l") == "2",
             Eventually.WaitTimeout,
-            () => cluster.StoryAsync("the mesh is repaired"),
+            () => cluster.FormatDiagnosticsAsync("the mesh is repaired"),
             Ct
         );
         await Eventually.HoldsAsync(
             async _ => await RepairsAsync() > events,
             Eventually.WaitTimeout,
-            () => cluster.StoryAsync("an event tells of the repair"),
+            () => cluster.FormatDiagnosticsAsync("an event tells of the repair"),
             Ct
         );
 
@@ -179,13 +179,13 @@ public sealed class MeshTests
         await Eventually.HoldsAsync(
             async ct => (await GetAddressesAsync(machines[1], shop, "web")).Count == machines.Count,
             Eventually.WaitTimeout,
-            () => cluster.StoryAsync("the name resolves to all replicas"),
+            () => cluster.FormatDiagnosticsAsync("the name resolves to all replicas"),
             Ct
         );
-        await cluster.Server.DeployAndWaitAsync(RandomStack.Named("peers"), Peers, Ct);
+        await cluster.Server.DeployAndWaitAsync(RandomStack.CreateName("peers"), Peers, Ct);
 
         async Task<int> RepairsAsync() =>
-            (await cluster.GantryAsync(Ct, "events")).Output.Split("node.rules_repaired").Length;
+            (await cluster.RunGantryAsync(Ct, "events")).Output.Split("node.rules_repaired").Length;
 
         async Task CheckAsync(string stack, int port)
         {
@@ -238,7 +238,7 @@ public sealed class MeshTests
     public async Task A_machine_that_gets_another_address_is_reached_there()
     {
         await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);
-        var (worker, first, stack) = (cluster.Workers[0], cluster.ServerMachine, RandomStack.Named("moved"));
+        var (worker, first, stack) = (cluster.Workers[0], cluster.ServerMachine, RandomStack.CreateName("moved"));
         await worker.KillAsync(Ct);
         worker.DetectsAddress = true;
         worker.StartAgain();
@@ -253,15 +253,15 @@ public sealed class MeshTests
         );
 
         await Eventually.HoldsAsync(
-            async ct => (await cluster.Server.Api.NodesAsync(ct)).Items.Any(n => n.Address == moved),
+            async ct => (await cluster.Server.Api.GetNodesAsync(ct)).Items.Any(n => n.Address == moved),
             Eventually.WaitTimeout,
-            () => cluster.StoryAsync($"a node has the address {moved}"),
+            () => cluster.FormatDiagnosticsAsync($"a node has the address {moved}"),
             Ct
         );
         await Eventually.HoldsAsync(
             AreAllReachedAsync,
             Eventually.WaitTimeout,
-            () => cluster.StoryAsync("both replicas answer"),
+            () => cluster.FormatDiagnosticsAsync("both replicas answer"),
             Ct
         );
 
@@ -274,7 +274,7 @@ public sealed class MeshTests
     public async Task A_machine_behind_nat_with_a_narrow_path_stays_reachable_while_its_peers_change()
     {
         await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);
-        var (first, behind, stack) = (cluster.ServerMachine, cluster.Lab.Machines[1], RandomStack.Named("nat"));
+        var (first, behind, stack) = (cluster.ServerMachine, cluster.Lab.Machines[1], RandomStack.CreateName("nat"));
         await behind.Network.RunAsync(
             Ct,
             "nft",
@@ -292,12 +292,12 @@ public sealed class MeshTests
             async _ =>
                 addresses.SequenceEqual(await Task.WhenAll(addresses.Select(a => RequestAsync(behind, stack, a)))),
             Eventually.WaitTimeout,
-            () => cluster.StoryAsync("both replicas answer"),
+            () => cluster.FormatDiagnosticsAsync("both replicas answer"),
             Ct
         );
 
         // A subnet of its own gives each node further addresses, which the other one has to allow.
-        await cluster.Server.DeployAndWaitAsync(RandomStack.Named("own"), $"{Stranger}\n{WithSubnet}", Ct);
+        await cluster.Server.DeployAndWaitAsync(RandomStack.CreateName("own"), $"{Stranger}\n{WithSubnet}", Ct);
 
         Assert.Contains(
             $"{behind.Address}:40000",
@@ -306,14 +306,15 @@ public sealed class MeshTests
         );
         await Eventually.HoldsAsync(
             async ct =>
-                (await cluster.GantryAsync(ct, "network", "mesh"))
+                (await cluster.RunGantryAsync(ct, "network", "mesh"))
                     .Output.Split('\n')
                     .Any(l =>
                         l.Contains($"{behind.Address}:40000", StringComparison.Ordinal)
                         && l.Contains("1320", StringComparison.Ordinal)
                     ),
             Eventually.WaitTimeout,
-            () => cluster.StoryAsync("the mesh has the endpoint behind the router, and the MTU of the path"),
+            () =>
+                cluster.FormatDiagnosticsAsync("the mesh has the endpoint behind the router, and the MTU of the path"),
             Ct
         );
 
@@ -343,7 +344,7 @@ public sealed class MeshTests
         var client = (
             await ShellAsync(first, stack, "ip -o -4 address show scope global | awk -F'[ /]+' '{ print $4 }'")
         ).Split('\n');
-        var log = (await cluster.GantryAsync(Ct, "logs", $"{stack}_web")).Expect(0).Errors.Split('\n');
+        var log = (await cluster.RunGantryAsync(Ct, "logs", $"{stack}_web")).Expect(0).Errors.Split('\n');
         var requests = log.Where(l => l.Contains("/bin/busybox", StringComparison.Ordinal)).ToList();
         Assert.Equal(2, requests.Count);
         Assert.All(requests, request =>
@@ -358,7 +359,7 @@ public sealed class MeshTests
             .Lab.Machines.SelectMany(m => m.Engine.Running(), (m, c) => (m.Engine, c))
             .Single(entry => entry.c.Name.StartsWith($"{stack}-fixed", StringComparison.Ordinal));
         using var server = NetworkNamespace.Open(
-            $"/proc/{await engine.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", container.Id)}/ns/net",
+            $"/proc/{await engine.RunDockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", container.Id)}/ns/net",
             SocketType.Dgram,
             ProtocolType.Udp
         );
@@ -434,6 +435,6 @@ public sealed class MeshTests
         var client = machine
             .Engine.Running()
             .Single(c => c.Name.StartsWith($"{stack}-client", StringComparison.Ordinal));
-        return await machine.Engine.DockerAsync(Ct, "exec", client.Name, "sh", "-c", $"{script} || true");
+        return await machine.Engine.RunDockerAsync(Ct, "exec", client.Name, "sh", "-c", $"{script} || true");
     }
 }

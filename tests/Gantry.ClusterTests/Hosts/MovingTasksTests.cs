@@ -47,7 +47,7 @@ public sealed class MovingTasksTests
     /// A hundred partitions with <c>./dev test-long</c>, otherwise one. Each lasts long enough for the isolated tasks
     /// to be replaced.
     /// </summary>
-    private static readonly (int Times, TimeSpan Each) Partitions = LongRun.IsAsked
+    private static readonly (int Times, TimeSpan Each) Partitions = LongRun.IsEnabled
         ? (100, TimeSpan.FromSeconds(30))
         : (1, TimeSpan.FromSeconds(8));
 
@@ -56,21 +56,21 @@ public sealed class MovingTasksTests
     {
         await using var cluster = await LabCluster.StartAsync(workers: 2, Ct);
         var machines = cluster.Lab.Machines;
-        var stack = RandomStack.Named("moving");
+        var stack = RandomStack.CreateName("moving");
         await cluster.Server.DeployAndWaitAsync(stack, Compose, Ct);
 
         var moved = Path.Combine(Path.GetTempPath(), stack);
         var clients = Clients(machines[2], stack, $"[ -e {moved} ]", "[ -e /moved ]");
         var load = await LoadAsync(machines[2], stack, moved);
-        await GantryAsync("service", "restart", $"{stack}_web");
-        await GantryAsync("node", "drain", machines[1].Name);
-        await GantryAsync("node", "uncordon", machines[1].Name);
+        await RunGantryAsync("service", "restart", $"{stack}_web");
+        await RunGantryAsync("node", "drain", machines[1].Name);
+        await RunGantryAsync("node", "uncordon", machines[1].Name);
         await ScaleAsync(cluster, stack, 6);
         await File.WriteAllTextAsync(moved, "", Ct);
-        await machines[2].Engine.DockerAsync(Ct, "exec", ClientOn(machines[2], stack), "touch", "/moved");
+        await machines[2].Engine.RunDockerAsync(Ct, "exec", ClientOn(machines[2], stack), "touch", "/moved");
         if (await Task.WhenAll(clients) is not ["", "", ""] and var failures)
             Assert.Fail(
-                await cluster.StoryAsync(
+                await cluster.FormatDiagnosticsAsync(
                     $"Lost by port, ingress and name, until {Uptime()}:\n{string.Join("\n--\n", failures)}"
                 )
             );
@@ -88,7 +88,7 @@ public sealed class MovingTasksTests
             .SelectMany(m => m.Engine.Running(), (m, c) => (m.Engine, c))
             .First(entry => entry.c.Slot.StartsWith($"{stack}_web", StringComparison.Ordinal));
         var process = int.Parse(
-            await host.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", killed.Id),
+            await host.RunDockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", killed.Id),
             CultureInfo.InvariantCulture
         );
         var throughIngress = Load(machines[2], [], machines[2].Address, moved, connections: 3 * Connections);
@@ -111,7 +111,7 @@ public sealed class MovingTasksTests
             double.Parse(l.Split(' ')[0], CultureInfo.InvariantCulture) > since + Noticed
         );
 
-        async Task GantryAsync(params string[] args) => (await cluster.GantryAsync(Ct, args)).Expect(0);
+        async Task RunGantryAsync(params string[] args) => (await cluster.RunGantryAsync(Ct, args)).Expect(0);
     }
 
     /// <param name="reports">The reports of wrk.</param>
@@ -169,7 +169,9 @@ public sealed class MovingTasksTests
     private static async Task AssertTasksWaitForARestartingWorkerAsync(LabCluster cluster, string stack)
     {
         var machine = cluster.Lab.Machines[2];
-        (await cluster.GantryAsync(Ct, "cluster", "update", "--suspect-after", "50s", "--down-after", "1m")).Expect(0);
+        (await cluster.RunGantryAsync(Ct, "cluster", "update", "--suspect-after", "50s", "--down-after", "1m")).Expect(
+            0
+        );
         await cluster.Workers[1].KillAsync(Ct);
         await ScaleAsync(cluster, stack, 3, "--detach");
 
@@ -186,11 +188,13 @@ public sealed class MovingTasksTests
         Assert.Equal("", lost);
         cluster.Workers[1].StartAgain();
         await ScaleAsync(cluster, stack, 4);
-        (await cluster.GantryAsync(Ct, "cluster", "update", "--suspect-after", "3s", "--down-after", "8s")).Expect(0);
+        (await cluster.RunGantryAsync(Ct, "cluster", "update", "--suspect-after", "3s", "--down-after", "8s")).Expect(
+            0
+        );
     }
 
     private static async Task ScaleAsync(LabCluster cluster, string stack, int replicas, params string[] options) =>
-        (await cluster.GantryAsync(Ct, ["service", "scale", $"{stack}_web={replicas}", .. options])).Expect(0);
+        (await cluster.RunGantryAsync(Ct, ["service", "scale", $"{stack}_web={replicas}", .. options])).Expect(0);
 
     private static async Task AssertPartitionIsOverSoonAsync(LabCluster cluster, string stack)
     {
@@ -205,7 +209,7 @@ public sealed class MovingTasksTests
         var lost = await Task.WhenAll(machines.Skip(1).SelectMany(machine => Clients(machine, stack, enough, enough)));
         Assert.True(
             lost.All(l => l.Length == 0),
-            await cluster.StoryAsync($"Healed at {since}: {string.Join('\n', lost)}")
+            await cluster.FormatDiagnosticsAsync($"Healed at {since}: {string.Join('\n', lost)}")
         );
     }
 
@@ -217,7 +221,7 @@ public sealed class MovingTasksTests
     private static async Task<List<Task<string>>> LoadAsync(LabMachine machine, string stack, string until)
     {
         var client = ClientOn(machine, stack);
-        var address = (await machine.Engine.DockerAsync(Ct, "exec", client, "nslookup", "-type=a", "web"))
+        var address = (await machine.Engine.RunDockerAsync(Ct, "exec", client, "nslookup", "-type=a", "web"))
             .Split(' ')[^1]
             .Trim();
         string[] inside =
@@ -225,7 +229,7 @@ public sealed class MovingTasksTests
             "nsenter",
             "-n",
             "-t",
-            await machine.Engine.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", client),
+            await machine.Engine.RunDockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", client),
         ];
         return
         [
@@ -270,7 +274,7 @@ public sealed class MovingTasksTests
                 "-c",
                 Asking($"busybox wget --header 'Host: moving.test' http://{machine.Address}/", isOver)
             ),
-            machine.Engine.DockerAsync(
+            machine.Engine.RunDockerAsync(
                 Ct,
                 "exec",
                 ClientOn(machine, stack),

@@ -24,7 +24,7 @@ public sealed class NodeAddressRangeTests
     public async Task Five_workers_that_join_at_once_reach_each_other_also_after_a_shared_range_is_repaired()
     {
         await using var cluster = await LabCluster.StartAsync(workers: 5, Ct);
-        await cluster.Server.DeployAndWaitAsync(RandomStack.Named("range"), Compose, Ct);
+        await cluster.Server.DeployAndWaitAsync(RandomStack.CreateName("range"), Compose, Ct);
         await WaitUntilAllReachEachOtherAsync(cluster);
         var before = cluster.Running();
 
@@ -32,7 +32,7 @@ public sealed class NodeAddressRangeTests
         await ShareRangeAsync(Path.Combine(cluster.Server.DataDirectory, "state.db"));
         await cluster.Server.StartAgainAsync(Ct);
 
-        await cluster.Server.UntilAsync(
+        await cluster.Server.WaitUntilAsync(
             _ => Task.FromResult(cluster.Running().Except(before).Any()),
             Eventually.WaitTimeout,
             "a task is replaced",
@@ -68,10 +68,10 @@ public sealed class NodeAddressRangeTests
             await Eventually.HoldsAsync(
                 async ct =>
                     machine.Engine.Running() is [var container]
-                    && (await cluster.GantryAsync(ct, "exec", container.TaskId, "sh", "-c", script)).Output.Trim()
+                    && (await cluster.RunGantryAsync(ct, "exec", container.TaskId, "sh", "-c", script)).Output.Trim()
                         == string.Join('\n', others),
                 2 * Eventually.WaitTimeout,
-                () => cluster.StoryAsync($"the container on {machine.Name} reaches all others"),
+                () => cluster.FormatDiagnosticsAsync($"the container on {machine.Name} reaches all others"),
                 Ct
             );
         }

@@ -12,11 +12,11 @@ internal sealed class OneShots : IDisposable
     private static readonly string[] Slots = ["1", "2", "3", "4"];
 
     // Chosen so that the tasks exit during the first fault, or during a later one in a long run.
-    private static readonly int Seconds = LongRun.IsAsked ? 45 : 15;
+    private static readonly int Seconds = LongRun.IsEnabled ? 45 : 15;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-once-");
 
-    public string Stack { get; } = RandomStack.Named("once");
+    public string Stack { get; } = RandomStack.CreateName("once");
 
     /// <summary>Returns when all have begun.</summary>
     public async Task StartAsync(ServerProcess server, CancellationToken ct)

@@ -192,7 +192,7 @@ public sealed class PageActionTests
         await GoneAsync(lines.GetByText("GET /products").First);
         await Button("Pause").ClickAsync();
         var (paused, written) = (await Page.GetByText("Paused at").InnerTextAsync(), await WrittenAsync(Ct));
-        await Server.UntilAsync(
+        await Server.WaitUntilAsync(
             async token => await WrittenAsync(token) > written + 3,
             Eventually.WaitTimeout,
             "more lines are written",
@@ -431,13 +431,13 @@ public sealed class PageActionTests
         await _browser.OpenAsync("");
         await Button("Roll back").ClickAsync();
 
-        await Server.UntilAsync(
+        await Server.WaitUntilAsync(
             token => Server.IsInServiceAsync("crashing", token),
             Eventually.WaitTimeout,
             "the version before runs",
             Ct
         );
-        (await _cluster.GantryAsync(Ct, "stack", "rm", "crashing", "--yes")).Expect(0);
+        (await _cluster.RunGantryAsync(Ct, "stack", "rm", "crashing", "--yes")).Expect(0);
     }
 
     private async Task RemoveStackAndVolumeAsync()
@@ -478,7 +478,7 @@ public sealed class PageActionTests
         await Button("Remove shop_data").ClickAsync();
         await ConfirmAsync("Remove volume and data", input: "shop_data");
         await Page.GetByText("No volume yet").WaitForAsync();
-        Assert.Empty(await Server.Cluster.ContainersAsync(Ct));
+        Assert.Empty(await Server.Cluster.GetContainersAsync(Ct));
     }
 
     private async Task ChangePasswordAsync()

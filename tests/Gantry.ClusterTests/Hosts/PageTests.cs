@@ -86,7 +86,7 @@ public sealed class PageTests
         await page.GetByText("Did you mean `ports`?").WaitForAsync();
         await page.Locator(".code-numbers .code-bad").WaitForAsync();
         await page.Locator(".yaml_key").GetByText("prots", new() { Exact = true }).WaitForAsync();
-        await browser.KeepPictureAsync("mistake");
+        await browser.SaveScreenshotAsync("mistake");
         Assert.True(await Button("Deploy").IsDisabledAsync());
         await page.GetByLabel("Compose file").FillAsync(Shop);
         await page.Locator(".plan-create")
@@ -110,7 +110,7 @@ public sealed class PageTests
         await page.GetByLabel("Compose file").FillAsync("services: {web: {deploy: {replicas: 7}}}");
         await Button("Deploy 1 change").WaitForAsync();
         await page.Locator(".plan li").Filter(new() { HasText = "3 → 7" }).WaitForAsync();
-        await browser.KeepPictureAsync("second-file");
+        await browser.SaveScreenshotAsync("second-file");
         await Button("Remove compose.override.yaml").ClickAsync();
         await page.GetByText("Nothing: this is what runs already.").WaitForAsync();
         await page.GetByLabel("Compose file")
@@ -199,12 +199,12 @@ public sealed class PageTests
 
         // The volume moves to m2, and leaves a stale copy behind.
         if (
-            (await cluster.GantryAsync(Ct, "service", "ps", "shop_db")).Output.Contains(
+            (await cluster.RunGantryAsync(Ct, "service", "ps", "shop_db")).Output.Contains(
                 " m2 ",
                 StringComparison.Ordinal
             )
         )
-            (await cluster.GantryAsync(Ct, "volume", "move", "shop_data", "--to", "m3")).Expect(0);
+            (await cluster.RunGantryAsync(Ct, "volume", "move", "shop_data", "--to", "m3")).Expect(0);
         await browser.OpenAsync("volumes");
         await page.GetByLabel("Move shop_data to").SelectOptionAsync("m2");
         await page.GetByRole(AriaRole.Dialog)
@@ -232,7 +232,7 @@ public sealed class PageTests
         await browser.OpenAsync("stacks/shop");
         foreach (var name in (string[])["shop_default", "shop_data"])
             await page.GetByRole(AriaRole.Link, new() { Name = name, Exact = true }).ScrollIntoViewIfNeededAsync();
-        await browser.KeepPictureAsync("busy-stack-end");
+        await browser.SaveScreenshotAsync("busy-stack-end");
 
         await InspectPagesAsync(
             "busy",
@@ -256,18 +256,18 @@ public sealed class PageTests
         );
 
         // A node with the only copy of a volume's data is not removed.
-        (await cluster.GantryAsync(Ct, "stack", "rm", "shop", "--volumes", "--yes")).Expect(0);
+        (await cluster.RunGantryAsync(Ct, "stack", "rm", "shop", "--volumes", "--yes")).Expect(0);
         await Eventually.HoldsAsync(
-            async ct => (await cluster.GantryAsync(ct, "node", "rm", "m2", "--dry-run")).ExitCode == 0,
+            async ct => (await cluster.RunGantryAsync(ct, "node", "rm", "m2", "--dry-run")).ExitCode == 0,
             Eventually.WaitTimeout,
-            () => cluster.StoryAsync("m2 holds nothing"),
+            () => cluster.FormatDiagnosticsAsync("m2 holds nothing"),
             Ct
         );
         await browser.OpenAsync("nodes/m2");
         await Button("Remove").ClickAsync();
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Remove" }).ClickAsync();
         await page.GetByText("m2 is removed.").WaitForAsync();
-        Assert.DoesNotContain((await cluster.Server.Api.NodesAsync(Ct)).Items, n => n.Name == "m2");
+        Assert.DoesNotContain((await cluster.Server.Api.GetNodesAsync(Ct)).Items, n => n.Name == "m2");
 
         // A node that fails is the first thing that the overview says.
         await cluster.Workers[1].KillAsync(Ct);
@@ -367,7 +367,7 @@ public sealed class PageTests
             await page.Locator(".output:focus").Filter(new() { HasText = detail }).WaitForAsync();
         }
 
-        await browser.KeepPictureAsync("busy-inspect");
+        await browser.SaveScreenshotAsync("busy-inspect");
         foreach (var path in (string[])["", "services/shop_web", "nodes/m1"])
         {
             await browser.OpenAsync(path);

@@ -48,7 +48,7 @@ public sealed class PageTroubleTests
         await page.GetByLabel("One-time code").ClearAsync();
         await page.GetByRole(AriaRole.Heading, new() { Name = "Create the first user" }).WaitForAsync();
         await page.GetByLabel("One-time code").FillAsync(printed.Split('=')[1]);
-        await browser.KeepPictureAsync("first-visit");
+        await browser.SaveScreenshotAsync("first-visit");
         await browser.CreateUserAsync();
         await cluster.Server.Api.DeployAsync("shop", Compose, Ct);
         await cluster.Server.DeployAndWaitAsync("registry", Registry, Ct);
@@ -77,13 +77,13 @@ public sealed class PageTroubleTests
         );
         await browser.OpenAsync($"deployments/{rejected.DeploymentId}");
         await page.GetByText(Markup).First.WaitForAsync();
-        (await cluster.GantryAsync(Ct, "stack", "rm", "pulled", "registry", "--yes")).Expect(0);
+        (await cluster.RunGantryAsync(Ct, "stack", "rm", "pulled", "registry", "--yes")).Expect(0);
 
         // Markup in a label, and in a token name, which also appears in an event.
-        (await cluster.GantryAsync(Ct, "node", "update", "m1", "--label-add", $"markup={Markup}")).Expect(0);
+        (await cluster.RunGantryAsync(Ct, "node", "update", "m1", "--label-add", $"markup={Markup}")).Expect(0);
         await browser.OpenAsync("nodes/m1");
         await page.GetByText($"markup={Markup}").First.WaitForAsync();
-        (await cluster.GantryAsync(Ct, "token", "create", Markup, "--user", "ana")).Expect(0);
+        (await cluster.RunGantryAsync(Ct, "token", "create", Markup, "--user", "ana")).Expect(0);
         foreach (var path in (string[])["settings?tab=tokens", "events"])
         {
             await browser.OpenAsync(path);
@@ -146,7 +146,7 @@ public sealed class PageTroubleTests
         await Button("Keep mine, and plan again").ClickAsync();
         await Button("Keep mine, and plan again").WaitForAsync(new() { State = WaitForSelectorState.Detached });
         Assert.Contains("sleep 3", await page.GetByLabel("Compose file").InputValueAsync(), StringComparison.Ordinal);
-        Assert.Equal(3, (await cluster.Server.Api.StacksAsync(Ct)).Items.Single(s => s.Name == "shop").Revision);
+        Assert.Equal(3, (await cluster.Server.Api.GetStacksAsync(Ct)).Items.Single(s => s.Name == "shop").Revision);
 
         // An open page reports a server outage, reconnects, and offers to reload after a server upgrade.
         await browser.OpenAsync("services/shop_web?tab=logs");

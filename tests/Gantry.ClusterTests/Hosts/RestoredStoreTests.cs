@@ -11,7 +11,7 @@ public sealed class RestoredStoreTests
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await LabCluster.StartAsync(workers: 1, ct);
-        var (server, worker, stack) = (cluster.Server, cluster.Workers[0].Machine, RandomStack.Named("restored"));
+        var (server, worker, stack) = (cluster.Server, cluster.Workers[0].Machine, RandomStack.CreateName("restored"));
         var copy = Path.Combine(server.Folder, "copy");
         await server.DeployAndWaitAsync(stack, Compose(1), ct);
         var seen = cluster.Running().Select(c => c.Id).ToHashSet();
@@ -26,7 +26,7 @@ public sealed class RestoredStoreTests
         Directory.Move(copy, server.DataDirectory);
         await server.StartAgainAsync(ct);
 
-        await server.UntilAsync(
+        await server.WaitUntilAsync(
             async token =>
                 cluster.Running() is [var only]
                 && !seen.Contains(only.Id)
@@ -35,7 +35,7 @@ public sealed class RestoredStoreTests
             "a new task has replaced the one that the copy takes for running",
             ct
         );
-        (await cluster.GantryAsync(ct, "stack", "rm", stack, "--yes")).Expect(0);
+        (await cluster.RunGantryAsync(ct, "stack", "rm", stack, "--yes")).Expect(0);
         Assert.Empty(cluster.Running());
 
         string Compose(int version) =>

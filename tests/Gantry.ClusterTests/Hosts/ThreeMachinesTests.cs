@@ -17,7 +17,7 @@ public sealed class ThreeMachinesTests
     {
         await using var cluster = await LabCluster.StartAsync(workers: 2, Ct);
         var machines = cluster.Lab.Machines;
-        var stack = RandomStack.Named("three");
+        var stack = RandomStack.CreateName("three");
 
         await cluster.Server.DeployAndWaitAsync(
             stack,
@@ -38,15 +38,15 @@ public sealed class ThreeMachinesTests
         await AssertPortAnswersAsync(from: machines[0], at: machines[1]);
 
         await machines[2].BootEngineAsync(Ct);
-        await cluster.UntilReadyAsync(Eventually.WaitTimeout, Ct);
+        await cluster.WaitUntilReadyAsync(Eventually.WaitTimeout, Ct);
         Assert.Equal(Scaled, cluster.Running().Count);
 
         Task<TimeSpan> UntilServedAsync(string claim, Func<bool> isPlaced) =>
             Eventually.HoldsAsync(
                 async ct =>
-                    isPlaced() && (await cluster.Server.Api.ServicesAsync(stack, ct)).Single().InService == Scaled,
+                    isPlaced() && (await cluster.Server.Api.GetServicesAsync(stack, ct)).Single().InService == Scaled,
                 Eventually.WaitTimeout,
-                () => cluster.StoryAsync(claim),
+                () => cluster.FormatDiagnosticsAsync(claim),
                 Ct
             );
     }

@@ -73,7 +73,7 @@ public sealed class ThreeNodesTourTests
         await NextAsync("m3 +Down", isSoon: true);
         await NextAsync(@"^(?=(?:[\s\S]*?m[12] +Running +Running){3})[\s\S]*m3 +Shutdown +Lost", isSoon: true);
         await Machines[2].HealAsync(Ct);
-        await _cluster.UntilReadyAsync(Eventually.WaitTimeout, Ct);
+        await _cluster.WaitUntilReadyAsync(Eventually.WaitTimeout, Ct);
         await NextAsync("m1 +m3 ", isSoon: true);
         await NextAsync("", isSoon: true);
         Assert.Empty(commands);
@@ -84,14 +84,15 @@ public sealed class ThreeNodesTourTests
             await Eventually.HoldsAsync(
                 async ct =>
                 {
-                    var outcome = await _cluster.GantryAsync(ct, words);
+                    var outcome = await _cluster.RunGantryAsync(ct, words);
                     message = outcome.Output + outcome.Errors;
                     var holds = outcome.ExitCode == 0 && Regex.IsMatch(message, expected);
                     Assert.True(holds || isSoon, $"gantry {string.Join(' ', words)}: {message}");
                     return holds;
                 },
                 TimeSpan.FromMinutes(2),
-                () => _cluster.StoryAsync($"gantry {string.Join(' ', words)} says {expected}, not {message}"),
+                () =>
+                    _cluster.FormatDiagnosticsAsync($"gantry {string.Join(' ', words)} says {expected}, not {message}"),
                 Ct
             );
         }
@@ -100,7 +101,7 @@ public sealed class ThreeNodesTourTests
     private async Task FollowSampleAsync()
     {
         (
-            await _cluster.GantryAsync(
+            await _cluster.RunGantryAsync(
                 Ct,
                 "deploy",
                 "-f",
@@ -121,7 +122,7 @@ public sealed class ThreeNodesTourTests
                     $"http://{machine.Address}:8083/cgi-bin/ask"
                 )
             );
-        (await _cluster.GantryAsync(Ct, "stack", "rm", "sample", "hello", "--yes")).Expect(0);
+        (await _cluster.RunGantryAsync(Ct, "stack", "rm", "sample", "hello", "--yes")).Expect(0);
     }
 
     /// <summary>The ACME server sends its challenge to a worker on which no task of the website runs.</summary>
@@ -142,26 +143,26 @@ public sealed class ThreeNodesTourTests
             "nsenter",
             "-n",
             "-t",
-            await Machines[2].Engine.DockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", client),
+            await Machines[2].Engine.RunDockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", client),
         ];
 
         // The server of a lab has its ingress on loopback, where only its own machine reaches it.
-        await UntilAnsweredAsync(Machines[0].Network.Enter, _cluster.Server.IngressTls.Authority);
+        await WaitUntilAnsweredAsync(Machines[0].Network.Enter, _cluster.Server.IngressTls.Authority);
         foreach (var worker in Machines.Skip(1))
-            await UntilAnsweredAsync(inside, $"{worker.Address}:443");
+            await WaitUntilAnsweredAsync(inside, $"{worker.Address}:443");
 
-        Assert.Single((await _cluster.GantryAsync(Ct, "events")).Output.Split('\n'), l =>
+        Assert.Single((await _cluster.RunGantryAsync(Ct, "events")).Output.Split('\n'), l =>
             l.Contains("certificate.issued", StringComparison.Ordinal)
         );
         foreach (var name in (string[])["web", "web.site", "web.site.gantry.internal", "tasks.web", "1.web", "2.web"])
             Assert.Equal(
                 "hello",
                 await Machines[2]
-                    .Engine.DockerAsync(Ct, "exec", client, "wget", "-q", "-O", "-", $"http://{name}:8080/")
+                    .Engine.RunDockerAsync(Ct, "exec", client, "wget", "-q", "-O", "-", $"http://{name}:8080/")
             );
-        (await _cluster.GantryAsync(Ct, "network", "check")).Expect(0);
+        (await _cluster.RunGantryAsync(Ct, "network", "check")).Expect(0);
 
-        Task UntilAnsweredAsync(IReadOnlyList<string> from, string ingress) =>
+        Task WaitUntilAnsweredAsync(IReadOnlyList<string> from, string ingress) =>
             Eventually.HoldsAsync(
                 async ct =>
                     (
@@ -184,7 +185,7 @@ public sealed class ThreeNodesTourTests
                         )
                     ).Output.Trim() == "hello",
                 TimeSpan.FromSeconds(90),
-                () => _cluster.StoryAsync($"{ingress} answers over HTTPS"),
+                () => _cluster.FormatDiagnosticsAsync($"{ingress} answers over HTTPS"),
                 Ct
             );
     }

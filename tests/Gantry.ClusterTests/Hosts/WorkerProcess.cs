@@ -45,8 +45,8 @@ internal sealed class WorkerProcess : IAsyncDisposable
     /// <summary>Starts it on the same data and does not wait.</summary>
     public void StartAgain() => Launch();
 
-    /// <inheritdoc cref="ServerProcess.StartToDie"/>
-    public void StartToDie(string failpoint)
+    /// <inheritdoc cref="ServerProcess.StartWithFailpoint"/>
+    public void StartWithFailpoint(string failpoint)
     {
         _failpoint = failpoint;
         Launch();

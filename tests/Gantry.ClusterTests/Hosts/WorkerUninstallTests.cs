@@ -24,12 +24,12 @@ public sealed class WorkerUninstallTests
         var worker = cluster.Workers[0];
         var machine = worker.Machine;
         var before = await StateAsync();
-        await cluster.Server.DeployAndWaitAsync(RandomStack.Named("web"), Web, ct);
+        await cluster.Server.DeployAndWaitAsync(RandomStack.CreateName("web"), Web, ct);
         Assert.NotEqual(before, await StateAsync());
 
         // Create the file manually, because lab engines do not see a worker's mounts.
         var files = TaskSecretFiles.GetFolder(
-            (await cluster.Server.Api.NodesAsync(ct)).Items.Single(n => n.Name == machine.Name).Id
+            (await cluster.Server.Api.GetNodesAsync(ct)).Items.Single(n => n.Name == machine.Name).Id
         );
         await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(files).FullName, "secret"), "clear", ct);
 
@@ -62,8 +62,8 @@ public sealed class WorkerUninstallTests
 
         async Task<string> StateAsync() =>
             string.Concat(
-                await machine.Engine.DockerAsync(ct, "ps", "-aq"),
-                await machine.Engine.DockerAsync(ct, "network", "ls", "-q", "--filter", "type=custom"),
+                await machine.Engine.RunDockerAsync(ct, "ps", "-aq"),
+                await machine.Engine.RunDockerAsync(ct, "network", "ls", "-q", "--filter", "type=custom"),
                 await machine.Network.RunAsync(ct, "sh", "-c", "nft list ruleset | grep -o 'gantry_.*' || true"),
                 await machine.Network.RunAsync(ct, "sh", "-c", "ip -br link | grep gantry || true")
             );

@@ -32,7 +32,7 @@ public sealed class ImageTransferTests : IAsyncLifetime
     {
         var image = await CommitAsync(Cluster.Lab.Machines[1], "one");
 
-        await Cluster.Server.DeployAndWaitAsync(RandomStack.Named("local"), OnePerNode, Ct);
+        await Cluster.Server.DeployAndWaitAsync(RandomStack.CreateName("local"), OnePerNode, Ct);
 
         Assert.Equal([image, image, image], await IdsAsync());
     }
@@ -43,7 +43,7 @@ public sealed class ImageTransferTests : IAsyncLifetime
         const int Megabytes = 20;
         const int Mbits = 32;
         var engine = Cluster.Lab.Machines[1].Engine;
-        await engine.DockerAsync(
+        await engine.RunDockerAsync(
             Ct,
             "run",
             "--name",
@@ -57,16 +57,16 @@ public sealed class ImageTransferTests : IAsyncLifetime
             "bs=1000000",
             $"count={Megabytes}"
         );
-        await engine.DockerAsync(Ct, "commit", "large", Image);
-        await engine.DockerAsync(Ct, "rm", "large");
+        await engine.RunDockerAsync(Ct, "commit", "large", Image);
+        await engine.RunDockerAsync(Ct, "rm", "large");
         Assert.Contains(
             $"at most {Mbits} Mbit/s",
-            (await Cluster.GantryAsync(Ct, "cluster", "update", "--image-rate", $"{Mbits}")).Expect(0).Output,
+            (await Cluster.RunGantryAsync(Ct, "cluster", "update", "--image-rate", $"{Mbits}")).Expect(0).Output,
             StringComparison.Ordinal
         );
         var startedAt = TimeProvider.System.GetTimestamp();
 
-        await Cluster.Server.DeployAndWaitAsync(RandomStack.Named("local"), OnePerNode, Ct);
+        await Cluster.Server.DeployAndWaitAsync(RandomStack.CreateName("local"), OnePerNode, Ct);
 
         Assert.InRange(
             TimeProvider.System.GetElapsedTime(startedAt).TotalSeconds,
@@ -99,7 +99,7 @@ public sealed class ImageTransferTests : IAsyncLifetime
             StringComparison.Ordinal
         );
         await DeployAsync(laptop);
-        Assert.Equal([first, first, first], await RunningAsync());
+        Assert.Equal([first, first, first], await GetRunningAsync());
 
         Assert.Contains("already up to date", await DeployAsync(laptop), StringComparison.Ordinal);
 
@@ -110,9 +110,9 @@ public sealed class ImageTransferTests : IAsyncLifetime
         );
         await File.WriteAllTextAsync(ComposeFile, $"{OnePerNode}\n    build: .\n", Ct);
         await DeployAsync(laptop, "--build");
-        var second = (await laptop.Engine.DockerAsync(Ct, "image", "inspect", "-f", "{{.Id}}", Image)).Trim();
+        var second = (await laptop.Engine.RunDockerAsync(Ct, "image", "inspect", "-f", "{{.Id}}", Image)).Trim();
         Assert.NotEqual(first, second);
-        Assert.Equal([second, second, second], await RunningAsync());
+        Assert.Equal([second, second, second], await GetRunningAsync());
     }
 
     [Fact]
@@ -124,7 +124,7 @@ public sealed class ImageTransferTests : IAsyncLifetime
         Assert.Equal(3, images.Distinct().Count());
 
         // One task first: its image is pinned by the time that the other nodes get theirs.
-        var stack = RandomStack.Named("local");
+        var stack = RandomStack.CreateName("local");
         await Cluster.Server.DeployAndWaitAsync(
             stack,
             OnePerNode.Replace("replicas: 3", "replicas: 1", StringComparison.Ordinal),
@@ -133,17 +133,17 @@ public sealed class ImageTransferTests : IAsyncLifetime
         await Cluster.Server.Api.ScaleAsync($"{stack}_web", 3, Ct);
         var (found, _) = await Eventually.FindAsync(
             async ct =>
-                await Cluster.Server.Api.TasksAsync(stack, all: true, ct) is var tasks
+                await Cluster.Server.Api.GetTasksAsync(stack, all: true, ct) is var tasks
                 && (tasks.Count(t => t.InService) == 3 || tasks.Any(HasFailed))
                     ? tasks
                     : null,
             Eventually.WaitTimeout,
-            () => Cluster.StoryAsync("three tasks are in service"),
+            () => Cluster.FormatDiagnosticsAsync("three tasks are in service"),
             Ct
         );
 
         Assert.Empty(found.Where(HasFailed).Select(t => t.Observed.Message));
-        Assert.Equal(images, await RunningAsync());
+        Assert.Equal(images, await GetRunningAsync());
 
         static bool HasFailed(TaskItem task) => task.State is "failed" or "rejected";
     }
@@ -152,20 +152,20 @@ public sealed class ImageTransferTests : IAsyncLifetime
     public async Task A_deployers_image_runs_on_all_nodes_but_gets_its_name_there_only_with_a_rule()
     {
         var laptop = Cluster.Lab.Machines[3];
-        var deployer = await Cluster.Server.DeployerAsync(Ct);
+        var deployer = await Cluster.Server.CreateDeployerAsync(Ct);
         deployer["DOCKER_HOST"] = $"unix://{laptop.Engine.SocketPath}";
         await File.WriteAllTextAsync(ComposeFile, OnePerNode, Ct);
         var own = await CommitAsync(laptop, "own");
 
         (await deployer.RunAsync(Ct, "deploy", "shop", "-f", ComposeFile, "--yes")).Expect(0);
-        Assert.Equal([own, own, own], await RunningAsync());
+        Assert.Equal([own, own, own], await GetRunningAsync());
         Assert.Contains(
             "already up to date",
             (await deployer.RunAsync(Ct, "deploy", "shop", "-f", ComposeFile, "--yes")).Expect(0).Output,
             StringComparison.Ordinal
         );
         foreach (var machine in Cluster.Lab.Machines.Take(3))
-            Assert.Empty(await machine.Engine.DockerAsync(Ct, "images", "-q", Image));
+            Assert.Empty(await machine.Engine.RunDockerAsync(Ct, "images", "-q", Image));
 
         var node = Cluster.Lab.Machines[1];
         var theirs = await CommitAsync(node, "theirs");
@@ -175,19 +175,21 @@ public sealed class ImageTransferTests : IAsyncLifetime
             StringComparison.Ordinal
         );
         Assert.Equal(theirs, await NamedAsync());
-        (await Cluster.GantryAsync(Ct, "user", "update", "ci", "--allow-add", "image.name=shop/web")).Expect(0);
+        (await Cluster.RunGantryAsync(Ct, "user", "update", "ci", "--allow-add", "image.name=shop/web")).Expect(0);
         Assert.Empty((await deployer.RunAsync(Ct, "image", "push", Image, "--node", node.Name)).Expect(0).Errors);
         Assert.Equal(own, await NamedAsync());
 
         async Task<string> NamedAsync() =>
-            (await node.Engine.DockerAsync(Ct, "image", "inspect", "-f", "{{.Id}}", Image)).Trim();
+            (await node.Engine.RunDockerAsync(Ct, "image", "inspect", "-f", "{{.Id}}", Image)).Trim();
     }
 
     /// <summary>Makes an image that only this machine has, and returns its id.</summary>
     private static async Task<string> CommitAsync(LabMachine machine, string label)
     {
-        var container = (await machine.Engine.DockerAsync(Ct, "create", "busybox:1.36", "true")).Trim();
-        return (await machine.Engine.DockerAsync(Ct, "commit", "-c", $"LABEL made={label}", container, Image)).Trim();
+        var container = (await machine.Engine.RunDockerAsync(Ct, "create", "busybox:1.36", "true")).Trim();
+        return (
+            await machine.Engine.RunDockerAsync(Ct, "commit", "-c", $"LABEL made={label}", container, Image)
+        ).Trim();
     }
 
     private Task<string> DeployAsync(LabMachine laptop, params string[] options) =>
@@ -206,16 +208,18 @@ public sealed class ImageTransferTests : IAsyncLifetime
         await Task.WhenAll(
             Cluster
                 .Lab.Machines.Take(3)
-                .Select(async m => (await m.Engine.DockerAsync(Ct, "image", "inspect", "-f", "{{.Id}}", Image)).Trim())
+                .Select(async m =>
+                    (await m.Engine.RunDockerAsync(Ct, "image", "inspect", "-f", "{{.Id}}", Image)).Trim()
+                )
         );
 
-    private async Task<string[]> RunningAsync() =>
+    private async Task<string[]> GetRunningAsync() =>
         await Task.WhenAll(
             Cluster
                 .Lab.Machines.Take(3)
                 .Select(async m =>
                     (
-                        await m.Engine.DockerAsync(
+                        await m.Engine.RunDockerAsync(
                             Ct,
                             "inspect",
                             "-f",

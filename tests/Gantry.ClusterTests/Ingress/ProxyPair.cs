@@ -38,9 +38,9 @@ public sealed class ProxyPair : IAsyncLifetime
         _client = new HttpMessageInvoker(handler);
     }
 
-    internal (int Http, int Https) Gantry { get; } = (Ports.Free(), Ports.Free());
+    internal (int Http, int Https) Gantry { get; } = (Ports.FindFree(), Ports.FindFree());
 
-    internal (int Http, int Https) Caddy { get; } = (Ports.Free(), Ports.Free());
+    internal (int Http, int Https) Caddy { get; } = (Ports.FindFree(), Ports.FindFree());
 
     internal string AccessLogPath => Path.Combine(_folder.FullName, "ingress-access.log");
 
@@ -74,7 +74,7 @@ public sealed class ProxyPair : IAsyncLifetime
             route with
             {
                 Hosts = [DeadHost],
-                Port = Ports.Free(),
+                Port = Ports.FindFree(),
             },
         ];
         var config = new IngressConfig([new IngressBackendService("test", "echo", routes, ["127.0.0.1"])])

@@ -24,14 +24,14 @@ public sealed class AcmeTests(LocalEngine engine) : IDisposable
     {
         var place = new ServerPlace(engine.Engine, engine.Address.SocketPath) { Variables = _acme.Variables };
         await using var server = await ServerProcess.StartAsync(place, Ct);
-        await server.UntilItsNodeIsReadyAsync(Ct);
+        await server.WaitForLocalNodeAsync(Ct);
         await _acme.StartAsync(isHttpOpen ? server.Ingress.Port : 1, isHttpOpen ? 1 : server.IngressTls.Port, Ct);
 
         var compose =
             "services: {web: {image: 'busybox:1.36', command: [sleep, '600'], x-gantry: {ingress: {host: app.example.com, port: 80, tls: auto}}}}";
-        await server.Api.DeployAsync(RandomStack.Named("acme"), compose, Ct);
+        await server.Api.DeployAsync(RandomStack.CreateName("acme"), compose, Ct);
 
-        await server.UntilAsync(
+        await server.WaitUntilAsync(
             async ct =>
                 (await RunAsync(server, "certificate", "ls", "-o", "json")).Contains(
                     "\"source\": \"acme\",\n      \"version\": 1",

@@ -20,7 +20,7 @@ public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedS
         """;
 
     private readonly DirectoryInfo _project = Directory.CreateTempSubdirectory("gt-bad-");
-    private readonly string _stack = RandomStack.Named("bad");
+    private readonly string _stack = RandomStack.CreateName("bad");
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -103,7 +103,7 @@ public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedS
         Assert.All([$"{_stack}_web.1{reason}", .. recorded], part =>
             Assert.Contains(part.Trim(), record, StringComparison.Ordinal)
         );
-        var container = Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct));
+        var container = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct));
         Assert.Contains("VERSION=v1", (await shared.Process.Cluster.InspectAsync(container.Id, Ct)).Config.Env ?? []);
     }
 
@@ -122,7 +122,7 @@ public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedS
         (await DeployAsync("-f", "new.yaml")).Expect(4);
 
         (await RunAsync("stack", "rollback", _stack, "1")).Expect(0);
-        Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct));
+        Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct));
     }
 
     private Task<CommandOutcome> DeployAsync(params string[] files) =>

@@ -7,7 +7,7 @@ namespace Gantry.ClusterTests.Operations;
 public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private readonly DirectoryInfo _project = Directory.CreateTempSubdirectory("gt-build-");
-    private readonly string _stack = RandomStack.Named("built");
+    private readonly string _stack = RandomStack.CreateName("built");
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -48,7 +48,7 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
         Assert.Contains("--build", rejected.Errors, StringComparison.Ordinal);
 
         (await DeployAsync("--build")).Expect(0);
-        var first = Assert.Single(await Server.Cluster.RunningAsync(_stack, Ct));
+        var first = Assert.Single(await Server.Cluster.GetRunningAsync(_stack, Ct));
         Assert.Equal("one ok", await PageAsync(first.Id));
 
         // A deploy without a build, or with an identical build, changes nothing.
@@ -61,7 +61,7 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
 
         await WriteAsync("app/page", "two");
         (await DeployAsync("--build")).Expect(0);
-        var second = Assert.Single(await Server.Cluster.RunningAsync(_stack, Ct));
+        var second = Assert.Single(await Server.Cluster.GetRunningAsync(_stack, Ct));
         Assert.NotEqual(first.Id, second.Id);
         Assert.Equal("two ok", await PageAsync(second.Id));
     }
@@ -73,7 +73,7 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
 
         (await DeployAsync()).Expect(0);
 
-        var container = Assert.Single(await Server.Cluster.RunningAsync(_stack, Ct));
+        var container = Assert.Single(await Server.Cluster.GetRunningAsync(_stack, Ct));
         Assert.Equal(
             "busybox:1.36",
             (await HostTool.RunAsync(Ct, "docker", "inspect", "-f", "{{.Config.Image}}", container.Id)).Trim()
@@ -90,7 +90,7 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
 
         Assert.Contains("missing", failed.Errors, StringComparison.Ordinal);
         Assert.Contains("Building the image of service 'web' failed", failed.Errors, StringComparison.Ordinal);
-        Assert.Empty(await Server.Cluster.RunningAsync(_stack, Ct));
+        Assert.Empty(await Server.Cluster.GetRunningAsync(_stack, Ct));
     }
 
     [Fact]
@@ -131,7 +131,7 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
 
         (await DeployAsync("--build")).Expect(0);
 
-        var containers = (await Server.Cluster.RunningAsync(_stack, Ct)).ToDictionary(c => c.Slot, c => c.Id);
+        var containers = (await Server.Cluster.GetRunningAsync(_stack, Ct)).ToDictionary(c => c.Slot, c => c.Id);
         Assert.Equal("one staged", await PageAsync(containers[$"{_stack}_staged.1"]));
         Assert.Equal("one inline", await PageAsync(containers[$"{_stack}_inline.1"]));
         foreach (var (service, tag) in new[] { ("staged", $"{_stack}:more"), ("inline", $"{_stack}/named:2") })
@@ -181,14 +181,14 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
         {
             Assert.Equal(
                 "s3cret told",
-                await PageAsync(Assert.Single(await Server.Cluster.RunningAsync(_stack, Ct)).Id)
+                await PageAsync(Assert.Single(await Server.Cluster.GetRunningAsync(_stack, Ct)).Id)
             );
             return;
         }
 
         Assert.Contains("buildx component is missing", deployed.Errors, StringComparison.Ordinal);
         Assert.Contains("Building the image of service 'web' failed", deployed.Errors, StringComparison.Ordinal);
-        Assert.Empty(await Server.Cluster.RunningAsync(_stack, Ct));
+        Assert.Empty(await Server.Cluster.GetRunningAsync(_stack, Ct));
     }
 
     private Task WriteComposeAsync(string? image) =>

@@ -17,10 +17,10 @@ public sealed class CaRotationTests
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await LabCluster.StartAsync(workers: 3, ct);
-        var stack = RandomStack.Named("rotated");
+        var stack = RandomStack.CreateName("rotated");
 
         // Let the offline node keep its tasks, because only certificates are under test.
-        (await GantryAsync(cluster, ct, "cluster", "update", "--down-after", "10m")).Expect(0);
+        (await RunGantryAsync(cluster, ct, "cluster", "update", "--down-after", "10m")).Expect(0);
         await cluster.Server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 8), ct);
         var (containers, first) = (Ids(cluster), (await CaAsync(cluster, ct)).Fingerprint);
         Assert.All(cluster.Lab.Machines, m => Assert.NotEmpty(m.Engine.Running()));
@@ -28,7 +28,7 @@ public sealed class CaRotationTests
         await away.CutAsync(ct);
         var lost = cluster.Workers.Skip(1).Select(Losses).ToList();
 
-        var waited = (await GantryAsync(cluster, ct, "ca", "rotate", "--timeout", "10s")).Expect(5);
+        var waited = (await RunGantryAsync(cluster, ct, "ca", "rotate", "--timeout", "10s")).Expect(5);
 
         Assert.Contains($"{away.Name}: ", waited.Errors, StringComparison.Ordinal);
         var under = await CaAsync(cluster, ct);
@@ -39,7 +39,7 @@ public sealed class CaRotationTests
 
         Assert.Equal(containers, Ids(cluster));
         Assert.Equal(lost, cluster.Workers.Skip(1).Select(Losses));
-        await cluster.UntilReadyAsync(Eventually.WaitTimeout, ct);
+        await cluster.WaitUntilReadyAsync(Eventually.WaitTimeout, ct);
 
         // The token of the first start stays in unit files, and names a CA that was removed.
         await cluster.Workers[1].KillAsync(ct);
@@ -48,10 +48,10 @@ public sealed class CaRotationTests
         await Eventually.HoldsAsync(
             _ => Task.FromResult(cluster.Workers[1].Log.Split(" connected to ").Length == 3),
             Eventually.WaitTimeout,
-            () => cluster.StoryAsync("the worker is back"),
+            () => cluster.FormatDiagnosticsAsync("the worker is back"),
             ct
         );
-        await cluster.UntilReadyAsync(Eventually.WaitTimeout, ct);
+        await cluster.WaitUntilReadyAsync(Eventually.WaitTimeout, ct);
         Assert.Equal(containers, Ids(cluster));
         Assert.False(cluster.Workers[1].HasExited, cluster.Workers[1].Log);
         Assert.Equal(reported, Losses(cluster.Workers[1]));
@@ -62,7 +62,7 @@ public sealed class CaRotationTests
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await LabCluster.StartAsync(workers: 1, ct);
-        var stack = RandomStack.Named("killed");
+        var stack = RandomStack.CreateName("killed");
         await cluster.Server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 2), ct);
         var containers = Ids(cluster);
 
@@ -80,13 +80,13 @@ public sealed class CaRotationTests
         {
             var before = (await CaAsync(cluster, ct)).Fingerprint;
             await cluster.Server.TerminateAsync(ct);
-            cluster.Server.StartToDie(step);
+            cluster.Server.StartWithFailpoint(step);
             await Eventually.HoldsAsync(
                 async token =>
                     cluster.Server.HasExited
-                    || (await GantryAsync(cluster, token, "ca", "rotate", "--detach")).ExitCode == 0,
+                    || (await RunGantryAsync(cluster, token, "ca", "rotate", "--detach")).ExitCode == 0,
                 Eventually.WaitTimeout,
-                () => cluster.StoryAsync($"{step}: the rotation begins"),
+                () => cluster.FormatDiagnosticsAsync($"{step}: the rotation begins"),
                 ct
             );
             await cluster.Server.ExitAsync(ct);
@@ -95,7 +95,7 @@ public sealed class CaRotationTests
             await UntilOverAsync(cluster, ct);
 
             Assert.True(before != (await CaAsync(cluster, ct)).Fingerprint, step);
-            await cluster.UntilReadyAsync(Eventually.WaitTimeout, ct);
+            await cluster.WaitUntilReadyAsync(Eventually.WaitTimeout, ct);
         }
 
         Assert.Equal(containers, Ids(cluster));
@@ -108,14 +108,18 @@ public sealed class CaRotationTests
         Eventually.HoldsAsync(
             async token => (await CaAsync(cluster, token)).Rotation is null,
             Eventually.WaitTimeout,
-            () => cluster.StoryAsync("the rotation is over"),
+            () => cluster.FormatDiagnosticsAsync("the rotation is over"),
             ct
         );
 
     private static async Task<CaItem> CaAsync(LabCluster cluster, CancellationToken ct) =>
         JsonSerializer.Deserialize(await cluster.Server.Api.GetTextAsync("/v1/ca", ct), ApiJsonContext.Default.CaItem)!;
 
-    private static Task<CommandOutcome> GantryAsync(LabCluster cluster, CancellationToken ct, params string[] line) =>
+    private static Task<CommandOutcome> RunGantryAsync(
+        LabCluster cluster,
+        CancellationToken ct,
+        params string[] line
+    ) =>
         new GantryCommand(cluster.Server.Folder).RunAsync(
             ct,
             ["--host", $"unix://{cluster.Server.SocketPath}", .. line]

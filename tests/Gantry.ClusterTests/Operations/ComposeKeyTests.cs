@@ -14,7 +14,7 @@ public sealed class ComposeKeyTests(SharedServer shared) : IClassFixture<SharedS
     [Fact]
     public async Task What_a_probe_finds_decides_on_the_service_and_replaces_what_has_failed()
     {
-        var stack = RandomStack.Named("probed");
+        var stack = RandomStack.CreateName("probed");
         var compose = Composes.Shell(
             "mkdir -p /www; exec httpd -f -p 8080 -h /www",
             "stop_signal: SIGKILL",
@@ -23,10 +23,10 @@ public sealed class ComposeKeyTests(SharedServer shared) : IClassFixture<SharedS
 
         await _server.Api.DeployAsync(stack, compose, Ct);
         var first = await _server.TaskAsync(stack, t => t.Observed.HealthOutput is not null, Ct);
-        Assert.False(first.InService, await _server.StoryAsync("It fails and is in service."));
+        Assert.False(first.InService, await _server.FormatDiagnosticsAsync("It fails and is in service."));
 
         await RunInsideAsync(stack, "mkdir -p /www && touch /www/ok");
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             token => _server.IsInServiceAsync(stack, token),
             Eventually.WaitTimeout,
             "a probe that passes brings it into service",
@@ -41,7 +41,7 @@ public sealed class ComposeKeyTests(SharedServer shared) : IClassFixture<SharedS
         Assert.Equal((first.Slot, false), (second.Slot, second.InService));
 
         await RunInsideAsync(stack, "mkdir -p /www && touch /www/ok");
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             token => _server.IsInServiceAsync(stack, token),
             Eventually.WaitTimeout,
             "its successor comes into service",
@@ -52,15 +52,15 @@ public sealed class ComposeKeyTests(SharedServer shared) : IClassFixture<SharedS
     [Fact]
     public async Task A_global_service_has_one_task_on_the_node_and_one_successor_of_it()
     {
-        var stack = RandomStack.Named("global");
+        var stack = RandomStack.CreateName("global");
         await _server.DeployAndWaitAsync(
             stack,
             Composes.Shell("exec sleep 3600", "stop_signal: SIGKILL", "deploy: {mode: global}"),
             Ct
         );
 
-        var task = Assert.Single(await _server.Api.TasksAsync(stack, all: true, Ct));
-        var container = Assert.Single(await _server.Cluster.RunningAsync(stack, Ct));
+        var task = Assert.Single(await _server.Api.GetTasksAsync(stack, all: true, Ct));
+        var container = Assert.Single(await _server.Cluster.GetRunningAsync(stack, Ct));
         Assert.Equal((0, "here", true), (task.Slot, task.Node, task.InService));
         Assert.Equal(
             ($"{stack}_main.0", $"{task.Id}", $"{stack}-main.{task.Id.ToString()[..12]}"),
@@ -73,11 +73,11 @@ public sealed class ComposeKeyTests(SharedServer shared) : IClassFixture<SharedS
         Assert.Equal((0, "here"), (next.Slot, next.Node));
         Assert.Equal(
             [next.Id],
-            (await _server.Api.TasksAsync(stack, all: false, Ct))
+            (await _server.Api.GetTasksAsync(stack, all: false, Ct))
                 .Where(t => !t.Observed.State.IsTerminal())
                 .Select(t => t.Id)
         );
-        Assert.Equal($"{next.Id}", Assert.Single(await _server.Cluster.RunningAsync(stack, Ct)).TaskId);
+        Assert.Equal($"{next.Id}", Assert.Single(await _server.Cluster.GetRunningAsync(stack, Ct)).TaskId);
     }
 
     private async Task RunInsideAsync(string stack, string script) =>
@@ -85,7 +85,7 @@ public sealed class ComposeKeyTests(SharedServer shared) : IClassFixture<SharedS
             Ct,
             "docker",
             "exec",
-            Assert.Single(await _server.Cluster.RunningAsync(stack, Ct)).Id,
+            Assert.Single(await _server.Cluster.GetRunningAsync(stack, Ct)).Id,
             "sh",
             "-c",
             script

@@ -11,7 +11,7 @@ public sealed class DeployMessageTests(SharedServer shared) : IClassFixture<Shar
     {
         var ct = TestContext.Current.CancellationToken;
         const string Why = "new checkout, see ticket 4711";
-        var stack = RandomStack.Named("said");
+        var stack = RandomStack.CreateName("said");
         await File.WriteAllTextAsync(Path.Combine(_server.Folder, "compose.yaml"), Composes.Sleeper(), ct);
 
         (await RunAsync(ct, "deploy", stack, "--yes", "--message", Why)).Expect(0);
@@ -41,7 +41,7 @@ public sealed class DeployMessageTests(SharedServer shared) : IClassFixture<Shar
         await File.WriteAllTextAsync(Path.Combine(_server.Folder, "compose.yaml"), Composes.Sleeper(), ct);
 
         var rejected = (
-            await RunAsync(ct, "deploy", RandomStack.Named("book"), "--yes", "-m", new string('x', 1_001))
+            await RunAsync(ct, "deploy", RandomStack.CreateName("book"), "--yes", "-m", new string('x', 1_001))
         ).Expect(1);
 
         Assert.Contains("1001", rejected.Errors, StringComparison.Ordinal);

@@ -31,7 +31,7 @@ public sealed class DnsToolTests(SharedServer shared) : IClassFixture<SharedServ
     [Fact]
     public async Task Both_tools_agree_on_every_type_and_dnsmasq_says_the_same()
     {
-        var stack = RandomStack.Named("names");
+        var stack = RandomStack.CreateName("names");
         await File.WriteAllTextAsync(Path.Combine(_server.Folder, "compose.yaml"), Compose, Ct);
         (await RunAsync("deploy", stack, "--yes")).Expect(0);
         var container = (

@@ -11,14 +11,14 @@ public sealed class DrainTests(SharedServer shared) : IClassFixture<SharedServer
     public async Task A_drained_node_stops_its_tasks_which_wait_and_say_why_until_it_is_active_again()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("drained");
+        var stack = RandomStack.CreateName("drained");
         await _server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 2), ct);
-        var before = await _server.Cluster.RunningAsync(stack, ct);
+        var before = await _server.Cluster.GetRunningAsync(stack, ct);
 
         (await UpdateAsync("drain", ct)).Expect(0);
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             async token =>
-                (await _server.Api.TasksAsync(stack, all: false, token)) is { Count: > 0 } tasks
+                (await _server.Api.GetTasksAsync(stack, all: false, token)) is { Count: > 0 } tasks
                 && tasks.Count(t =>
                     t.State == "pending" && t.Observed.Message.Contains("drained", StringComparison.Ordinal)
                 ) == 2,
@@ -26,22 +26,22 @@ public sealed class DrainTests(SharedServer shared) : IClassFixture<SharedServer
             "both slots wait for a node that is not drained",
             ct
         );
-        await _server.UntilAsync(
-            async token => (await _server.Cluster.RunningAsync(stack, token)).Count == 0,
+        await _server.WaitUntilAsync(
+            async token => (await _server.Cluster.GetRunningAsync(stack, token)).Count == 0,
             Eventually.WaitTimeout,
             "no container runs",
             ct
         );
-        Assert.Equal(NodeAvailability.Drain, (await _server.Api.NodesAsync(ct)).Items.Single().Availability);
+        Assert.Equal(NodeAvailability.Drain, (await _server.Api.GetNodesAsync(ct)).Items.Single().Availability);
 
         (await UpdateAsync("active", ct)).Expect(0);
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             token => _server.IsInServiceAsync(stack, token),
             Eventually.WaitTimeout,
             "both slots are in service again",
             ct
         );
-        var after = await _server.Cluster.RunningAsync(stack, ct);
+        var after = await _server.Cluster.GetRunningAsync(stack, ct);
         Assert.Equal(before.Select(c => c.Slot), after.Select(c => c.Slot));
         Assert.Empty(after.Select(c => c.Id).Intersect(before.Select(c => c.Id)));
     }

@@ -13,7 +13,7 @@ public sealed class DriftTests(SharedServer shared) : IClassFixture<SharedServer
     [Fact]
     public async Task Changed_options_are_warned_of_until_what_they_ask_for_is_made()
     {
-        var stack = RandomStack.Named("drift");
+        var stack = RandomStack.CreateName("drift");
         await _server.Api.DeployAsync(stack, File("driver_opts: {com.docker.network.driver.mtu: '1400'}", "{}"), Ct);
         await WhenMadeAsync(stack);
 
@@ -84,8 +84,8 @@ public sealed class DriftTests(SharedServer shared) : IClassFixture<SharedServer
 
     // The worker reports the engine's objects with a heartbeat.
     private Task<TimeSpan> WhenMadeAsync(string stack) =>
-        _server.UntilAsync(
-            async token => (await _server.Cluster.RunningAsync(stack, token)).Count == 1,
+        _server.WaitUntilAsync(
+            async token => (await _server.Cluster.GetRunningAsync(stack, token)).Count == 1,
             Eventually.WaitTimeout,
             $"{stack} runs",
             Ct

@@ -13,7 +13,7 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
 {
     private const string Between = "@@@";
 
-    private readonly string _stack = RandomStack.Named("keys");
+    private readonly string _stack = RandomStack.CreateName("keys");
     private readonly Dictionary<EngineRow, string> _seen = [];
     private readonly Dictionary<string, string> _chosen = [];
     private ServerProcess? _server;
@@ -142,7 +142,7 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
     // Uses one docker call for all rows of a container, because the call overhead dominates.
     private async Task InspectAsync()
     {
-        var containers = (await Server.Cluster.RunningAsync(_stack, Ct))
+        var containers = (await Server.Cluster.GetRunningAsync(_stack, Ct))
             .Where(c => c.Slot.EndsWith(".1", StringComparison.Ordinal))
             .ToDictionary(c => c.Slot[(_stack.Length + 1)..^2], c => c.Id);
         foreach (

@@ -30,7 +30,7 @@ public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineK
     [Fact]
     public async Task What_the_engine_will_not_do_is_said_by_the_task_in_its_words()
     {
-        var name = RandomStack.Named("unable");
+        var name = RandomStack.CreateName("unable");
         var rows = RefusedRows.ByEngine.Where(r => EngineKeyStack.IsMet(r.Needs)).ToList();
         await stack.FileAsync(
             "unable.yaml",
@@ -60,7 +60,7 @@ public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineK
         );
         await stack.FileAsync("refused.yaml", stack.Format(RefusedRows.AtDeploy));
 
-        var rejected = await stack.RunAsync("deploy", RandomStack.Named("refused"), "-f", "refused.yaml", "--yes");
+        var rejected = await stack.RunAsync("deploy", RandomStack.CreateName("refused"), "-f", "refused.yaml", "--yes");
 
         Assert.NotEqual(0, rejected.ExitCode);
         Assert.All(RefusedRows.AtDeploy.Where(r => r.Until is null || spoken < Version.Parse(r.Until)), r =>

@@ -20,7 +20,7 @@ public sealed class EngineRefusalTests(SharedServer shared) : IClassFixture<Shar
     public async Task Who_asks_is_told_what_to_do_and_the_engines_words(string key, string words, string advice)
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("refused");
+        var stack = RandomStack.CreateName("refused");
         await File.WriteAllTextAsync(
             Path.Combine(_server.Folder, "compose.yaml"),
             Composes.Sleeper() + $"\n    restart: \"no\"\n    {key}\n",

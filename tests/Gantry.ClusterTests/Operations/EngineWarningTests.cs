@@ -14,7 +14,7 @@ public sealed class EngineWarningTests(SharedServer shared) : IClassFixture<Shar
     public async Task Who_deploys_is_told_once_and_finds_it_again_with_the_task_and_among_the_events()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("left");
+        var stack = RandomStack.CreateName("left");
         await File.WriteAllTextAsync(
             Path.Combine(_server.Folder, "compose.yaml"),
             Composes.Sleeper(replicas: 3) + "\n    blkio_config: {weight: 300}\n",
@@ -51,7 +51,7 @@ public sealed class EngineWarningTests(SharedServer shared) : IClassFixture<Shar
     public async Task A_volume_of_the_image_whose_data_no_task_would_find_again_is_named()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("volume");
+        var stack = RandomStack.CreateName("volume");
         await HostTool.RunAsync(ct, "docker", "create", "--name", stack, "busybox:1.36");
         await HostTool.RunAsync(ct, "docker", "commit", "--change", "VOLUME /var/db/data /kept", stack, $"{stack}:1");
         await HostTool.RunAsync(ct, "docker", "rm", stack);

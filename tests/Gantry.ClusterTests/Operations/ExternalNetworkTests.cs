@@ -9,7 +9,7 @@ namespace Gantry.ClusterTests.Operations;
 /// <summary>Names and published ports on networks that somebody else made.</summary>
 public sealed class ExternalNetworkTests(LocalEngine engine) : IAsyncDisposable
 {
-    private readonly string _network = RandomStack.Named("lan");
+    private readonly string _network = RandomStack.CreateName("lan");
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -17,42 +17,42 @@ public sealed class ExternalNetworkTests(LocalEngine engine) : IAsyncDisposable
     public async Task A_stack_on_an_external_network_has_names_and_a_published_port_also_after_the_server_was_killed()
     {
         await MakeAsync();
-        var stack = RandomStack.Named("ext");
-        var port = Ports.Free();
+        var stack = RandomStack.CreateName("ext");
+        var port = Ports.FindFree();
         await using var server = await ServerProcess.StartAsync(engine, Ct);
 
         await server.DeployAndWaitAsync(stack, OnNetwork(Composes.Web(port, replicas: 2), _network), Ct);
 
-        var asker = (await server.Cluster.RunningAsync(stack, Ct))[0];
-        await server.UntilAsync(
+        var asker = (await server.Cluster.GetRunningAsync(stack, Ct))[0];
+        await server.WaitUntilAsync(
             token => ResolvesAsync(asker.Id, token),
             Eventually.WaitTimeout,
             "the name 'web' resolves",
             Ct
         );
         await using var caller = new PortCaller(port);
-        await caller.UntilAnsweredAsync(4, Ct);
+        await caller.WaitUntilAnsweredAsync(4, Ct);
 
         await server.KillAsync(Ct);
         await server.StartAgainAsync(Ct);
 
-        await server.UntilAsync(
+        await server.WaitUntilAsync(
             token => ResolvesAsync(asker.Id, token),
             Eventually.WaitTimeout,
             "the name 'web' resolves after the restart",
             Ct
         );
-        await caller.UntilAnsweredAsync(20, Ct);
+        await caller.WaitUntilAnsweredAsync(20, Ct);
         Assert.True(
             caller.Failures.Count == 0,
-            await server.StoryAsync($"The published port failed: {string.Join("; ", caller.Failures)}")
+            await server.FormatDiagnosticsAsync($"The published port failed: {string.Join("; ", caller.Failures)}")
         );
     }
 
     [Fact]
     public async Task An_external_network_that_names_cannot_work_on_is_refused_by_name()
     {
-        var stack = RandomStack.Named("ext");
+        var stack = RandomStack.CreateName("ext");
         await using var server = await ServerProcess.StartAsync(engine, Ct);
 
         var ended = await server.DeployAndSeeAsync(stack, OnNetwork(Composes.Sleeper(), "none"), Ct);

@@ -22,5 +22,9 @@ public sealed class FirstLookupTests(SharedServer shared) : IClassFixture<Shared
 
     [Fact]
     public Task A_container_on_two_networks_finds_names_of_both_from_its_first_moment() =>
-        shared.Process.DeployAndWaitAsync(RandomStack.Named("first"), Compose, TestContext.Current.CancellationToken);
+        shared.Process.DeployAndWaitAsync(
+            RandomStack.CreateName("first"),
+            Compose,
+            TestContext.Current.CancellationToken
+        );
 }

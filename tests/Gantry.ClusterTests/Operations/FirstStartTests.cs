@@ -66,7 +66,7 @@ public sealed class FirstStartTests(LocalEngine engine)
 
         await using var server = await ServerProcess.StartAsync(Place with { Tracer = tracer }, ct);
 
-        await server.UntilItsNodeIsReadyAsync(ct);
+        await server.WaitForLocalNodeAsync(ct);
         Assert.Matches(@"sync\(\d+<[^>]*/node\.id", server.Log);
     }
 
@@ -96,7 +96,7 @@ public sealed class FirstStartTests(LocalEngine engine)
         await using var server = await ServerProcess.StartAsync(
             Place with
             {
-                ApiListen = $"0.0.0.0:{Ports.Free()}",
+                ApiListen = $"0.0.0.0:{Ports.FindFree()}",
                 Variables = new Dictionary<string, string> { ["GANTRY_TLS_SAN"] = "gantry.test, 127.0.0.2" },
             },
             ct
@@ -189,7 +189,7 @@ public sealed class FirstStartTests(LocalEngine engine)
                 "--api-listen",
                 $"127.0.0.1:{first.Https.Port}",
                 "--telemetry-listen",
-                $"127.0.0.1:{Ports.Free()}",
+                $"127.0.0.1:{Ports.FindFree()}",
                 "--dns-listen",
                 "off"
             )

@@ -10,7 +10,7 @@ public sealed class HandoverTests(SharedServer shared) : IClassFixture<SharedSer
     private const string Subnet = "10.198.74.0/24";
     private const string Address = "10.198.74.3";
 
-    private readonly string _stack = RandomStack.Named("handover");
+    private readonly string _stack = RandomStack.CreateName("handover");
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -18,12 +18,12 @@ public sealed class HandoverTests(SharedServer shared) : IClassFixture<SharedSer
 
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
-    public async ValueTask DisposeAsync() => await GantryAsync("stack", "rm", _stack, "--yes");
+    public async ValueTask DisposeAsync() => await RunGantryAsync("stack", "rm", _stack, "--yes");
 
     [Fact]
     public async Task Two_services_swap_their_ports()
     {
-        var (one, other) = (Ports.Free(), Ports.Free());
+        var (one, other) = (Ports.FindFree(), Ports.FindFree());
         await Server.DeployAndWaitAsync(_stack, Compose(one, other), Ct);
         await Server.DeployAndWaitAsync(_stack, Compose(other, one), Ct);
 
@@ -94,7 +94,7 @@ public sealed class HandoverTests(SharedServer shared) : IClassFixture<SharedSer
         await Server.DeployAndWaitAsync(_stack, Compose(service, network), Ct);
 
         Assert.Equal(Address, await GetAddressAsync(service));
-        Assert.DoesNotContain(await Server.Api.TasksAsync(_stack, all: true, Ct), task =>
+        Assert.DoesNotContain(await Server.Api.GetTasksAsync(_stack, all: true, Ct), task =>
             task.State is "failed" or "rejected"
         );
 
@@ -118,8 +118,8 @@ public sealed class HandoverTests(SharedServer shared) : IClassFixture<SharedSer
     }
 
     private async Task<string> GetAddressAsync(string service) =>
-        (await GantryAsync("exec", $"{_stack}_{service}", "hostname", "-i")).Expect(0).Output.Trim();
+        (await RunGantryAsync("exec", $"{_stack}_{service}", "hostname", "-i")).Expect(0).Output.Trim();
 
-    private Task<CommandOutcome> GantryAsync(params string[] args) =>
+    private Task<CommandOutcome> RunGantryAsync(params string[] args) =>
         new GantryCommand(Path.GetTempPath()).RunAsync(Ct, ["--host", $"unix://{Server.SocketPath}", .. args]);
 }

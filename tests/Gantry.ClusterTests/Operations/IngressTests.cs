@@ -17,7 +17,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     private const int Clients = 4;
 
     private readonly DirectoryInfo _project = Directory.CreateTempSubdirectory("gt-ingress-");
-    private readonly string _stack = RandomStack.Named("ingress");
+    private readonly string _stack = RandomStack.CreateName("ingress");
     private readonly HttpClient _http = new(
         new SocketsHttpHandler
         {
@@ -42,7 +42,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     public async Task A_killed_process_is_replaced_and_the_worker_is_not_needed_for_it()
     {
         (await DeployAsync("v1")).Expect(0);
-        await UntilAnsweredAsync("v1");
+        await WaitUntilAnsweredAsync("v1");
         var folder = await FolderAsync();
 
         await shared.Process.KillAsync(Ct);
@@ -57,20 +57,20 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     public async Task A_killed_keeper_is_replaced_while_the_connections_of_the_old_one_go_on()
     {
         (await DeployAsync("v1")).Expect(0);
-        await UntilAnsweredAsync("v1");
+        await WaitUntilAnsweredAsync("v1");
         var folder = await FolderAsync();
         var killed = folder.Keeper;
         var slow = GetAsync("/cgi-bin/slow");
 
         await HostTool.RunAsync(Ct, "kill", "-KILL", $"{killed}");
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             _ => Task.FromResult(folder.Keeper is { } next && next != killed),
             Eventually.WaitTimeout,
             "another keeper runs",
             Ct
         );
 
-        await UntilAnsweredAsync("v1");
+        await WaitUntilAnsweredAsync("v1");
         Assert.Equal("slow v1", await slow);
     }
 
@@ -78,7 +78,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     public async Task Ten_thousand_idle_and_slow_clients_keep_nobody_out()
     {
         (await DeployAsync("v1")).Expect(0);
-        await UntilAnsweredAsync("v1");
+        await WaitUntilAnsweredAsync("v1");
         var limit = (await File.ReadAllLinesAsync($"/proc/{GetProcess(await FolderAsync())}/limits", Ct))
             .First(l => l.StartsWith("Max open files", StringComparison.Ordinal))
             .Split(' ', StringSplitOptions.RemoveEmptyEntries);
@@ -109,7 +109,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     public async Task Neither_a_restart_of_the_worker_nor_an_upgrade_cuts_an_answer()
     {
         (await DeployAsync("v1")).Expect(0);
-        await UntilAnsweredAsync("v1");
+        await WaitUntilAnsweredAsync("v1");
         var folder = await FolderAsync();
         var old = GetProcess(folder);
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(shared.Process.Ingress, "/cgi-bin/held"))
@@ -127,14 +127,14 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         await shared.Process.TerminateAsync(Ct);
         await HostTool.RunAsync(Ct, "touch", GantryBinary.Path);
         await shared.Process.StartAgainAsync(Ct);
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             _ => Task.FromResult(GetProcess(folder) != old),
             Eventually.WaitTimeout,
             "another process answers",
             Ct
         );
         Assert.Equal("v1", await GetAsync("/"));
-        foreach (var container in await shared.Process.Cluster.RunningAsync(_stack, Ct))
+        foreach (var container in await shared.Process.Cluster.GetRunningAsync(_stack, Ct))
             await HostTool.RunAsync(Ct, "docker", "exec", container.Id, "touch", "/go");
 
         Assert.Equal("begun\nended\n", await held.Content.ReadAsStringAsync(Ct));
@@ -148,7 +148,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         await File.WriteAllTextAsync(Path.Combine(_project.FullName, "key.pem"), key, Ct);
         (await RunAsync("certificate", "create", _stack, "--cert", "cert.pem", "--key", "key.pem")).Expect(0);
         (await DeployAsync("v1", $"tls: {_stack}, plain_http: serve, health: {{path: /}}, ")).Expect(0);
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             async _ => await SecureClient.GetAsync(shared.Process, $"{_stack}.test", "/", bought, Ct) == "v1",
             Eventually.WaitTimeout,
             "HTTPS answers",
@@ -175,7 +175,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
 
         (await RunAsync("ingress", "pause", $"{_stack}_web")).Expect(0);
         var config = (await FolderAsync()).Config;
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             async ct =>
                 (await File.ReadAllTextAsync(config, ct)).Contains("\"isPaused\":true", StringComparison.Ordinal),
             Eventually.WaitTimeout,
@@ -193,7 +193,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         Assert.Equal("v1", await waiting);
 
         var log = Path.Combine(shared.Process.DataDirectory, "ingress-access.log");
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             async ct =>
                 File.Exists(log)
                 && (await File.ReadAllTextAsync(log, ct)).Contains($"{_stack}_web", StringComparison.Ordinal),
@@ -211,7 +211,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     public async Task No_request_is_lost_while_the_service_is_updated()
     {
         (await DeployAsync("v1")).Expect(0);
-        await UntilAnsweredAsync("v1");
+        await WaitUntilAnsweredAsync("v1");
         using var updated = CancellationTokenSource.CreateLinkedTokenSource(Ct);
         var clients = Enumerable
             .Range(0, Clients)
@@ -219,7 +219,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
             .ToList();
 
         (await DeployAsync("v2")).Expect(0);
-        await UntilAnsweredAsync("v2");
+        await WaitUntilAnsweredAsync("v2");
         await updated.CancelAsync();
 
         Assert.Equal(["v1", "v2"], (await Task.WhenAll(clients)).SelectMany(a => a).Distinct().Order());
@@ -229,11 +229,11 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     public async Task A_service_without_a_ready_task_is_named_at_once()
     {
         (await DeployAsync("v1")).Expect(0);
-        await UntilAnsweredAsync("v1");
+        await WaitUntilAnsweredAsync("v1");
 
         (await RunAsync("service", "scale", $"{_stack}_web=0")).Expect(0);
 
-        await UntilAnsweredAsync($"503: Service {_stack}_web has no ready task.");
+        await WaitUntilAnsweredAsync($"503: Service {_stack}_web has no ready task.");
         await UntilCountedAsync("gantry_ingress_failures_total");
     }
 
@@ -241,7 +241,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     public async Task A_long_answer_goes_on_while_routes_change()
     {
         (await DeployAsync("v1")).Expect(0);
-        await UntilAnsweredAsync("v1");
+        await WaitUntilAnsweredAsync("v1");
         var slow = GetAsync("/cgi-bin/slow");
 
         (await DeployAsync("v1", "path: /, ")).Expect(0);
@@ -254,12 +254,12 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     public async Task Https_has_a_certificate_of_the_cluster_and_plain_http_leads_there()
     {
         (await DeployAsync("v1", "tls: internal, ")).Expect(0);
-        await UntilAnsweredAsync(
+        await WaitUntilAnsweredAsync(
             $"308: {new Uri(shared.Process.IngressTls, "/").OriginalString.Replace("127.0.0.1", $"{_stack}.test", StringComparison.Ordinal)}"
         );
         var authority = (await RunAsync("certificate", "inspect", "internal-ca", "--pem")).Expect(0).Output;
 
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             async _ => await SecureClient.GetAsync(shared.Process, $"{_stack}.test", "/", authority, Ct) == "v1",
             Eventually.WaitTimeout,
             "HTTPS answers",
@@ -273,27 +273,27 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     {
         (await DeployAsync("v1", "tls: internal, ")).Expect(0);
         var authority = (await RunAsync("certificate", "inspect", "internal-ca", "--pem")).Expect(0).Output;
-        await UntilAsync(
+        await WaitUntilAsync(
             HttpVersion.Version20,
             $"v1 {(QuicConnection.IsSupported ? $"h3=\":{shared.Process.IngressTls.Port}\"" : "")}"
         );
         if (!QuicConnection.IsSupported)
             return;
 
-        await UntilAsync(HttpVersion.Version30, "v1 ");
+        await WaitUntilAsync(HttpVersion.Version30, "v1 ");
         var folder = await FolderAsync();
         var old = GetProcess(folder);
         await HostTool.RunAsync(Ct, "kill", "-HUP", $"{folder.Keeper}");
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             _ => Task.FromResult(!Directory.Exists($"/proc/{old}")),
             Eventually.WaitTimeout,
             "the old process has ended",
             Ct
         );
-        await UntilAsync(HttpVersion.Version30, "v1 ");
+        await WaitUntilAsync(HttpVersion.Version30, "v1 ");
 
-        Task UntilAsync(Version version, string expected) =>
-            shared.Process.UntilAsync(
+        Task WaitUntilAsync(Version version, string expected) =>
+            shared.Process.WaitUntilAsync(
                 async _ => await RequestAsync(version) == expected,
                 Eventually.WaitTimeout,
                 $"HTTP/{version} answers {expected}",
@@ -365,8 +365,8 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         }
     }
 
-    private Task<TimeSpan> UntilAnsweredAsync(string expected) =>
-        shared.Process.UntilAsync(
+    private Task<TimeSpan> WaitUntilAnsweredAsync(string expected) =>
+        shared.Process.WaitUntilAsync(
             async _ => await GetAsync("/") == expected,
             Eventually.WaitTimeout,
             $"the ingress answers {expected}",
@@ -374,7 +374,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         );
 
     private Task<TimeSpan> UntilCountedAsync(string metric) =>
-        shared.Process.UntilAsync(
+        shared.Process.WaitUntilAsync(
             async ct =>
                 (await _http.GetStringAsync(new Uri(shared.Process.Telemetry, "/metrics"), ct))
                     .Split('\n')
@@ -388,7 +388,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         );
 
     private async Task<IngressRuntimeFolder> FolderAsync() =>
-        new($"/run/gantry/ingress/{(await shared.Process.Api.NodesAsync(Ct)).Items[0].Id}");
+        new($"/run/gantry/ingress/{(await shared.Process.Api.GetNodesAsync(Ct)).Items[0].Id}");
 
     private static int GetProcess(IngressRuntimeFolder folder) =>
         int.Parse(

@@ -67,7 +67,7 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
         """;
 
     private readonly DirectoryInfo _project = Directory.CreateTempSubdirectory("gt-jobs-");
-    private readonly string _stack = RandomStack.Named("job");
+    private readonly string _stack = RandomStack.CreateName("job");
 
     private ServerProcess Server => shared.Process;
 
@@ -133,8 +133,8 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
         Assert.NotEqual(first, last);
 
         (await RunAsync("job", "run", "--detach", $"{_stack}_endless")).Expect(0);
-        await Server.UntilAsync(
-            async token => await Server.Cluster.RunningAsync(_stack, token) is [_],
+        await Server.WaitUntilAsync(
+            async token => await Server.Cluster.GetRunningAsync(_stack, token) is [_],
             Eventually.WaitTimeout,
             "the run has a container",
             Ct
@@ -157,10 +157,10 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
 
         (await RunAsync("cron", "trigger", $"{_stack}_tick")).Expect(0);
         (await RunAsync("cron", "trigger", $"{_stack}_tick")).Expect(0);
-        await Server.UntilAsync(
+        await Server.WaitUntilAsync(
             async token =>
                 (await HistoryAsync("cron", "tick")) is [{ Number: 2 }]
-                && (await Server.Cluster.ContainersAsync(token)).Count(c => c.Stack == _stack) == 1,
+                && (await Server.Cluster.GetContainersAsync(token)).Count(c => c.Stack == _stack) == 1,
             Eventually.WaitTimeout,
             "only the last run is kept, with its container",
             Ct
@@ -179,15 +179,15 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
             await Eventually.FindAsync(
                 async _ => (await HistoryAsync("job", job)).SingleOrDefault(r => r.HasFinished),
                 Eventually.WaitTimeout,
-                () => Server.StoryAsync($"the run of {job} has finished"),
+                () => Server.FormatDiagnosticsAsync($"the run of {job} has finished"),
                 Ct
             )
         ).Found;
 
     private Task<TimeSpan> UntilNothingRunsAsync(string job) =>
-        Server.UntilAsync(
+        Server.WaitUntilAsync(
             async token =>
-                (await Server.Cluster.RunningAsync(_stack, token)).All(c =>
+                (await Server.Cluster.GetRunningAsync(_stack, token)).All(c =>
                     !c.Slot.Contains(job, StringComparison.Ordinal)
                 ),
             Eventually.WaitTimeout,

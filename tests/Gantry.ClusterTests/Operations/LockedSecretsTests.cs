@@ -15,9 +15,9 @@ public sealed class LockedSecretsTests(LocalEngine engine)
     public async Task Containers_run_on_and_what_needs_secrets_waits_for_the_passphrase()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("locked");
+        var stack = RandomStack.CreateName("locked");
         await using var server = await ServerProcess.StartAsync(engine, ct);
-        await server.UntilItsNodeIsReadyAsync(ct);
+        await server.WaitForLocalNodeAsync(ct);
         await server.DeployAndWaitAsync(stack, Compose, ct);
         var passphrase = Path.Combine(server.Folder, "passphrase");
         await File.WriteAllTextAsync(passphrase, "open sesame\n", ct);
@@ -25,7 +25,7 @@ public sealed class LockedSecretsTests(LocalEngine engine)
         server.PassphraseFile = passphrase;
         await server.StartAgainAsync(ct);
         await server.TerminateAsync(ct);
-        var before = await server.Cluster.StartsAsync(stack, ct);
+        var before = await server.Cluster.GetStartTimesAsync(stack, ct);
 
         server.PassphraseFile = null;
         await server.StartAgainAsync(ct);
@@ -41,16 +41,16 @@ public sealed class LockedSecretsTests(LocalEngine engine)
             StringComparison.Ordinal
         );
         (await RunAsync(server, "", "service", "restart", $"{stack}_web", "--detach")).Expect(0);
-        await server.UntilAsync(
+        await server.WaitUntilAsync(
             async token =>
-                (await server.Api.TasksAsync(stack, all: false, token)).Any(t =>
+                (await server.Api.GetTasksAsync(stack, all: false, token)).Any(t =>
                     t.Observed.Message?.Contains("gantry unlock", StringComparison.Ordinal) is true
                 ),
             Eventually.WaitTimeout,
             "the new task waits for the passphrase",
             ct
         );
-        Assert.Equal(before, await server.Cluster.StartsAsync(stack, ct));
+        Assert.Equal(before, await server.Cluster.GetStartTimesAsync(stack, ct));
 
         Assert.Contains(
             "Wrong passphrase",
@@ -58,8 +58,8 @@ public sealed class LockedSecretsTests(LocalEngine engine)
             StringComparison.Ordinal
         );
         (await RunAsync(server, "open sesame", "unlock", "--passphrase-stdin")).Expect(0);
-        await server.UntilAsync(
-            async token => await server.Cluster.StartsAsync(stack, token) is [var now] && now != before[0],
+        await server.WaitUntilAsync(
+            async token => await server.Cluster.GetStartTimesAsync(stack, token) is [var now] && now != before[0],
             Eventually.WaitTimeout,
             "the new task runs",
             ct

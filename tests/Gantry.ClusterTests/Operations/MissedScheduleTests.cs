@@ -34,8 +34,8 @@ public sealed class MissedScheduleTests(LocalEngine engine)
     public async Task A_missed_run_is_made_up_for_or_skipped_or_replaces_an_earlier_one_and_jitter_is_as_announced()
     {
         await using var server = await ServerProcess.StartAsync(engine, Ct);
-        await server.UntilItsNodeIsReadyAsync(Ct);
-        var stack = RandomStack.Named("night");
+        await server.WaitForLocalNodeAsync(Ct);
+        var stack = RandomStack.CreateName("night");
         await server.DeployAndWaitAsync(stack, Compose, Ct);
         var announced = (await server.Api.JobAsync($"{stack}_spread", Ct)).NextRun!.Value;
         Assert.NotEqual(TimeSpan.Zero, announced.TimeOfDay);
@@ -50,13 +50,13 @@ public sealed class MissedScheduleTests(LocalEngine engine)
                 "--detach"
             )
         ).Expect(0);
-        await server.UntilAsync(
-            async token => await server.Cluster.RunningAsync(stack, token) is [_],
+        await server.WaitUntilAsync(
+            async token => await server.Cluster.GetRunningAsync(stack, token) is [_],
             Eventually.WaitTimeout,
             "a run by hand is under way",
             Ct
         );
-        var byHand = Assert.Single(await server.Cluster.RunningAsync(stack, Ct));
+        var byHand = Assert.Single(await server.Cluster.GetRunningAsync(stack, Ct));
         await server.TerminateAsync(Ct);
 
         // A day later: by then it has been noon, whatever the time is now.
@@ -67,9 +67,9 @@ public sealed class MissedScheduleTests(LocalEngine engine)
         Assert.Equal(JobRunState.Succeeded, (await RunAsync("late")).State);
         Assert.Equal(JobRunState.Skipped, (await RunAsync("never")).State);
         Assert.Equal(JobRunState.Cancelled, (await RunAsync("endless")).State);
-        await server.UntilAsync(
+        await server.WaitUntilAsync(
             async token =>
-                (await server.Cluster.RunningAsync(stack, token))
+                (await server.Cluster.GetRunningAsync(stack, token))
                     .Where(c => c.Slot.Contains("endless", StringComparison.Ordinal))
                     .ToList()
                     is [var scheduled]
@@ -85,11 +85,11 @@ public sealed class MissedScheduleTests(LocalEngine engine)
             (
                 await Eventually.FindAsync(
                     async token =>
-                        (await server.Api.RunsAsync($"{stack}_{service}", token)).FirstOrDefault(r =>
+                        (await server.Api.GetRunsAsync($"{stack}_{service}", token)).FirstOrDefault(r =>
                             r.HasFinished && which?.Invoke(r) is not false
                         ),
                     Eventually.WaitTimeout,
-                    () => server.StoryAsync($"a run of {service} has finished"),
+                    () => server.FormatDiagnosticsAsync($"a run of {service} has finished"),
                     Ct
                 )
             ).Found;

@@ -17,7 +17,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
     [Fact]
     public async Task Data_stays_for_the_next_container_and_the_next_stack_of_that_name_and_goes_when_that_is_asked_for()
     {
-        var stack = RandomStack.Named("kept");
+        var stack = RandomStack.CreateName("kept");
         await _server.Api.DeployAsync(stack, Marking(), Ct);
         var (first, mark) = await MarkAsync(stack);
         Assert.Contains(
@@ -26,9 +26,9 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
             StringComparison.Ordinal
         );
 
-        await GantryAsync("service", "update", "--force", "--detach", $"{stack}_main");
+        await RunGantryAsync("service", "update", "--force", "--detach", $"{stack}_main");
         var (second, markAfterUpdate) = await MarkAsync(stack, otherThan: first);
-        await GantryAsync("stack", "rm", stack, "--yes");
+        await RunGantryAsync("stack", "rm", stack, "--yes");
         await ListsAsync(
             stack,
             volume => volume.Contains("\"kept\":true", StringComparison.Ordinal),
@@ -39,7 +39,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
 
         Assert.Equal((mark, mark), (markAfterUpdate, markAfterRemoval));
 
-        await GantryAsync("stack", "rm", stack, "--volumes", "--yes");
+        await RunGantryAsync("stack", "rm", stack, "--volumes", "--yes");
 
         Assert.Null(await IdentityAsync("volume", $"{stack}_data"));
         await ListsAsync(stack, volume => volume.Length == 0, "its volume is listed no more");
@@ -48,7 +48,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
     [Fact]
     public async Task Volumes_are_removed_by_name_or_pruned_once_neither_a_stack_nor_a_container_has_them()
     {
-        var stack = RandomStack.Named("rest");
+        var stack = RandomStack.CreateName("rest");
         var (data, cache) = ($"{stack}_data", $"{stack}_cache");
         await _server.DeployAndWaitAsync(
             stack,
@@ -57,17 +57,17 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
             Ct
         );
 
-        await GantryAsync(1, "volume", "rm", data, "--yes");
-        await GantryAsync("volume", "prune", "--yes");
+        await RunGantryAsync(1, "volume", "rm", data, "--yes");
+        await RunGantryAsync("volume", "prune", "--yes");
         Assert.Equal((true, true), await ExistAsync());
 
-        await GantryAsync("stack", "rm", stack, "--yes");
+        await RunGantryAsync("stack", "rm", stack, "--yes");
         await ListsAsync(
             stack,
             volume => volume.Contains("\"kept\":true", StringComparison.Ordinal),
             "its volumes are listed as kept"
         );
-        await GantryAsync("volume", "rm", data, "--yes");
+        await RunGantryAsync("volume", "rm", data, "--yes");
         Assert.Equal((false, true), await ExistAsync());
 
         var user = await HostTool.RunAsync(
@@ -82,7 +82,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
         );
         try
         {
-            await GantryAsync("volume", "prune", "--yes");
+            await RunGantryAsync("volume", "prune", "--yes");
             Assert.Equal((false, true), await ExistAsync());
         }
         finally
@@ -90,7 +90,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
             await HostTool.TryRunAsync(CancellationToken.None, "docker", "rm", user);
         }
 
-        await GantryAsync("volume", "prune", "--yes");
+        await RunGantryAsync("volume", "prune", "--yes");
         Assert.Equal((false, false), await ExistAsync());
 
         async Task<(bool Data, bool Cache)> ExistAsync() =>
@@ -100,7 +100,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
     [Fact]
     public async Task A_volume_of_somebody_else_is_used_and_named_in_the_plan_and_survives_the_removal_of_volumes()
     {
-        var stack = RandomStack.Named("found");
+        var stack = RandomStack.CreateName("found");
         var volume = $"{stack}_data";
         await File.WriteAllTextAsync(Path.Combine(_server.Folder, $"{stack}.yaml"), Marking(), Ct);
         await HostTool.RunAsync(Ct, "docker", "volume", "create", "--label", $"theirs={stack}", volume);
@@ -111,23 +111,26 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
             // The worker reports its volumes with the next heartbeat.
             var used =
                 $"volume {volume}: uses the existing volume on here, which was not created by Gantry and is never removed";
-            await _server.UntilAsync(
+            await _server.WaitUntilAsync(
                 async _ =>
-                    (await GantryAsync("plan", "-f", $"{stack}.yaml", stack)).Contains(used, StringComparison.Ordinal),
+                    (await RunGantryAsync("plan", "-f", $"{stack}.yaml", stack)).Contains(
+                        used,
+                        StringComparison.Ordinal
+                    ),
                 Eventually.WaitTimeout,
                 used,
                 Ct
             );
-            await GantryAsync("deploy", "-f", $"{stack}.yaml", "--detach", stack);
+            await RunGantryAsync("deploy", "-f", $"{stack}.yaml", "--detach", stack);
             var (_, mark) = await MarkAsync(stack);
             var stays = $"volume {volume}: exists on here and was not created by Gantry: kept with its data";
             Assert.Contains(
                 stays,
-                await GantryAsync("stack", "rm", stack, "--volumes", "--dry-run"),
+                await RunGantryAsync("stack", "rm", stack, "--volumes", "--dry-run"),
                 StringComparison.Ordinal
             );
 
-            await GantryAsync("stack", "rm", stack, "--volumes", "--yes");
+            await RunGantryAsync("stack", "rm", stack, "--volumes", "--yes");
 
             Assert.Equal(created, await IdentityAsync("volume", volume));
             Assert.Equal(
@@ -156,7 +159,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
     [Fact]
     public async Task Two_stacks_share_an_external_volume_and_neither_removes_it_from_under_the_other()
     {
-        var (first, second) = (RandomStack.Named("one"), RandomStack.Named("two"));
+        var (first, second) = (RandomStack.CreateName("one"), RandomStack.CreateName("two"));
         var volume = $"{first}-shared";
         var compose = $"{Marking()}    external: true\n    name: {volume}\n";
         await HostTool.RunAsync(Ct, "docker", "volume", "create", volume);
@@ -169,17 +172,17 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
             var (_, mark) = await MarkAsync(first);
             var (container, seen) = await MarkAsync(second);
             Assert.Equal(mark, seen);
-            var users = await GantryAsync("volume", "inspect", volume);
+            var users = await RunGantryAsync("volume", "inspect", volume);
             Assert.All((string[])[first, second], stack =>
                 Assert.Contains($"{stack}_main", users, StringComparison.Ordinal)
             );
 
-            await GantryAsync("stack", "rm", first, "--volumes", "--yes");
-            await GantryAsync(1, "volume", "rm", volume, "--yes");
-            await GantryAsync("service", "restart", $"{second}_main");
+            await RunGantryAsync("stack", "rm", first, "--volumes", "--yes");
+            await RunGantryAsync(1, "volume", "rm", volume, "--yes");
+            await RunGantryAsync("service", "restart", $"{second}_main");
             Assert.Equal(mark, (await MarkAsync(second, otherThan: container)).Mark);
 
-            await GantryAsync("stack", "rm", second, "--volumes", "--yes");
+            await RunGantryAsync("stack", "rm", second, "--volumes", "--yes");
             Assert.NotNull(await IdentityAsync("volume", volume));
         }
         finally
@@ -191,7 +194,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
     [Fact]
     public async Task A_network_of_somebody_else_is_refused_by_name_and_stays()
     {
-        var stack = RandomStack.Named("lan");
+        var stack = RandomStack.CreateName("lan");
         var network = $"{stack}_default";
         await HostTool.RunAsync(Ct, "docker", "network", "create", network);
         try
@@ -199,7 +202,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
             var created = await IdentityAsync("network", network);
 
             var ended = await _server.DeployAndSeeAsync(stack, Composes.Sleeper(), Ct);
-            await GantryAsync("stack", "rm", stack, "--yes");
+            await RunGantryAsync("stack", "rm", stack, "--yes");
 
             Assert.Contains(
                 $"'{network}': a network with this name already exists, but was not created by Gantry. Remove it, or declare it as external in the compose file",
@@ -227,14 +230,14 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
 
     // Polls, because a heartbeat in flight may predate the stack's removal.
     private Task<TimeSpan> ListsAsync(string stack, Func<string, bool> claim, string message) =>
-        _server.UntilAsync(async _ => claim(await VolumesAsync(stack)), Eventually.WaitTimeout, message, Ct);
+        _server.WaitUntilAsync(async _ => claim(await VolumesAsync(stack)), Eventually.WaitTimeout, message, Ct);
 
     private static string Marking() =>
         Composes.Shell(Marks, "stop_signal: SIGKILL", "volumes: [data:/data]") + "\nvolumes:\n  data:\n";
 
-    private Task<string> GantryAsync(params string[] words) => GantryAsync(0, words);
+    private Task<string> RunGantryAsync(params string[] words) => RunGantryAsync(0, words);
 
-    private async Task<string> GantryAsync(int exitCode, params string[] words) =>
+    private async Task<string> RunGantryAsync(int exitCode, params string[] words) =>
         (
             await new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}" }.RunAsync(
                 Ct,
@@ -249,9 +252,9 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
     {
         var (container, _) = await Eventually.FindAsync(
             async token =>
-                await _server.Cluster.RunningAsync(stack, token) is [var only] && only.Id != otherThan ? only : null,
+                await _server.Cluster.GetRunningAsync(stack, token) is [var only] && only.Id != otherThan ? only : null,
             Eventually.WaitTimeout,
-            () => _server.StoryAsync($"one new container of {stack} runs"),
+            () => _server.FormatDiagnosticsAsync($"one new container of {stack} runs"),
             Ct
         );
         var mark = await HostTool.RunAsync(

@@ -13,8 +13,8 @@ public sealed class NetworkModeTests(SharedServer shared) : IClassFixture<Shared
     [Fact]
     public async Task A_task_is_on_the_nodes_network_on_none_or_on_the_engines_bridge_when_its_file_says_so()
     {
-        var port = Ports.Free(1)[0];
-        var stack = RandomStack.Named("modes");
+        var port = Ports.FindFree(1)[0];
+        var stack = RandomStack.CreateName("modes");
         await _server.DeployAndWaitAsync(
             stack,
             $$"""
@@ -31,7 +31,7 @@ public sealed class NetworkModeTests(SharedServer shared) : IClassFixture<Shared
             Ct
         );
 
-        var containers = (await _server.Cluster.RunningAsync(stack, Ct)).ToDictionary(c => c.Slot, c => c.Id);
+        var containers = (await _server.Cluster.GetRunningAsync(stack, Ct)).ToDictionary(c => c.Slot, c => c.Id);
         Assert.Equal(
             await HostTool.RunAsync(Ct, "readlink", "/proc/self/ns/net"),
             await InsideAsync("host", "readlink /proc/self/ns/net")

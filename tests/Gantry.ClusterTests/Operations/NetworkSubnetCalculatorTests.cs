@@ -37,10 +37,10 @@ public sealed class NetworkSubnetCalculatorTests(SharedServer shared) : IClassFi
     [Fact]
     public async Task Containers_have_addresses_of_the_part_of_the_range_that_the_file_names()
     {
-        var stack = RandomStack.Named("ranged");
+        var stack = RandomStack.CreateName("ranged");
         await _server.DeployAndWaitAsync(stack, Compose, Ct);
 
-        var main = Assert.Single(await _server.Cluster.RunningAsync(stack, Ct), c => c.Slot == $"{stack}_main.1").Id;
+        var main = Assert.Single(await _server.Cluster.GetRunningAsync(stack, Ct), c => c.Slot == $"{stack}_main.1").Id;
         var addresses = await HostTool.RunAsync(Ct, "docker", "exec", main, "ip", "-o", "address");
 
         // 10.211.77.128/26 without .129: whichever of the two containers is made first gets .128.
@@ -49,7 +49,9 @@ public sealed class NetworkSubnetCalculatorTests(SharedServer shared) : IClassFi
         Assert.Equal(2, addresses.Split('\n').Count(l => l.Contains("inet6 fd", StringComparison.Ordinal)));
 
         // For this container, only the node's address on this network can serve DNS.
-        var other = Assert.Single(await _server.Cluster.RunningAsync(stack, Ct), c => c.Slot == $"{stack}_other.1").Id;
+        var other = Assert
+            .Single(await _server.Cluster.GetRunningAsync(stack, Ct), c => c.Slot == $"{stack}_other.1")
+            .Id;
         Assert.Contains(
             "via 10.211.77.254",
             await HostTool.RunAsync(Ct, "docker", "exec", other, "ip", "route", "get", "192.0.2.1"),

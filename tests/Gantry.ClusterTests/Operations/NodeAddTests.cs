@@ -36,20 +36,20 @@ public sealed class NodeAddTests
             @"\Alook    .*, engine .*\ndocker  already installed\nbinary  /usr/local/bin/gantry, .* copied\nstart   gantry worker, log in .*\njoin    https://10\.99\.0\.1:4000, .*\nready   m2 \([a-z2-7]{16}\) at 10\.99\.0\.2, with disk=ssd, zone=eu\n\z",
             added.Output
         );
-        Assert.Equal(NodeState.Ready, (await cluster.NodesAsync(ct))?[machine.Name]);
+        Assert.Equal(NodeState.Ready, (await cluster.GetNodesAsync(ct))?[machine.Name]);
         Assert.DoesNotContain(
             "gantry-join-",
             await ssh.InsideAsync(ct, "cat", "/var/log/gantry-worker.log"),
             StringComparison.Ordinal
         );
 
-        var stack = RandomStack.Named("added");
+        var stack = RandomStack.CreateName("added");
         await cluster.Server.DeployAndWaitAsync(
             stack,
             $"{Composes.Sleeper()}\n      placement:\n        constraints: [node.labels.zone == eu]\n",
             ct
         );
-        await cluster.Server.UntilAsync(
+        await cluster.Server.WaitUntilAsync(
             _ => Task.FromResult(machine.Engine.Running().Count == 1),
             Eventually.WaitTimeout,
             "its task runs there",
@@ -98,7 +98,7 @@ public sealed class NodeAddTests
             StringComparison.Ordinal
         );
         Assert.Equal("", await ssh.InsideAsync(ct, "ls", "/usr/local/bin", "-A"));
-        Assert.Single((await cluster.NodesAsync(ct))!);
+        Assert.Single((await cluster.GetNodesAsync(ct))!);
 
         // Repeat with the correct host key, to show that the key was the only problem.
         (await AddAsync(cluster, ssh, ct, "--host-key", ssh.Fingerprint, "--dry-run")).Expect(0);

@@ -15,7 +15,7 @@ public sealed class OlderEngineTests(SharedServer shared) : IClassFixture<Shared
     {
         var version = await HostTool.RunAsync(Ct, "docker", "version", "--format", "{{.Server.APIVersion}}");
         var isOlder = Version.Parse(version) < new Version(1, 44);
-        var stack = RandomStack.Named("older");
+        var stack = RandomStack.CreateName("older");
         await File.WriteAllTextAsync(
             Path.Combine(_server.Folder, $"{stack}.yaml"),
             Composes.Shell(
@@ -34,13 +34,13 @@ public sealed class OlderEngineTests(SharedServer shared) : IClassFixture<Shared
         Assert.Equal(isOlder, strict.ExitCode != 0);
         Assert.Equal(isOlder, strict.Errors.Contains(warning, StringComparison.Ordinal));
         Assert.Equal(isOlder, deployed.Errors.Contains(warning, StringComparison.Ordinal));
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             token => _server.IsInServiceAsync(stack, token),
             Eventually.WaitTimeout,
             "it is healthy",
             Ct
         );
-        var container = Assert.Single(await _server.Cluster.RunningAsync(stack, Ct)).Id;
+        var container = Assert.Single(await _server.Cluster.GetRunningAsync(stack, Ct)).Id;
         var check = await HostTool.RunAsync(
             Ct,
             "docker",

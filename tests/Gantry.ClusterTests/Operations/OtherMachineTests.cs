@@ -10,7 +10,7 @@ namespace Gantry.ClusterTests.Operations;
 public sealed class OtherMachineTests : IAsyncLifetime
 {
     private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("gc-home-");
-    private readonly string _stack = RandomStack.Named("across");
+    private readonly string _stack = RandomStack.CreateName("across");
     private LabCluster _cluster = null!;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -31,7 +31,7 @@ public sealed class OtherMachineTests : IAsyncLifetime
             Composes.Shell("echo works; exec sleep 3600", "stop_signal: SIGKILL", "deploy: {replicas: 3}"),
             Ct
         );
-        var tasks = await _cluster.Server.Api.TasksAsync(_stack, all: false, Ct);
+        var tasks = await _cluster.Server.Api.GetTasksAsync(_stack, all: false, Ct);
         Assert.Equal(["m1", "m2", "m3"], tasks.Select(t => t.Node).Order());
         var there = tasks.Single(t => t.Node == "m2").Name;
 
@@ -47,9 +47,9 @@ public sealed class OtherMachineTests : IAsyncLifetime
         // The manager has not yet noticed that the node is unreachable.
         Assert.Equal(["m1", "m3"], await UsedOnAsync(exitCode: 12));
         await Eventually.HoldsAsync(
-            async token => (await _cluster.NodesAsync(token))?["m2"] == NodeState.Down,
+            async token => (await _cluster.GetNodesAsync(token))?["m2"] == NodeState.Down,
             Eventually.WaitTimeout,
-            () => _cluster.StoryAsync("m2 is down"),
+            () => _cluster.FormatDiagnosticsAsync("m2 is down"),
             Ct
         );
         var logs = await RunAsync("logs", _stack);
@@ -59,9 +59,9 @@ public sealed class OtherMachineTests : IAsyncLifetime
         // Once the task is replaced, the output covers all running tasks again.
         await Eventually.HoldsAsync(
             async token =>
-                (await _cluster.Server.Api.TasksAsync(_stack, all: false, token)).Count(t => t.InService) == 3,
+                (await _cluster.Server.Api.GetTasksAsync(_stack, all: false, token)).Count(t => t.InService) == 3,
             Eventually.WaitTimeout,
-            () => _cluster.StoryAsync("all slots are filled again"),
+            () => _cluster.FormatDiagnosticsAsync("all slots are filled again"),
             Ct
         );
         Assert.Equal(["m1", "m3"], (await UsedOnAsync(exitCode: 0)).Distinct());

@@ -12,8 +12,8 @@ public sealed class PortRangeTests(SharedServer shared) : IClassFixture<SharedSe
     [Fact]
     public async Task The_lowest_free_port_of_the_range_answers()
     {
-        var stack = RandomStack.Named("range");
-        var port = Ports.Free();
+        var stack = RandomStack.CreateName("range");
+        var port = Ports.FindFree();
         var compose = Composes.Shell(
             "mkdir /www; echo here > /www/index.html; exec httpd -f -p 80 -h /www",
             "stop_signal: SIGKILL",
@@ -22,8 +22,8 @@ public sealed class PortRangeTests(SharedServer shared) : IClassFixture<SharedSe
 
         await _server.DeployAndWaitAsync(stack, compose, Ct);
 
-        Assert.Equal([$"127.0.0.1:{port}->80/tcp"], Assert.Single(await _server.Api.ServicesAsync(stack, Ct)).Ports);
+        Assert.Equal([$"127.0.0.1:{port}->80/tcp"], Assert.Single(await _server.Api.GetServicesAsync(stack, Ct)).Ports);
         await using var caller = new PortCaller(port);
-        await caller.UntilAnsweredAsync(3, Ct);
+        await caller.WaitUntilAnsweredAsync(3, Ct);
     }
 }

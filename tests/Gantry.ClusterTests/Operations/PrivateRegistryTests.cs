@@ -12,7 +12,7 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
     private const int NotFound = 9;
     private const int EnoughToWatch = 32 * 1024 * 1024;
 
-    private readonly string _stack = RandomStack.Named("private");
+    private readonly string _stack = RandomStack.CreateName("private");
     private LocalRegistry _registry = null!;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
@@ -35,7 +35,7 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
         using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         await RunAsync("stack", "rm", _stack, "--yes");
         foreach (
-            var container in (await Server.Cluster.ContainersAsync(timeoutCts.Token)).Where(c => c.Stack == _stack)
+            var container in (await Server.Cluster.GetContainersAsync(timeoutCts.Token)).Where(c => c.Stack == _stack)
         )
             await HostTool.TryRunAsync(timeoutCts.Token, "docker", "rm", "-f", container.Id);
         foreach (var tag in (string[])["v1", "v2"])
@@ -60,7 +60,7 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
         await seeing.CancelAsync();
         Assert.True(await pulling, "No task told how far its pull was.");
 
-        var container = (await Server.Cluster.RunningAsync(_stack, Ct)).Single();
+        var container = (await Server.Cluster.GetRunningAsync(_stack, Ct)).Single();
         AssertUnreadable("docker inspect", await HostTool.RunAsync(Ct, "docker", "inspect", container.Id, Image("v1")));
         foreach (
             var path in (string[])
@@ -109,7 +109,7 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
         (await LoginAsync(Password)).Expect(0);
         await WriteComposeAsync("v1");
         (await RunAsync("deploy", _stack, "--yes")).Expect(0);
-        var before = await Server.Cluster.StartsAsync(_stack, Ct);
+        var before = await Server.Cluster.GetStartTimesAsync(_stack, Ct);
 
         // A deploy sends the credentials from Docker's configuration, which are outdated here.
         var stale = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{User}:an-old-one"));
@@ -130,7 +130,7 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
         Assert.Contains(Image("v2"), task.Observed.Message, StringComparison.Ordinal);
         Assert.Contains("unauthorized", failed.Errors, StringComparison.Ordinal);
         Assert.DoesNotContain("an-old-one", failed.Errors + failed.Output + Server.Log, StringComparison.Ordinal);
-        Assert.Equal(before, await Server.Cluster.StartsAsync(_stack, Ct));
+        Assert.Equal(before, await Server.Cluster.GetStartTimesAsync(_stack, Ct));
     }
 
     private string Image(string tag) => $"{_registry.Host}/team/app:{tag}";
@@ -164,7 +164,7 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
         {
             while (true)
             {
-                var tasks = await Server.Api.TasksAsync(_stack, all: true, seeing);
+                var tasks = await Server.Api.GetTasksAsync(_stack, all: true, seeing);
                 if (tasks.Any(t => t.Observed.Message.StartsWith("Pulling ", StringComparison.Ordinal)))
                     return true;
             }

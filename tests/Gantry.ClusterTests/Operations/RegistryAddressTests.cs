@@ -24,12 +24,12 @@ public sealed class RegistryAddressTests(LocalEngine engine)
             new ServerPlace(engine.Engine, engine.Address.SocketPath),
             Ct
         );
-        await server.UntilItsNodeIsReadyAsync(Ct);
+        await server.WaitForLocalNodeAsync(Ct);
         using var program = TcpListener.Create(0);
         program.Start();
         var port = ((IPEndPoint)program.LocalEndpoint).Port;
         var admin = new GantryCommand(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}" };
-        var deployer = await server.DeployerAsync(Ct);
+        var deployer = await server.CreateDeployerAsync(Ct);
         var compose = Path.Combine(server.Folder, "compose.yaml");
 
         // The node's own check lets the machine's name pass.
@@ -80,7 +80,7 @@ public sealed class RegistryAddressTests(LocalEngine engine)
             new ServerPlace(engine.Engine, engine.Address.SocketPath) { Tracer = withTheseFiles },
             Ct
         );
-        await server.UntilItsNodeIsReadyAsync(Ct);
+        await server.WaitForLocalNodeAsync(Ct);
         var command = new GantryCommand(server.Folder)
         {
             ["GANTRY_HOST"] = $"unix://{server.SocketPath}",
@@ -99,9 +99,9 @@ public sealed class RegistryAddressTests(LocalEngine engine)
 
         var compose = Path.Combine(files.FullName, "compose.yaml");
         await File.WriteAllTextAsync(compose, "services: {web: {image: 'registry.test:5000/app:1'}}", Ct);
-        var deploy = (await command.RunAsync(Ct, "deploy", RandomStack.Named("names"), "-f", compose, "--yes")).Expect(
-            DeploymentFailed
-        );
+        var deploy = (
+            await command.RunAsync(Ct, "deploy", RandomStack.CreateName("names"), "-f", compose, "--yes")
+        ).Expect(DeploymentFailed);
         Assert.Contains("resolves to this node's loopback", deploy.Output + deploy.Errors, StringComparison.Ordinal);
         files.Delete(recursive: true);
 
@@ -116,7 +116,7 @@ public sealed class RegistryAddressTests(LocalEngine engine)
             new ServerPlace(engine.Engine, engine.Address.SocketPath),
             Ct
         );
-        await server.UntilItsNodeIsReadyAsync(Ct);
+        await server.WaitForLocalNodeAsync(Ct);
         using var program = new TcpListener(IPAddress.Loopback, 0);
         using var registry = TcpListener.Create(0);
         program.Start();
@@ -131,7 +131,7 @@ public sealed class RegistryAddressTests(LocalEngine engine)
 
         Assert.Contains(
             "--allow-add 'image.registry=",
-            (await (await server.DeployerAsync(Ct)).RunAsync(Ct, plan)).Errors,
+            (await (await server.CreateDeployerAsync(Ct)).RunAsync(Ct, plan)).Errors,
             StringComparison.Ordinal
         );
         Assert.False(registry.Pending() || program.Pending());

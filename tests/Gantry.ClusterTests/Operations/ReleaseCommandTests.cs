@@ -29,31 +29,31 @@ public sealed class ReleaseCommandTests(SharedServer shared) : IClassFixture<Sha
             StringComparison.Ordinal
         );
         (await RunAsync("service", "scale", $"{Web}=4")).Expect(0);
-        await shared.Process.UntilAsync(
-            async token => (await _project.RunningAsync(token)).Contains("4 v1"),
+        await shared.Process.WaitUntilAsync(
+            async token => (await _project.GetRunningAsync(token)).Contains("4 v1"),
             Eventually.WaitTimeout,
             "the further task is there, and old",
             Ct
         );
-        Assert.Contains("3 v1", await _project.RunningAsync(Ct));
+        Assert.Contains("3 v1", await _project.GetRunningAsync(Ct));
 
         (await RunAsync("deployment", "resume", _project.Name)).Expect(0);
         (await RunAsync("node", "drain", "here")).Expect(0);
-        Assert.Empty(await _project.RunningAsync(Ct));
+        Assert.Empty(await _project.GetRunningAsync(Ct));
         (await RunAsync("node", "uncordon", "here")).Expect(0);
 
         (await RunAsync("deployment", "watch", _project.Name)).Expect(0);
-        Assert.Equal(["1 v2", "2 v2", "3 v2", "4 v2"], await _project.RunningAsync(Ct));
+        Assert.Equal(["1 v2", "2 v2", "3 v2", "4 v2"], await _project.GetRunningAsync(Ct));
     }
 
     [Fact]
     public async Task An_aborted_rollout_leaves_the_tasks_from_before()
     {
         (await _project.DeployAsync(Compose("v1"))).Expect(0);
-        var before = await _project.ContainersAsync(Ct);
+        var before = await _project.GetContainersAsync(Ct);
         (await _project.DeployAsync(Compose("v2"), "--detach")).Expect(0);
-        await shared.Process.UntilAsync(
-            async token => (await _project.RunningAsync(token)).Contains("1 v2"),
+        await shared.Process.WaitUntilAsync(
+            async token => (await _project.GetRunningAsync(token)).Contains("1 v2"),
             Eventually.WaitTimeout,
             "the rollout has begun",
             Ct
@@ -62,8 +62,11 @@ public sealed class ReleaseCommandTests(SharedServer shared) : IClassFixture<Sha
         (await RunAsync("deployment", "abort", _project.Name)).Expect(0);
 
         (await RunAsync("deployment", "watch", _project.Name)).Expect(4);
-        Assert.Equal(["1 v1", "2 v1", "3 v1"], await _project.RunningAsync(Ct));
-        Assert.Contains(before[2].Id, (await _project.ContainersAsync(Ct)).Where(c => c.IsRunning).Select(c => c.Id));
+        Assert.Equal(["1 v1", "2 v1", "3 v1"], await _project.GetRunningAsync(Ct));
+        Assert.Contains(
+            before[2].Id,
+            (await _project.GetContainersAsync(Ct)).Where(c => c.IsRunning).Select(c => c.Id)
+        );
         (await RunAsync("deployment", "resume", _project.Name)).Expect(1);
     }
 
@@ -73,13 +76,13 @@ public sealed class ReleaseCommandTests(SharedServer shared) : IClassFixture<Sha
         (await _project.DeployAsync(Compose("v1", "parallelism: 0"))).Expect(0);
 
         (await RunAsync("service", "update", Web, "--env-add", "VERSION=by-hand", "--replicas", "1")).Expect(0);
-        Assert.Equal(["1 by-hand"], await _project.RunningAsync(Ct));
+        Assert.Equal(["1 by-hand"], await _project.GetRunningAsync(Ct));
 
         (await RunAsync("service", "rollback", Web)).Expect(0);
-        Assert.Equal(["1 v1"], await _project.RunningAsync(Ct));
+        Assert.Equal(["1 v1"], await _project.GetRunningAsync(Ct));
 
         (await _project.DeployAsync(Compose("v2", "parallelism: 0"), "--message", "ticket 4711")).Expect(0);
-        Assert.Equal(["1 v2", "2 v2", "3 v2"], await _project.RunningAsync(Ct));
+        Assert.Equal(["1 v2", "2 v2", "3 v2"], await _project.GetRunningAsync(Ct));
         Assert.Equal(
             "service web: environment: ~VERSION",
             (await RunAsync("stack", "diff", _project.Name)).Expect(0).Output.Trim()

@@ -102,7 +102,7 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
             StringComparison.Ordinal
         );
         List<string> story = ["post_start v1", "post_start v1", "post_start bad", $"pre_stop bad {hook}", "signal bad"];
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             async _ => story.SequenceEqual(await LogAsync()),
             Eventually.WaitTimeout,
             "the failed container is stopped",
@@ -121,7 +121,7 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
     [Fact]
     public async Task A_task_with_an_open_connection_is_stopped_when_its_drain_time_is_over_or_the_connection_ends()
     {
-        var ports = Ports.Free(3);
+        var ports = Ports.FindFree(3);
         var services = Drains.Zip(ports, (drain, port) => $$$"""
                   s{{{drain}}}:
                     image: busybox:1.36
@@ -151,19 +151,19 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
                 ])
             ).Expect(0);
 
-            await shared.Process.UntilAsync(
-                async token => (await _project.RunningAsync(token)).SequenceEqual(["1 10m"]),
+            await shared.Process.WaitUntilAsync(
+                async token => (await _project.GetRunningAsync(token)).SequenceEqual(["1 10m"]),
                 Eventually.WaitTimeout,
                 "two of the tasks have been stopped",
                 Ct
             );
-            var ends = (await _project.ContainersAsync(Ct)).ToDictionary(c => c.Version, c => c.EndedAt);
+            var ends = (await _project.GetContainersAsync(Ct)).ToDictionary(c => c.Version, c => c.EndedAt);
             Assert.True(ends["2s"] - ends["0s"] >= TimeSpan.FromSeconds(1), $"{ends["0s"]:O} {ends["2s"]:O}");
             Assert.True(await IsServedAsync(clients[2]));
 
             clients[2].Close();
-            await shared.Process.UntilAsync(
-                async token => await _project.RunningAsync(token) is [],
+            await shared.Process.WaitUntilAsync(
+                async token => await _project.GetRunningAsync(token) is [],
                 Eventually.WaitTimeout,
                 "the last task has nobody left to serve",
                 Ct

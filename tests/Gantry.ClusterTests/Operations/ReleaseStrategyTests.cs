@@ -46,8 +46,8 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
             (await _project.RunAsync("deployment", "watch", _project.Name)).Expect(0).Output,
             StringComparison.Ordinal
         );
-        Assert.Equal(["1 v2", "2 v2", "3 v2"], await _project.RunningAsync(Ct));
-        var starts = (await _project.ContainersAsync(Ct))
+        Assert.Equal(["1 v2", "2 v2", "3 v2"], await _project.GetRunningAsync(Ct));
+        var starts = (await _project.GetContainersAsync(Ct))
             .Where(c => c.Version == "v2")
             .Select(c => c.StartedAt)
             .ToList();
@@ -57,7 +57,7 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
     [Fact]
     public async Task A_blue_green_release_switches_when_all_new_tasks_work_and_one_that_fails_never_serves()
     {
-        var port = Ports.Free();
+        var port = Ports.FindFree();
         string Version(string version, string keepOld) =>
             Compose(
                 version,
@@ -70,7 +70,7 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
 
         (await _project.DeployAsync(Version("v2", "1m"))).Expect(0);
 
-        Assert.Equal(["1 v1", "1 v2", "2 v1", "2 v2"], await _project.RunningAsync(Ct));
+        Assert.Equal(["1 v1", "1 v2", "2 v1", "2 v2"], await _project.GetRunningAsync(Ct));
         Assert.Equal("v2", await GetAsync(port, Ct));
 
         using var endedCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
@@ -82,7 +82,7 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
 
         (await _project.DeployAsync(Version("v3", "1s"))).Expect(0);
         await UntilRunningAsync("1 v3", "2 v3");
-        var containers = await _project.ContainersAsync(Ct);
+        var containers = await _project.GetContainersAsync(Ct);
         Assert.True(
             containers.Where(c => c.Version == "v2").Min(c => c.EndedAt)
                 - containers.Where(c => c.Version == "v3").Max(c => c.StartedAt)
@@ -113,8 +113,8 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
                 "--detach"
             )
         ).Expect(0);
-        await UntilReplacedAsync("3 v1", "3 bad2");
-        Assert.Contains("2 v1", await _project.RunningAsync(Ct));
+        await WaitUntilReplacedAsync("3 v1", "3 bad2");
+        Assert.Contains("2 v1", await _project.GetRunningAsync(Ct));
 
         // Any number may fail.
         (
@@ -123,8 +123,8 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
                 "--detach"
             )
         ).Expect(0);
-        await UntilReplacedAsync("3 bad2", "3 bad1");
-        Assert.Contains("1 bad2", await _project.RunningAsync(Ct));
+        await WaitUntilReplacedAsync("3 bad2", "3 bad1");
+        Assert.Contains("1 bad2", await _project.GetRunningAsync(Ct));
     }
 
     [Fact]
@@ -137,7 +137,7 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
         (await _project.DeployAsync(Compose("bad3", Rules))).Expect(4);
 
         // Each of the first two slots ran the old version, the new version, and the old version again.
-        var containers = await _project.ContainersAsync(Ct);
+        var containers = await _project.GetContainersAsync(Ct);
         var slots = containers.Where(c => c.Slot != "3").GroupBy(c => c.Slot).Select(g => g.ToList()).ToList();
         Assert.All(slots, slot => Assert.Equal(["v1", "bad3", "v1"], slot.Select(c => c.Version)));
         Assert.True(
@@ -186,10 +186,10 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
         (await _project.DeployAsync(Version("bad2"), "--detach")).Expect(0);
 
         VersionContainer? newer = null;
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             async token =>
             {
-                var slot = (await _project.ContainersAsync(token)).Where(c => c.Slot == "1").ToList();
+                var slot = (await _project.GetContainersAsync(token)).Where(c => c.Slot == "1").ToList();
                 newer = slot.Find(c => c is { Version: "bad2", IsRunning: true });
                 return slot.Exists(c => c is { Version: "v1", IsRunning: false } && c.StartedAt > newer?.StartedAt);
             },
@@ -221,17 +221,19 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
             """;
 
     private Task<TimeSpan> UntilRunningAsync(params string[] running) =>
-        shared.Process.UntilAsync(
-            async token => (await _project.RunningAsync(token)).SequenceEqual(running),
+        shared.Process.WaitUntilAsync(
+            async token => (await _project.GetRunningAsync(token)).SequenceEqual(running),
             Eventually.WaitTimeout,
             $"these run: {string.Join(", ", running)}",
             Ct
         );
 
-    private Task<TimeSpan> UntilReplacedAsync(string old, string next) =>
-        shared.Process.UntilAsync(
+    private Task<TimeSpan> WaitUntilReplacedAsync(string old, string next) =>
+        shared.Process.WaitUntilAsync(
             async token =>
-                await _project.RunningAsync(token) is var running && running.Contains(next) && !running.Contains(old),
+                await _project.GetRunningAsync(token) is var running
+                && running.Contains(next)
+                && !running.Contains(old),
             Eventually.WaitTimeout,
             $"{next} has replaced {old}",
             Ct

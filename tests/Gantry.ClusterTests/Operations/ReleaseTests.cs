@@ -13,8 +13,8 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
     private static readonly TimeSpan MaxAnswer = TimeSpan.FromSeconds(30);
 
     private readonly DirectoryInfo _project = Directory.CreateTempSubdirectory("gt-release-");
-    private readonly string _stack = RandomStack.Named("release");
-    private readonly int _port = Ports.Free();
+    private readonly string _stack = RandomStack.CreateName("release");
+    private readonly int _port = Ports.FindFree();
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -55,7 +55,7 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
             DefaultRequestHeaders = { Host = host, ConnectionClose = true },
         };
         (await DeployWithAsync($"{_port}:80", 80)).Expect(0);
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             async _ => await AnswerAsync(shared.Process.Ingress) == "80",
             Eventually.WaitTimeout,
             "the ingress answers",
@@ -66,7 +66,7 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
         Assert.Equal(["80", "81"], await AnswersUntilAsync(update));
         (await update).Expect(0);
 
-        var failing = DeployWithAsync($"{Ports.Free()}:82", 82, before: "sleep 3; exit 1");
+        var failing = DeployWithAsync($"{Ports.FindFree()}:82", 82, before: "sleep 3; exit 1");
         Assert.Equal(["81"], await AnswersUntilAsync(failing));
         Assert.NotEqual(0, (await failing).ExitCode);
 

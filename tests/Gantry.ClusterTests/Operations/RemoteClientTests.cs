@@ -41,7 +41,7 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
     public async Task A_watch_shows_what_happens_until_it_is_interrupted()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("watched");
+        var stack = RandomStack.CreateName("watched");
         var command = new GantryCommand(_server.Folder) { ["GANTRY_CONFIG"] = _server.ConfigPath };
 
         var hasBegun = false;
@@ -65,8 +65,8 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
     public async Task A_user_logs_in_to_a_server_that_is_checked_first_and_out_again()
     {
         var ct = TestContext.Current.CancellationToken;
-        var home = Directory.CreateDirectory(Path.Combine(_server.Folder, RandomStack.Named("home"))).FullName;
-        var (user, password) = (RandomStack.Named("ana"), "a-long-password\n");
+        var home = Directory.CreateDirectory(Path.Combine(_server.Folder, RandomStack.CreateName("home"))).FullName;
+        var (user, password) = (RandomStack.CreateName("ana"), "a-long-password\n");
         var person = new GantryCommand(home);
         var typing = new GantryCommand(home) { Input = password };
         (
@@ -163,7 +163,7 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
             Input = "a value",
         };
         (await signing.RunAsync(ct, "config", "set", "signed", "--dry-run", "--host", Host)).Expect(0);
-        var away = (await right.RunAsync(ct, "stack", "ls", "--host", $"https://127.0.0.1:{Ports.Free()}")).Expect(
+        var away = (await right.RunAsync(ct, "stack", "ls", "--host", $"https://127.0.0.1:{Ports.FindFree()}")).Expect(
             Unreachable
         );
 

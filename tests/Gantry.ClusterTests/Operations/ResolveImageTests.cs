@@ -11,7 +11,7 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
 
     private const string Nothing = "already up to date";
 
-    private readonly string _stack = RandomStack.Named("resolve");
+    private readonly string _stack = RandomStack.CreateName("resolve");
     private readonly List<string> _digests = [];
     private LocalRegistry _registry = null!;
 
@@ -31,7 +31,7 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
         using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(60));
         await RunAsync("stack", "rm", _stack, "--yes");
         foreach (
-            var container in (await Server.Cluster.ContainersAsync(timeoutCts.Token)).Where(c => c.Stack == _stack)
+            var container in (await Server.Cluster.GetContainersAsync(timeoutCts.Token)).Where(c => c.Stack == _stack)
         )
             await HostTool.TryRunAsync(timeoutCts.Token, "docker", "rm", "-f", container.Id);
         foreach (var name in _digests.Select(d => $"{Repository}@{d}").Prepend(Image))
@@ -62,12 +62,12 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
             Ct
         );
         await DeployAsync();
-        var first = await StartsAsync();
+        var first = await GetStartTimesAsync();
         Assert.Equal([_digests[0]], await DigestsThatRunAsync());
 
         await PushAsync();
         Assert.Contains(Nothing, (await DeployAsync()).Output, StringComparison.Ordinal);
-        Assert.Equal(first, await StartsAsync());
+        Assert.Equal(first, await GetStartTimesAsync());
 
         var message = $"image {Image} now resolves to {_digests[1][..19]}… in its registry";
         Assert.Contains(
@@ -76,13 +76,13 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
             StringComparison.Ordinal
         );
         await DeployAsync("--resolve-image", "always");
-        var second = await StartsAsync();
+        var second = await GetStartTimesAsync();
         Assert.Equal(2, second.Except(first).Count());
         Assert.Equal([_digests[1]], await DigestsThatRunAsync());
 
         Assert.Contains(Nothing, (await DeployAsync("--resolve-image", "always")).Output, StringComparison.Ordinal);
         Assert.Contains(Nothing, (await DeployAsync()).Output, StringComparison.Ordinal);
-        Assert.Equal(second, await StartsAsync());
+        Assert.Equal(second, await GetStartTimesAsync());
 
         await _registry.StopAsync();
         var unanswered = await DeployAsync("--resolve-image", "always");
@@ -94,7 +94,7 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
         Assert.Contains("connection refused", unanswered.Errors, StringComparison.Ordinal);
         Assert.DoesNotContain(_registry.Login.Password!, unanswered.Errors + Server.Log, StringComparison.Ordinal);
         Assert.Equal("", (await DeployAsync("--resolve-image", "never")).Errors);
-        Assert.Equal(second, await StartsAsync());
+        Assert.Equal(second, await GetStartTimesAsync());
     }
 
     private string Host => $"unix://{Server.SocketPath}";
@@ -107,12 +107,12 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
     private Task<CommandOutcome> RunAsync(params string[] args) =>
         new GantryCommand(Server.Folder).RunAsync(CancellationToken.None, [.. args, "--host", Host]);
 
-    private Task<IReadOnlyList<string>> StartsAsync() => Server.Cluster.StartsAsync(_stack, Ct);
+    private Task<IReadOnlyList<string>> GetStartTimesAsync() => Server.Cluster.GetStartTimesAsync(_stack, Ct);
 
     private async Task<IReadOnlyList<string>> DigestsThatRunAsync()
     {
         var digests = new SortedSet<string>(StringComparer.Ordinal);
-        foreach (var container in await Server.Cluster.RunningAsync(_stack, Ct))
+        foreach (var container in await Server.Cluster.GetRunningAsync(_stack, Ct))
         {
             var image = (await Server.Cluster.InspectAsync(container.Id, Ct)).Image;
             var names = await HostTool.RunAsync(

@@ -20,7 +20,7 @@ public sealed class RunCommandTests(SharedServer shared) : IClassFixture<SharedS
         """;
 
     private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("gt-run-");
-    private readonly string _stack = RandomStack.Named("run");
+    private readonly string _stack = RandomStack.CreateName("run");
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -49,7 +49,7 @@ public sealed class RunCommandTests(SharedServer shared) : IClassFixture<SharedS
             )
         ).Expect(7);
 
-        var web = Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct));
+        var web = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct));
         Assert.Equal(["hello", "t0ken" + web.Id[..12]], ended.Output.Trim().Split('\n'));
     }
 
@@ -87,7 +87,7 @@ public sealed class RunCommandTests(SharedServer shared) : IClassFixture<SharedS
 
         await DeployAsync(Compose.Replace("hello", "bonjour", StringComparison.Ordinal));
 
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             async _ => (await RunAsync("job", "logs", name)).Output.Contains("finished", StringComparison.Ordinal),
             Eventually.WaitTimeout,
             "the command has finished",

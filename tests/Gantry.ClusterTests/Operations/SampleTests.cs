@@ -8,7 +8,7 @@ namespace Gantry.ClusterTests.Operations;
 public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("gt-sample-");
-    private readonly string _stack = RandomStack.Named("sample");
+    private readonly string _stack = RandomStack.CreateName("sample");
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -84,8 +84,8 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
         (await RunAsync([], "service", "scale", $"{_stack}_web=3")).Expect(0);
         (await RunAsync([], "service", "restart", $"{_stack}_web")).Expect(0);
 
-        await shared.Process.UntilAsync(
-            async ct => (await shared.Process.Cluster.RunningAsync(_stack, ct)).Count == 6,
+        await shared.Process.WaitUntilAsync(
+            async ct => (await shared.Process.Cluster.GetRunningAsync(_stack, ct)).Count == 6,
             Eventually.WaitTimeout,
             "three pairs run",
             Ct
@@ -102,7 +102,7 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
     {
         (await DeployAsync("ingress-tls", ("HOST", "shop.test"))).Expect(0);
         var authority = "";
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             async _ =>
                 (authority = (await RunAsync([], "certificate", "inspect", "internal-ca", "--pem")).Output).Length > 0,
             Eventually.WaitTimeout,
@@ -112,7 +112,7 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
 
         foreach (var (path, expected) in new[] { ("/", "hello from the web"), ("/api/", "hello from the api") })
         {
-            await shared.Process.UntilAsync(
+            await shared.Process.WaitUntilAsync(
                 async _ => await SecureClient.GetAsync(shared.Process, "shop.test", path, authority, Ct) == expected,
                 Eventually.WaitTimeout,
                 $"{path} answers",
@@ -122,7 +122,7 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
     }
 
     private async Task UntilSaidAsync(string text, string service = "web") =>
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             async _ =>
                 (await RunAsync([], "logs", $"{_stack}_{service}")).Output.Contains(text, StringComparison.Ordinal),
             Eventually.WaitTimeout,
@@ -132,7 +132,7 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
 
     private async Task<string[]> VersionsAsync() =>
         await Task.WhenAll(
-            (await shared.Process.Cluster.RunningAsync(_stack, Ct)).Select(async c =>
+            (await shared.Process.Cluster.GetRunningAsync(_stack, Ct)).Select(async c =>
                 (await HostTool.RunAsync(Ct, "docker", "exec", c.Id, "sh", "-c", "echo $VERSION")).Trim()
             )
         );

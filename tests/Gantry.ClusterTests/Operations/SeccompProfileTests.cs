@@ -13,7 +13,7 @@ public sealed class SeccompProfileTests(SharedServer shared) : IClassFixture<Sha
     [Fact]
     public async Task What_the_profile_forbids_the_process_cannot_do()
     {
-        var stack = RandomStack.Named("seccomp");
+        var stack = RandomStack.CreateName("seccomp");
         await File.WriteAllTextAsync(
             Path.Combine(_server.Folder, $"{stack}.json"),
             """{"defaultAction": "SCMP_ACT_ALLOW", "syscalls": [{"names": ["mkdir", "mkdirat"], "action": "SCMP_ACT_ERRNO"}]}""",
@@ -39,14 +39,14 @@ public sealed class SeccompProfileTests(SharedServer shared) : IClassFixture<Sha
             )
         ).Expect(0);
 
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             token => _server.IsInServiceAsync(stack, token),
             Eventually.WaitTimeout,
             "it runs",
             Ct
         );
-        var container = Assert.Single(await _server.Cluster.RunningAsync(stack, Ct)).Id;
-        await _server.UntilAsync(
+        var container = Assert.Single(await _server.Cluster.GetRunningAsync(stack, Ct)).Id;
+        await _server.WaitUntilAsync(
             async token =>
                 (await HostTool.RunAsync(token, "docker", "logs", container)).Contains(
                     "touched",

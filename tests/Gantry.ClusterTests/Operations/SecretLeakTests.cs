@@ -41,8 +41,8 @@ public sealed class SecretLeakTests(LocalEngine engine) : IDisposable
     public async Task A_secret_is_in_clear_only_in_its_containers()
     {
         await using var server = await ServerProcess.StartAsync(engine, Ct);
-        await server.UntilItsNodeIsReadyAsync(Ct);
-        var stack = RandomStack.Named("canary");
+        await server.WaitForLocalNodeAsync(Ct);
+        var stack = RandomStack.CreateName("canary");
         await WriteAsync("compose.yaml", Compose);
         await WriteAsync("file", Canary);
         await WriteAsync("conf", "password = {{secret \"file\"}}");
@@ -80,7 +80,7 @@ public sealed class SecretLeakTests(LocalEngine engine) : IDisposable
             reported.Append(outcome.Output).Append(outcome.Errors);
         }
 
-        var container = Assert.Single(await server.Cluster.RunningAsync(stack, Ct));
+        var container = Assert.Single(await server.Cluster.GetRunningAsync(stack, Ct));
         Assert.Equal(
             $"{Canary} {Canary} other {Canary} password = {Canary}",
             await HostTool.RunAsync(

@@ -38,7 +38,7 @@ public sealed class SecretPluginTests(SharedServer shared) : IClassFixture<Share
         """;
 
     private readonly DirectoryInfo _project = Directory.CreateTempSubdirectory("gt-plugin-");
-    private readonly string _stack = RandomStack.Named("plugin");
+    private readonly string _stack = RandomStack.CreateName("plugin");
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -71,7 +71,7 @@ public sealed class SecretPluginTests(SharedServer shared) : IClassFixture<Share
         (await DeployAsync(Plugin, "db", "replicas: 2")).Expect(0);
 
         var values = new List<string>();
-        foreach (var container in await shared.Process.Cluster.RunningAsync(_stack, Ct))
+        foreach (var container in await shared.Process.Cluster.GetRunningAsync(_stack, Ct))
         {
             var value = await HostTool.RunAsync(Ct, "docker", "exec", container.Id, "cat", "/run/secrets/key");
             Assert.Equal($"is {value}", await HostTool.RunAsync(Ct, "docker", "exec", container.Id, "cat", "/conf"));

@@ -36,7 +36,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         """;
 
     private readonly DirectoryInfo _project = Directory.CreateTempSubdirectory("gt-secrets-");
-    private readonly string _stack = RandomStack.Named("secret");
+    private readonly string _stack = RandomStack.CreateName("secret");
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -56,7 +56,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
     public async Task A_container_gets_its_files_and_a_new_value_replaces_it()
     {
         (await DeployAsync()).Expect(0);
-        var first = Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct));
+        var first = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct));
         Assert.Equal("canary-one t0ken hello t0ken", await ReadAsync(first.Id));
         Assert.Equal("400 1000 1000", await ExecAsync(first.Id, "stat -c '%a %u %g' /etc/token"));
         Assert.NotEqual("0", await ExecAsync(first.Id, "echo x 2>/dev/null > /run/secrets/password; echo $?"));
@@ -70,7 +70,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
 
         await File.WriteAllTextAsync(Path.Combine(_project.FullName, "password.txt"), "canary-two", Ct);
         (await DeployAsync()).Expect(0);
-        var second = Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct));
+        var second = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct));
         Assert.NotEqual(first.Id, second.Id);
         Assert.Equal("canary-two t0ken hello t0ken", await ReadAsync(second.Id));
 
@@ -97,7 +97,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         await File.WriteAllTextAsync(compose, file, Ct);
         (await DeployAsync()).Expect(0);
 
-        var container = Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct)).Id;
+        var container = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct)).Id;
         Assert.Equal(
             "ramfs\nramfs\n440 7 8",
             await ExecAsync(
@@ -143,10 +143,10 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
             Ct
         );
         Assert.Contains($"{_stack}_password", (await DeployAsync()).Expect(7).Errors, StringComparison.Ordinal);
-        Assert.Equal(container, Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct)).Id);
+        Assert.Equal(container, Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct)).Id);
 
         (await RunAsync("stack", "rm", _stack, "--yes")).Expect(0);
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             _ => Task.FromResult(!files.Any(File.Exists)),
             Eventually.WaitTimeout,
             "the files are gone",
@@ -204,9 +204,9 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
             (await RunAsync(kind, "rollback", name)).Expect(0);
         }
 
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             async token =>
-                await shared.Process.Cluster.RunningAsync(_stack, token) is [var next]
+                await shared.Process.Cluster.GetRunningAsync(_stack, token) is [var next]
                 && await ExecAsync(next.Id, "cat /run/secrets/key /key") == "oneone",
             Eventually.WaitTimeout,
             "both old values are back",
@@ -214,7 +214,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         );
         foreach (var kind in kinds)
         {
-            await shared.Process.UntilAsync(
+            await shared.Process.WaitUntilAsync(
                 async _ =>
                     (await RunAsync(kind, "prune", name, "--yes")).Expect(0) is not null
                     && await VersionsAsync(kind) is [3],
@@ -256,7 +256,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
 
         (await RunAsync("secret", "set", name, Path.Combine(_project.FullName, "password.txt"))).Expect(0);
         (await DeployAsync()).Expect(0);
-        var first = Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct));
+        var first = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct));
         Assert.Equal("canary-one", await ExecAsync(first.Id, "cat /run/secrets/key"));
 
         Assert.Contains(
@@ -264,9 +264,9 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
             (await RunAsync("secret", "set", name, "--generate", "20")).Expect(0).Output,
             StringComparison.Ordinal
         );
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             async token =>
-                await shared.Process.Cluster.RunningAsync(_stack, token) is [var next]
+                await shared.Process.Cluster.GetRunningAsync(_stack, token) is [var next]
                 && next.Id != first.Id
                 && (await ExecAsync(next.Id, "cat /run/secrets/key")).Length == 20,
             Eventually.WaitTimeout,
@@ -275,15 +275,15 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         );
         Assert.Contains("is used by", (await RunAsync("secret", "rm", name)).Errors, StringComparison.Ordinal);
 
-        var second = Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct));
+        var second = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct));
         Assert.Contains(
             "with the value of version 1",
             (await RunAsync("secret", "rollback", name)).Expect(0).Output,
             StringComparison.Ordinal
         );
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             async token =>
-                await shared.Process.Cluster.RunningAsync(_stack, token) is [var next]
+                await shared.Process.Cluster.GetRunningAsync(_stack, token) is [var next]
                 && next.Id != second.Id
                 && await ExecAsync(next.Id, "cat /run/secrets/key") == "canary-one",
             Eventually.WaitTimeout,
@@ -295,7 +295,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
             (await RunAsync("secret", "used-by", name)).Expect(0).Output,
             StringComparison.Ordinal
         );
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             async _ =>
                 (await RunAsync("secret", "prune", name, "--yes"))
                     .Expect(0)
@@ -329,11 +329,11 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         await File.WriteAllTextAsync(Path.Combine(_project.FullName, "compose.yaml"), file, Ct);
         (await RunWithInputAsync(Working, "secret", "set", name)).Expect(0);
         (await DeployAsync()).Expect(0);
-        var first = Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct));
+        var first = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct));
 
         (await RunWithInputAsync(Broken, "secret", "set", name)).Expect(0);
 
-        await shared.Process.UntilAsync(
+        await shared.Process.WaitUntilAsync(
             async _ =>
                 (await RunAsync("deployment", "ls", _stack))
                     .Expect(0)
@@ -342,7 +342,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
             "the update has failed",
             Ct
         );
-        var restored = Assert.Single(await shared.Process.Cluster.RunningAsync(_stack, Ct));
+        var restored = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct));
         Assert.Equal(Working, await ExecAsync(restored.Id, "cat /run/secrets/key"));
         Assert.DoesNotContain("c4n4ry", shared.Process.Log, StringComparison.Ordinal);
         Assert.Equal("", await FilesWithAsync("c4n4ry"));
@@ -381,7 +381,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         (await DeployAsync()).Expect(0);
 
         var files = new List<string>();
-        foreach (var container in await shared.Process.Cluster.RunningAsync(_stack, Ct))
+        foreach (var container in await shared.Process.Cluster.GetRunningAsync(_stack, Ct))
             files.Add(await ExecAsync(container.Id, "echo \"$(cat /conf) $(cat /run/secrets/login) $(cat /token)\""));
         Assert.Equal(
             [
@@ -399,7 +399,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
     {
         List<string> folders = [shared.Process.DataDirectory];
         var root = await HostTool.RunAsync(Ct, "docker", "info", "--format", "{{.DockerRootDir}}");
-        foreach (var container in (await shared.Process.Cluster.ContainersAsync(Ct)).Where(c => c.Stack == _stack))
+        foreach (var container in (await shared.Process.Cluster.GetContainersAsync(Ct)).Where(c => c.Stack == _stack))
         {
             folders.Add(Path.Combine(root, "containers", container.Id));
             folders.Add(

@@ -27,12 +27,12 @@ public sealed class ServiceSortKeyTests(SharedServer shared) : IClassFixture<Sha
     public async Task Services_with_dots_and_capitals_find_each_other_and_every_command_finds_them()
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("names");
+        var stack = RandomStack.CreateName("names");
         await File.WriteAllTextAsync(Path.Combine(_server.Folder, "compose.yaml"), Compose, ct);
 
         (await RunAsync(ct, "deploy", stack, "--yes")).Expect(0);
 
-        await _server.UntilAsync(
+        await _server.WaitUntilAsync(
             async token =>
                 (await RunAsync(token, "logs", $"{stack}_serviceB")).Output.Contains(
                     "both are found",
@@ -83,7 +83,7 @@ public sealed class ServiceSortKeyTests(SharedServer shared) : IClassFixture<Sha
     public async Task A_service_is_reached_by_its_name_also_from_its_own_container(string network)
     {
         var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.Named("self");
+        var stack = RandomStack.CreateName("self");
         var compose =
             $"services: {{web: {{image: 'busybox:1.36', command: httpd -f -p 80 -h /etc, stop_signal: SIGKILL}}}}\n{network}";
         await File.WriteAllTextAsync(Path.Combine(_server.Folder, "self.yaml"), compose, ct);

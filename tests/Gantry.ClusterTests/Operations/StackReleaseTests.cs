@@ -19,11 +19,11 @@ public sealed class StackReleaseTests(SharedServer shared) : IClassFixture<Share
         (await _project.DeployAsync(Compose(1))).Expect(0);
 
         (await _project.DeployAsync(Compose(0))).Expect(4);
-        Assert.Equal(["1 app1", "1 worker1"], (await _project.RunningAsync(Ct)).Order());
+        Assert.Equal(["1 app1", "1 worker1"], (await _project.GetRunningAsync(Ct)).Order());
 
         var alone = (await _project.DeployAsync(Compose(0, "rollback: service"))).Expect(4);
         Assert.EndsWith("Not rolled back: worker.", alone.Errors.TrimEnd(), StringComparison.Ordinal);
-        await RunsAsync("1 app1", "1 worker0");
+        await WaitUntilRunningAsync("1 app1", "1 worker0");
     }
 
     [Fact]
@@ -33,15 +33,15 @@ public sealed class StackReleaseTests(SharedServer shared) : IClassFixture<Share
         (await _project.DeployAsync(Compose(2))).Expect(0);
 
         (await _project.RunAsync("stack", "rollback", _project.Name, "--run-jobs")).Expect(4);
-        await RunsAsync("1 app2", "1 worker2");
+        await WaitUntilRunningAsync("1 app2", "1 worker2");
 
         (await _project.RunAsync("stack", "rollback", _project.Name, "1")).Expect(0);
-        await RunsAsync("1 app1", "1 worker1");
+        await WaitUntilRunningAsync("1 app1", "1 worker1");
     }
 
-    private Task<TimeSpan> RunsAsync(params string[] expected) =>
-        shared.Process.UntilAsync(
-            async token => (await _project.RunningAsync(token)).Order().SequenceEqual(expected),
+    private Task<TimeSpan> WaitUntilRunningAsync(params string[] expected) =>
+        shared.Process.WaitUntilAsync(
+            async token => (await _project.GetRunningAsync(token)).Order().SequenceEqual(expected),
             Eventually.WaitTimeout,
             $"these run: {string.Join(", ", expected)}",
             Ct

@@ -12,7 +12,7 @@ public sealed class StopOrderTests(SharedServer shared) : IClassFixture<SharedSe
     [InlineData("rm", "--yes")]
     public async Task An_application_still_reaches_its_database_while_it_shuts_down(params string[] verb)
     {
-        var stack = RandomStack.Named("order");
+        var stack = RandomStack.CreateName("order");
         var folder = Directory.CreateDirectory(Path.Combine(shared.Process.Folder, stack)).FullName;
         var command = new GantryCommand(folder) { ["GANTRY_HOST"] = $"unix://{shared.Process.SocketPath}" };
         await shared.Process.DeployAndWaitAsync(
@@ -39,7 +39,7 @@ public sealed class StopOrderTests(SharedServer shared) : IClassFixture<SharedSe
 
         (await command.RunAsync(Ct, ["stack", .. verb, stack])).Expect(0);
 
-        Assert.Empty(await shared.Process.Cluster.RunningAsync(stack, Ct));
+        Assert.Empty(await shared.Process.Cluster.GetRunningAsync(stack, Ct));
         Assert.Equal("saved", await File.ReadAllTextAsync(Path.Combine(folder, "answer"), Ct));
     }
 }

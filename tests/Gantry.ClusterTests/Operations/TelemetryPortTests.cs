@@ -23,7 +23,7 @@ public sealed partial class TelemetryPortTests(SharedServer shared) : IClassFixt
         using var health = await _http.GetAsync("/health", Ct);
         Assert.Equal(HttpStatusCode.OK, health.StatusCode);
 
-        await Server.UntilAsync(
+        await Server.WaitUntilAsync(
             async token =>
             {
                 using var ready = await _http.GetAsync("/ready", token);

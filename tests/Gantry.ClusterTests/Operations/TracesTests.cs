@@ -11,13 +11,13 @@ public sealed class TracesTests(LocalEngine engine)
     [Fact]
     public async Task With_the_last_stack_goes_every_rule_of_the_node_and_the_next_one_brings_them_back()
     {
-        var (first, second) = (RandomStack.Named("web"), RandomStack.Named("web"));
-        var port = Ports.Free();
+        var (first, second) = (RandomStack.CreateName("web"), RandomStack.CreateName("web"));
+        var port = Ports.FindFree();
         await using var server = await ServerProcess.StartAsync(engine, Ct);
-        Assert.Empty(await server.Cluster.TracesAsync(Ct));
+        Assert.Empty(await server.Cluster.GetTracesAsync(Ct));
         await server.DeployAndWaitAsync(first, Composes.Web(port, replicas: 1), Ct);
-        await server.UntilAsync(
-            async token => (await server.Cluster.RulesAsync(token)).Count == 2,
+        await server.WaitUntilAsync(
+            async token => (await server.Cluster.GetRulesAsync(token)).Count == 2,
             Eventually.WaitTimeout,
             "a table and a rule are there",
             Ct
@@ -25,35 +25,35 @@ public sealed class TracesTests(LocalEngine engine)
 
         await server.Api.TryRemoveAsync(first, Ct);
 
-        await server.UntilAsync(
-            async token => (await server.Cluster.TracesAsync(token)).Count == 0,
+        await server.WaitUntilAsync(
+            async token => (await server.Cluster.GetTracesAsync(token)).Count == 0,
             Eventually.WaitTimeout,
             "nothing of the cluster is left",
             Ct
         );
         await server.DeployAndWaitAsync(second, Composes.Web(port, replicas: 1), Ct);
         await using var caller = new PortCaller(port);
-        await caller.UntilAnsweredAsync(3, Ct);
+        await caller.WaitUntilAnsweredAsync(3, Ct);
     }
 
     [Fact]
     public async Task A_server_of_a_test_takes_everything_of_its_cluster_along()
     {
-        var stack = RandomStack.Named("web");
-        var compose = Composes.Web(Ports.Free(), replicas: 2) + "\n    volumes: [data:/data]\nvolumes:\n  data:\n";
+        var stack = RandomStack.CreateName("web");
+        var compose = Composes.Web(Ports.FindFree(), replicas: 2) + "\n    volumes: [data:/data]\nvolumes:\n  data:\n";
         ClusterOnEngine cluster;
         await using (var server = await ServerProcess.StartAsync(engine, Ct))
         {
             cluster = server.Cluster;
             await server.DeployAndWaitAsync(stack, compose, Ct);
-            await server.UntilAsync(
-                async token => (await cluster.TracesAsync(token)).Count == 6,
+            await server.WaitUntilAsync(
+                async token => (await cluster.GetTracesAsync(token)).Count == 6,
                 Eventually.WaitTimeout,
                 "table, rule, containers, network and volume are there",
                 Ct
             );
         }
 
-        Assert.Empty(await cluster.TracesAsync(Ct));
+        Assert.Empty(await cluster.GetTracesAsync(Ct));
     }
 }

@@ -47,7 +47,7 @@ public sealed class VariableTests(SharedServer shared, LocalEngine engine) : ICl
     [Fact]
     public async Task A_server_takes_its_settings_from_variables_and_a_flag_wins()
     {
-        var ports = Ports.Free(2);
+        var ports = Ports.FindFree(2);
         var (data, socket, api) = (
             Path.Combine(_server.Folder, "own"),
             Path.Combine(_server.Folder, "own.sock"),
@@ -112,7 +112,7 @@ public sealed class VariableTests(SharedServer shared, LocalEngine engine) : ICl
     [Fact]
     public async Task A_server_takes_its_settings_from_a_file_and_variables_and_flags_win()
     {
-        var ports = Ports.Free(2);
+        var ports = Ports.FindFree(2);
         var file = Path.Combine(_server.Folder, "gantry.yaml");
         await File.WriteAllTextAsync(
             file,

@@ -16,7 +16,7 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
         "cd /data && find . | sort | while read -r f; do stat -c '%n %F %a %u:%g %h %Y' \"$f\"; readlink \"$f\" || true; done; cat sub/a sub/hard run 2>/dev/null || true";
 
     private readonly ServerProcess _server = shared.Process;
-    private readonly string _volume = $"{RandomStack.Named("copy")}_data";
+    private readonly string _volume = $"{RandomStack.CreateName("copy")}_data";
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -28,11 +28,11 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
             await ShellAsync(Files);
             var before = await ShellAsync(Listing);
 
-            await GantryAsync(0, "volume", "backup", _volume);
+            await RunGantryAsync(0, "volume", "backup", _volume);
             await ShellAsync(
                 "cd /data && rm -r sub run && echo more >new && mkdir other && touch other/file && chmod 777 ."
             );
-            await GantryAsync(0, "volume", "restore", _volume, "--yes");
+            await RunGantryAsync(0, "volume", "restore", _volume, "--yes");
 
             Assert.Equal(before, await ShellAsync(Listing));
         });
@@ -48,19 +48,19 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
             await File.WriteAllTextAsync(file, "an earlier backup", Ct);
             File.CreateSymbolicLink(link, file);
 
-            await GantryAsync(0, "volume", "backup", _volume, link);
+            await RunGantryAsync(0, "volume", "backup", _volume, link);
             Assert.Equal(file, new FileInfo(link).LinkTarget);
             await Task.WhenAll(
-                GantryAsync(0, "volume", "backup", _volume, pipe),
+                RunGantryAsync(0, "volume", "backup", _volume, pipe),
                 HostTool.RunAsync(Ct, "cp", pipe, file)
             );
             await Task.WhenAll(
-                GantryAsync(0, "volume", "restore", _volume, pipe, "--yes"),
+                RunGantryAsync(0, "volume", "restore", _volume, pipe, "--yes"),
                 HostTool.RunAsync(Ct, "cp", file, pipe)
             );
 
             await HostTool.RunAsync(Ct, "test", "-p", pipe);
-            await GantryAsync(1, "volume", "backup", _volume, _server.Folder);
+            await RunGantryAsync(1, "volume", "backup", _volume, _server.Folder);
             var full = await RunAsync("volume", "backup", _volume, "/dev/full");
             Assert.Contains("No space left", full.Errors, StringComparison.Ordinal);
         });
@@ -73,10 +73,10 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
     {
         await WithVolumeAsync(async () =>
         {
-            await GantryAsync(0, "volume", "backup", _volume);
+            await RunGantryAsync(0, "volume", "backup", _volume);
             await ShellAsync("mkdir /data/sub && echo more >/data/sub/new");
 
-            await GantryAsync(0, "volume", "restore", _volume, "--yes");
+            await RunGantryAsync(0, "volume", "restore", _volume, "--yes");
 
             Assert.Equal("", await ShellAsync("ls -A /data"));
         });
@@ -88,7 +88,7 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
         await WithVolumeAsync(async () =>
         {
             await ShellAsync(Files);
-            await GantryAsync(0, "volume", "backup", _volume, "good.tar");
+            await RunGantryAsync(0, "volume", "backup", _volume, "good.tar");
             var bytes = await File.ReadAllBytesAsync(Path.Combine(_server.Folder, "good.tar"), Ct);
             await File.WriteAllBytesAsync(Path.Combine(_server.Folder, "cut.tar"), bytes[..^1000], Ct);
             bytes[700] ^= 1;
@@ -96,8 +96,8 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
             await ShellAsync("echo more >/data/new");
             var before = await ShellAsync(Listing);
 
-            await GantryAsync(1, "volume", "restore", _volume, "cut.tar", "--yes");
-            await GantryAsync(1, "volume", "restore", _volume, "damaged.tar", "--yes");
+            await RunGantryAsync(1, "volume", "restore", _volume, "cut.tar", "--yes");
+            await RunGantryAsync(1, "volume", "restore", _volume, "damaged.tar", "--yes");
             var user = await HostTool.RunAsync(
                 Ct,
                 "docker",
@@ -111,7 +111,7 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
                 "sleep",
                 "3600"
             );
-            await GantryAsync(1, "volume", "restore", _volume, "good.tar", "--yes");
+            await RunGantryAsync(1, "volume", "restore", _volume, "good.tar", "--yes");
             await HostTool.RunAsync(Ct, "docker", "rm", "-f", user);
 
             Assert.Equal(before, await ShellAsync(Listing));
@@ -138,7 +138,7 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
                 "while true; do date +%s >/data/now; sleep 0.1; done"
             );
 
-            await GantryAsync(0, "volume", "backup", _volume, "--pause");
+            await RunGantryAsync(0, "volume", "backup", _volume, "--pause");
 
             Assert.Equal(
                 "pause\nunpause",
@@ -162,7 +162,7 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
             );
             var before = await ShellAsync("cat /data/now");
 
-            await _server.UntilAsync(
+            await _server.WaitUntilAsync(
                 async _ => await ShellAsync("cat /data/now") != before,
                 Eventually.WaitTimeout,
                 "the writer runs on",
@@ -212,7 +212,7 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
         try
         {
             // The worker reports its volumes with the next heartbeat.
-            await _server.UntilAsync(
+            await _server.WaitUntilAsync(
                 async _ => (await RunAsync("volume", "backup", _volume, "first.tar")).ExitCode == 0,
                 Eventually.WaitTimeout,
                 "the volume is known",
@@ -242,7 +242,7 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
             script
         );
 
-    private async Task GantryAsync(int exitCode, params string[] words) => (await RunAsync(words)).Expect(exitCode);
+    private async Task RunGantryAsync(int exitCode, params string[] words) => (await RunAsync(words)).Expect(exitCode);
 
     private Task<CommandOutcome> RunAsync(params string[] words) => RunAsync(new Dictionary<string, string>(), words);
 

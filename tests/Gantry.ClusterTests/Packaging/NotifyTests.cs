@@ -20,7 +20,7 @@ public sealed class NotifyTests(LocalEngine engine) : IDisposable
 
         await using var server = await ServerProcess.StartAsync(place, ct);
         Assert.Equal("READY=1", await ReceiveAsync(socket, ct));
-        Assert.NotNull(await server.TrySystemAsync(ct));
+        Assert.NotNull(await server.TryGetStatusAsync(ct));
         Assert.Equal(0, socket.Available);
 
         var (exitCode, _) = await server.TerminateAsync(ct);

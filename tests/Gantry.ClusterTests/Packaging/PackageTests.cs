@@ -62,7 +62,7 @@ public sealed class PackageTests(LocalEngine engine) : IDisposable
             Path.Combine(Packages(), "gantry-image.tar.gz")
         );
         var image = loaded[(loaded.LastIndexOf(' ') + 1)..];
-        var (ports, name) = (Ports.Free(3), Path.GetFileName(_folder.FullName).ToLowerInvariant());
+        var (ports, name) = (Ports.FindFree(3), Path.GetFileName(_folder.FullName).ToLowerInvariant());
         var socket = Path.Combine(_folder.FullName, "gantry.sock");
         await HostTool.RunAsync(
             Ct,

@@ -64,17 +64,17 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
             $"services: {{app: {environment}, worker: {environment}, report: {environment}}}",
             ct
         );
-        return await cluster.GantryAsync(ct, "deploy", Stack, "-f", GetComposePath(), "-f", path, "--yes");
+        return await cluster.RunGantryAsync(ct, "deploy", Stack, "-f", GetComposePath(), "-f", path, "--yes");
     }
 
     /// <summary>Runs a command that must succeed, and returns its output.</summary>
     public async Task<string> RunAsync(CancellationToken ct, params string[] args) =>
-        (await cluster.GantryAsync(ct, args)).Expect(0).Output;
+        (await cluster.RunGantryAsync(ct, args)).Expect(0).Output;
 
     /// <summary>Waits until all replicas run and every customer has placed new orders.</summary>
     public async Task WaitUntilServingAsync(CancellationToken ct)
     {
-        await cluster.UntilReadyAsync(Deadline, ct);
+        await cluster.WaitUntilReadyAsync(Deadline, ct);
         await WaitAsync(HasAllReplicasAsync, () => "all replicas are in service", ct);
 
         // The first order may already have been in flight.
@@ -88,7 +88,7 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
 
     /// <summary>Waits with a deadline that only keeps the test from hanging.</summary>
     public Task WaitAsync(Func<CancellationToken, Task<bool>> condition, Func<string> claim, CancellationToken ct) =>
-        Eventually.HoldsAsync(condition, Deadline, () => cluster.StoryAsync(claim()), ct);
+        Eventually.HoldsAsync(condition, Deadline, () => cluster.FormatDiagnosticsAsync(claim()), ct);
 
     /// <summary>Fails unless the database has every order that was acknowledged so far.</summary>
     /// <returns>The number of acknowledged orders.</returns>
@@ -127,7 +127,7 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
     private async Task<bool> HasAllReplicasAsync(CancellationToken ct)
     {
         var running = cluster.Running().Select(c => c.TaskId).ToHashSet();
-        var tasks = await cluster.Server.Api.TasksAsync(Stack, all: false, ct);
+        var tasks = await cluster.Server.Api.GetTasksAsync(Stack, all: false, ct);
         return Replicas.All(r =>
             tasks.Count(t => t.Service == r.Service && t.InService && running.Contains($"{t.Id}")) == r.Count
         );

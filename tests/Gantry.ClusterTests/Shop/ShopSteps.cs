@@ -39,7 +39,7 @@ internal sealed class ShopSteps(ShopCluster shop, Random random)
             .OrderBy(v => v.Container.Slot, StringComparer.Ordinal)
             .ToList();
         var victim = random.Next(2) == 0 ? victims.Single(v => ShopCluster.IsDatabase(v.Container)) : Choose(victims);
-        await victim.Machine.Engine.DockerAsync(ct, "kill", victim.Container.Id);
+        await victim.Machine.Engine.RunDockerAsync(ct, "kill", victim.Container.Id);
     }
 
     private async Task KillWorkerAsync(CancellationToken ct)
@@ -84,7 +84,7 @@ internal sealed class ShopSteps(ShopCluster shop, Random random)
         File.Delete(backup);
         await shop.WaitUntilServingAsync(ct);
 
-        await home.Engine.DockerAsync(ct, "kill", home.Engine.Running().Single(ShopCluster.IsDatabase).Id);
+        await home.Engine.RunDockerAsync(ct, "kill", home.Engine.Running().Single(ShopCluster.IsDatabase).Id);
         await shop.WaitUntilServingAsync(ct);
 
         Assert.Equal(home.Name, shop.DatabaseMachine.Name);
@@ -152,14 +152,14 @@ internal sealed class ShopSteps(ShopCluster shop, Random random)
 
     private Task WaitForStateAsync(LabMachine machine, Predicate<NodeState> isReached, CancellationToken ct) =>
         shop.WaitAsync(
-            async token => await Cluster.NodesAsync(token) is { } nodes && isReached(nodes[machine.Name]),
+            async token => await Cluster.GetNodesAsync(token) is { } nodes && isReached(nodes[machine.Name]),
             () => $"the manager has noticed what happened to {machine.Name}",
             ct
         );
 
     private Task WaitUntilNodesTakeTasksAsync(CancellationToken ct) =>
         shop.WaitAsync(
-            async token => (await Cluster.Server.Api.NodesAsync(token)).Items.All(n => n.Problem is null),
+            async token => (await Cluster.Server.Api.GetNodesAsync(token)).Items.All(n => n.Problem is null),
             () => "all nodes take tasks",
             ct
         );

@@ -50,13 +50,13 @@ public sealed class ShopTests(ITestOutputHelper output)
     private static int ChooseSeed() =>
         Environment.GetEnvironmentVariable("GANTRY_SEED") is { Length: > 0 } specified
             ? int.Parse(specified, CultureInfo.InvariantCulture)
-        : LongRun.IsAsked ? RandomNumberGenerator.GetInt32(1_000_000)
+        : LongRun.IsEnabled ? RandomNumberGenerator.GetInt32(1_000_000)
         : 1;
 
     private static ShopStep[] ChooseSteps(Random random) =>
         Environment.GetEnvironmentVariable("GANTRY_STEPS") switch
         {
-            null or "" => LongRun.IsAsked ? random.GetItems(Enum.GetValues<ShopStep>(), 100) : ShortRun,
+            null or "" => LongRun.IsEnabled ? random.GetItems(Enum.GetValues<ShopStep>(), 100) : ShortRun,
             var text when int.TryParse(text, CultureInfo.InvariantCulture, out var count) => random.GetItems(
                 Enum.GetValues<ShopStep>(),
                 count
@@ -68,7 +68,7 @@ public sealed class ShopTests(ITestOutputHelper output)
     private void Report(string line)
     {
         output.WriteLine(line);
-        if (LongRun.IsAsked)
+        if (LongRun.IsEnabled)
             Console.Error.WriteLine($"{TimeProvider.System.GetUtcNow():HH:mm:ss} shop: {line}");
     }
 }

@@ -14,7 +14,7 @@ namespace Gantry.ClusterTests.Testing;
 internal sealed class AcmeServer : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gt-acme-");
-    private readonly IReadOnlyList<int> _ports = Ports.Free(4);
+    private readonly IReadOnlyList<int> _ports = Ports.FindFree(4);
     private readonly List<Process> _processes = [];
 
     public AcmeServer()

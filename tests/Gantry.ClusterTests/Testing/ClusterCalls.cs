@@ -13,9 +13,9 @@ internal static class ClusterCalls
         /// <summary>
         /// A server answers before its own worker is there, and a global service has no task until then.
         /// </summary>
-        public Task<TimeSpan> UntilItsNodeIsReadyAsync(CancellationToken ct) =>
-            server.UntilAsync(
-                async token => (await server.Api.NodesAsync(token)).Items is [{ State: NodeState.Ready }],
+        public Task<TimeSpan> WaitForLocalNodeAsync(CancellationToken ct) =>
+            server.WaitUntilAsync(
+                async token => (await server.Api.GetNodesAsync(token)).Items is [{ State: NodeState.Ready }],
                 Eventually.WaitTimeout,
                 "the node is ready",
                 ct
@@ -27,7 +27,7 @@ internal static class ClusterCalls
             var ended = await server.DeployAndSeeAsync(stack, compose, ct);
             Assert.True(
                 ended.State == DeploymentState.Succeeded,
-                await server.StoryAsync($"deployment of {stack}: {ended.State} {ended.Reason}")
+                await server.FormatDiagnosticsAsync($"deployment of {stack}: {ended.State} {ended.Reason}")
             );
             return ended;
         }
@@ -48,13 +48,13 @@ internal static class ClusterCalls
                         ? deployment
                         : null,
                 timeout,
-                () => server.StoryAsync($"deployment {id} ends"),
+                () => server.FormatDiagnosticsAsync($"deployment {id} ends"),
                 ct
             );
             return ended;
         }
 
-        public Task<TimeSpan> UntilAsync(
+        public Task<TimeSpan> WaitUntilAsync(
             Func<CancellationToken, Task<bool>> condition,
             TimeSpan timeout,
             string claim,
@@ -70,7 +70,7 @@ internal static class ClusterCalls
                     catch (HttpRequestException ex)
                     {
                         Assert.Fail(
-                            await server.StoryAsync(
+                            await server.FormatDiagnosticsAsync(
                                 $"{claim}: {ex.Message}; {(server.HasExited ? "the server is gone" : "the server runs")}"
                             )
                         );
@@ -78,26 +78,26 @@ internal static class ClusterCalls
                     }
                 },
                 timeout,
-                () => server.StoryAsync(claim),
+                () => server.FormatDiagnosticsAsync(claim),
                 ct
             );
 
         public async Task<bool> IsInServiceAsync(string stack, CancellationToken ct) =>
-            (await server.Api.ServicesAsync(stack, ct)) is { Count: > 0 } services
+            (await server.Api.GetServicesAsync(stack, ct)) is { Count: > 0 } services
             && services.All(s => s.InService >= s.Wanted && s.Running == s.Wanted);
 
         public async Task<TaskItem> TaskAsync(string stack, Func<TaskItem, bool> which, CancellationToken ct) =>
             (
                 await Eventually.FindAsync(
-                    async token => (await server.Api.TasksAsync(stack, all: true, token)).FirstOrDefault(which),
+                    async token => (await server.Api.GetTasksAsync(stack, all: true, token)).FirstOrDefault(which),
                     Eventually.WaitTimeout,
-                    () => server.StoryAsync($"stack {stack} has such a task"),
+                    () => server.FormatDiagnosticsAsync($"stack {stack} has such a task"),
                     ct
                 )
             ).Found;
 
         /// <summary>Collects the server state, engine state and log for a failure message.</summary>
-        public async Task<string> StoryAsync(string claim)
+        public async Task<string> FormatDiagnosticsAsync(string claim)
         {
             using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(10));
             var ct = timeoutCts.Token;
@@ -105,10 +105,10 @@ internal static class ClusterCalls
             try
             {
                 story.Add("--- containers");
-                story.AddRange((await server.Cluster.ContainersAsync(ct)).Select(c => $"{c}"));
+                story.AddRange((await server.Cluster.GetContainersAsync(ct)).Select(c => $"{c}"));
                 story.Add("--- tasks");
                 story.AddRange(
-                    (await server.Api.TasksAsync(null, all: true, ct)).Select(t =>
+                    (await server.Api.GetTasksAsync(null, all: true, ct)).Select(t =>
                         $"{t.Name} {t.Id} r{t.Revision} desired {t.Desired} {t.State} {t.Observed.Message} restarts {t.RestartCount}"
                     )
                 );

@@ -14,26 +14,26 @@ internal sealed class ClusterOnEngine(DockerEngine engine, string clusterId)
     private EngineObjectFilter Ours { get; } =
         EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={clusterId}");
 
-    public async Task<IReadOnlyList<ClusterContainer>> ContainersAsync(CancellationToken ct) =>
+    public async Task<IReadOnlyList<ClusterContainer>> GetContainersAsync(CancellationToken ct) =>
         [.. (await engine.Containers.ListAsync(Ours, all: true, ct)).Select(ClusterContainer.From)];
 
-    public async Task<IReadOnlyList<ClusterContainer>> RunningAsync(string stack, CancellationToken ct) =>
+    public async Task<IReadOnlyList<ClusterContainer>> GetRunningAsync(string stack, CancellationToken ct) =>
         [
-            .. (await ContainersAsync(ct))
+            .. (await GetContainersAsync(ct))
                 .Where(c => c.Stack == stack && c.IsRunning)
                 .OrderBy(c => c.Slot, StringComparer.Ordinal),
         ];
 
-    public async Task<IReadOnlyList<string>> NetworksAsync(CancellationToken ct) =>
+    public async Task<IReadOnlyList<string>> GetNetworksAsync(CancellationToken ct) =>
         [.. (await engine.Networks.ListAsync(Ours, ct)).Select(n => n.Name)];
 
     /// <summary>
     /// Returns the start times of the stack's running containers. A server restart must not change them.
     /// </summary>
-    public async Task<IReadOnlyList<string>> StartsAsync(string stack, CancellationToken ct)
+    public async Task<IReadOnlyList<string>> GetStartTimesAsync(string stack, CancellationToken ct)
     {
         var starts = new List<string>();
-        foreach (var container in await RunningAsync(stack, ct))
+        foreach (var container in await GetRunningAsync(stack, ct))
             starts.Add(
                 $"{container.Name} {container.Id} started at {(await engine.Containers.InspectAsync(container.Id, ct)).State.StartedAt:O}"
             );
@@ -60,7 +60,7 @@ internal sealed class ClusterOnEngine(DockerEngine engine, string clusterId)
             clusterId[..RandomId.ShownLength],
             NullLogger<PortRouteReconciler>.Instance
         ).RemoveAllAsync(ct);
-        foreach (var container in await ContainersAsync(ct))
+        foreach (var container in await GetContainersAsync(ct))
         {
             try
             {
@@ -80,16 +80,16 @@ internal sealed class ClusterOnEngine(DockerEngine engine, string clusterId)
     }
 
     /// <returns>Everything that carries the cluster's name on this machine; empty when it left nothing.</returns>
-    public async Task<IReadOnlyList<string>> TracesAsync(CancellationToken ct) =>
+    public async Task<IReadOnlyList<string>> GetTracesAsync(CancellationToken ct) =>
         [
-            .. await RulesAsync(ct),
-            .. (await ContainersAsync(ct)).Select(c => $"container {c.Name}"),
-            .. (await NetworksAsync(ct)).Select(n => $"network {n}"),
+            .. await GetRulesAsync(ct),
+            .. (await GetContainersAsync(ct)).Select(c => $"container {c.Name}"),
+            .. (await GetNetworksAsync(ct)).Select(n => $"network {n}"),
             .. (await engine.Volumes.ListAsync(Ours, ct)).Select(v => $"volume {v.Name}"),
         ];
 
     /// <returns>Its nftables table and its rule in the engine's chain.</returns>
-    public async Task<IReadOnlyList<string>> RulesAsync(CancellationToken ct)
+    public async Task<IReadOnlyList<string>> GetRulesAsync(CancellationToken ct)
     {
         var tables = await HostTool.RunAsync(ct, "nft", "list", "tables");
         var rules = await HostTool.RunAsync(ct, "iptables", "-w", "-S", "DOCKER-USER");

@@ -13,8 +13,8 @@ internal sealed class DeployStream(ServerApi api)
 {
     private const string Broken = "broken-";
 
-    private static readonly string Moving = RandomStack.Named("moving");
-    private static readonly string Passing = RandomStack.Named("passing");
+    private static readonly string Moving = RandomStack.CreateName("moving");
+    private static readonly string Passing = RandomStack.CreateName("passing");
 
     // Long enough for most changes to complete, so that every step is reached, and short enough to interrupt some.
     private static readonly TimeSpan[] Pauses =
@@ -72,8 +72,8 @@ internal sealed class DeployStream(ServerApi api)
         CancellationToken ct
     )
     {
-        var running = await server.Cluster.RunningAsync(stack, ct);
-        var isKnown = (await server.Api.StacksAsync(ct)).Items.Any(s => s.Name == stack);
+        var running = await server.Cluster.GetRunningAsync(stack, ct);
+        var isKnown = (await server.Api.GetStacksAsync(ct)).Items.Any(s => s.Name == stack);
         if (!isKnown)
         {
             if (!claim.Allows(null) || running.Count > 0)
@@ -82,7 +82,7 @@ internal sealed class DeployStream(ServerApi api)
             return true;
         }
 
-        var services = await server.Api.ServicesAsync(stack, ct);
+        var services = await server.Api.GetServicesAsync(stack, ct);
         var requested = services.Count == 1 ? services[0].Spec.Container.Environment.GetValueOrDefault("TAG") : null;
         if (
             requested is null
@@ -117,7 +117,7 @@ internal sealed class DeployStream(ServerApi api)
     {
         try
         {
-            return await api.ServicesAsync(Moving, ct) is [{ InService: 2 }];
+            return await api.GetServicesAsync(Moving, ct) is [{ InService: 2 }];
         }
         catch (HttpRequestException)
         {

@@ -18,7 +18,7 @@ internal sealed class Dnsmasq : IDisposable
     /// <summary>Completes when it answers.</summary>
     public static async Task<Dnsmasq> StartAsync(string hostsFile, CancellationToken ct)
     {
-        var port = Ports.Free();
+        var port = Ports.FindFree();
         var start = new ProcessStartInfo(
             "dnsmasq",
             [

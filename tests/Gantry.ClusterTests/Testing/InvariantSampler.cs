@@ -31,7 +31,7 @@ internal sealed class InvariantSampler : IAsyncDisposable
         Func<CancellationToken, Task<IReadOnlyList<string>>>? unchanging = null
     )
         : this(
-            async ct => [.. (await cluster.ContainersAsync(ct)).Where(c => c.IsRunning)],
+            async ct => [.. (await cluster.GetContainersAsync(ct)).Where(c => c.IsRunning)],
             unchanging ?? (_ => Task.FromResult<IReadOnlyList<string>>([])),
             _ => Task.FromResult<string?>(null)
         ) { }

@@ -99,7 +99,7 @@ internal sealed class OwnEngine : IAsyncDisposable
             await engine.StartAgainAsync(ct);
             if (images is not null)
             {
-                await engine.DockerAsync(ct, "load", "-q", "-i", images);
+                await engine.RunDockerAsync(ct, "load", "-q", "-i", images);
                 return engine;
             }
 
@@ -174,7 +174,7 @@ internal sealed class OwnEngine : IAsyncDisposable
     /// <exception cref="TimeoutException">
     /// The engine hangs; the message shows where. Later commands fail immediately with the same message.
     /// </exception>
-    public async Task<string> DockerAsync(CancellationToken ct, params string[] command)
+    public async Task<string> RunDockerAsync(CancellationToken ct, params string[] command)
     {
         if (_hang is { } known && known.Process == _process)
             throw new TimeoutException(known.Message);
@@ -223,11 +223,11 @@ internal sealed class OwnEngine : IAsyncDisposable
     /// <returns>
     /// The ids of all containers that run, whether the engine answers or not. Requires a host namespace.
     /// </returns>
-    public IReadOnlyList<string> RunningIds() =>
+    public IReadOnlyList<string> GetRunningIds() =>
         [.. HostProcesses.Under(Host.Name).Select(p => p.Container).Distinct()];
 
     /// <returns>Returns the running containers that belong to a cluster.</returns>
-    public IReadOnlyList<ClusterContainer> Running() => [.. RunningIds().Select(Known).OfType<ClusterContainer>()];
+    public IReadOnlyList<ClusterContainer> Running() => [.. GetRunningIds().Select(Known).OfType<ClusterContainer>()];
 
     public async ValueTask DisposeAsync()
     {

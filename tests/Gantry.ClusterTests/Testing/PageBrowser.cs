@@ -209,7 +209,7 @@ internal sealed class PageBrowser : IAsyncDisposable
         foreach (var theme in (ColorScheme[])[ColorScheme.Light, ColorScheme.Dark])
         {
             await Page.EmulateMediaAsync(new() { ColorScheme = theme });
-            await KeepPictureAsync($"{name}-{theme.ToString().ToLowerInvariant()}");
+            await SaveScreenshotAsync($"{name}-{theme.ToString().ToLowerInvariant()}");
             problems.AddRange(
                 (await Page.EvaluateAsync<string[]>(Check, theme == ColorScheme.Dark)).Select(p =>
                     $"{name}, {theme}: {p}"
@@ -219,7 +219,7 @@ internal sealed class PageBrowser : IAsyncDisposable
 
         await Page.EmulateMediaAsync(new() { ColorScheme = ColorScheme.Light });
         await Page.SetViewportSizeAsync(PhoneWidth, Height);
-        await KeepPictureAsync($"{name}-phone");
+        await SaveScreenshotAsync($"{name}-phone");
         if (await Page.EvaluateAsync<int>("document.documentElement.scrollWidth - innerWidth") is > 0 and var excess)
             problems.Add($"{name}: {excess} pixels wider than a phone");
         await Page.SetViewportSizeAsync(Width, Height);
@@ -247,7 +247,7 @@ internal sealed class PageBrowser : IAsyncDisposable
     /// <summary>
     /// Takes a screenshot once the page has loaded, uses the requested theme, and animates nothing but a cursor.
     /// </summary>
-    public async Task KeepPictureAsync(string name)
+    public async Task SaveScreenshotAsync(string name)
     {
         try
         {

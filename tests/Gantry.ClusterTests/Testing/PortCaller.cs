@@ -27,7 +27,7 @@ internal sealed class PortCaller : IAsyncDisposable
     public IReadOnlyCollection<string> Failures => _failures;
 
     /// <summary>Waits for the given number of additional responses.</summary>
-    public async Task UntilAnsweredAsync(int answers, CancellationToken ct)
+    public async Task WaitUntilAnsweredAsync(int answers, CancellationToken ct)
     {
         var from = Volatile.Read(ref _answers);
         await Eventually.HoldsAsync(

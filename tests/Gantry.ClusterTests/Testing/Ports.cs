@@ -15,9 +15,9 @@ internal static class Ports
 
     private static int _last = RandomNumberGenerator.GetInt32(Count);
 
-    public static IReadOnlyList<int> Free(int count) => [.. Enumerable.Range(0, count).Select(_ => Free())];
+    public static IReadOnlyList<int> FindFree(int count) => [.. Enumerable.Range(0, count).Select(_ => FindFree())];
 
-    public static int Free()
+    public static int FindFree()
     {
         while (true)
         {

@@ -14,7 +14,7 @@ internal sealed class S3Server : IDisposable
         Secret = "secret";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gt-s3-");
-    private readonly int _port = Ports.Free(1)[0];
+    private readonly int _port = Ports.FindFree(1)[0];
     private readonly Process _process;
 
     private S3Server()

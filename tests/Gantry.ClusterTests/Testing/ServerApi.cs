@@ -18,7 +18,7 @@ namespace Gantry.ClusterTests.Testing;
 /// </summary>
 internal sealed class ServerApi(string socketPath) : IDisposable
 {
-    private readonly HttpClient _http = new(UnixSocketHttp.HandlerFor(socketPath))
+    private readonly HttpClient _http = new(UnixSocketHttp.CreateHandler(socketPath))
     {
         BaseAddress = new Uri("http://gantry"),
         Timeout = Eventually.WaitTimeout,
@@ -42,17 +42,17 @@ internal sealed class ServerApi(string socketPath) : IDisposable
         return socket;
     }
 
-    public Task<ServerStatus> SystemAsync(CancellationToken ct) =>
+    public Task<ServerStatus> GetStatusAsync(CancellationToken ct) =>
         GetAsync("/v1/system", ApiJsonContext.Default.ServerStatus, ct);
 
-    public Task<ListResponse<NodeItem>> NodesAsync(CancellationToken ct) =>
+    public Task<ListResponse<NodeItem>> GetNodesAsync(CancellationToken ct) =>
         GetAsync("/v1/nodes", ApiJsonContext.Default.ListResponseNodeItem, ct);
 
-    public Task<ListResponse<StackItem>> StacksAsync(CancellationToken ct) =>
+    public Task<ListResponse<StackItem>> GetStacksAsync(CancellationToken ct) =>
         GetAsync("/v1/stacks", ApiJsonContext.Default.ListResponseStackItem, ct);
 
     /// <returns>Empty if the stack was removed. The server-side filter would return 404 instead.</returns>
-    public async Task<IReadOnlyList<ServiceItem>> ServicesAsync(string stack, CancellationToken ct) =>
+    public async Task<IReadOnlyList<ServiceItem>> GetServicesAsync(string stack, CancellationToken ct) =>
         [
             .. (await GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, ct)).Items.Where(s =>
                 s.Stack == stack
@@ -60,8 +60,8 @@ internal sealed class ServerApi(string socketPath) : IDisposable
         ];
 
     /// <param name="all">Whether to include tasks that ended long ago.</param>
-    /// <returns>As <see cref="ServicesAsync"/>.</returns>
-    public async Task<IReadOnlyList<TaskItem>> TasksAsync(string? stack, bool all, CancellationToken ct) =>
+    /// <returns>As <see cref="GetServicesAsync"/>.</returns>
+    public async Task<IReadOnlyList<TaskItem>> GetTasksAsync(string? stack, bool all, CancellationToken ct) =>
         [
             .. (
                 await GetAsync(
@@ -79,10 +79,10 @@ internal sealed class ServerApi(string socketPath) : IDisposable
         );
 
     /// <param name="job">Full name of the service.</param>
-    public async Task<IReadOnlyList<JobRun>> RunsAsync(string job, CancellationToken ct) =>
+    public async Task<IReadOnlyList<JobRun>> GetRunsAsync(string job, CancellationToken ct) =>
         (await GetAsync($"/v1/services/{job}/runs", ApiJsonContext.Default.ListResponseJobRun, ct)).Items;
 
-    public async Task<IReadOnlyList<EventItem>> NodeEventsAsync(CancellationToken ct) =>
+    public async Task<IReadOnlyList<EventItem>> GetNodeEventsAsync(CancellationToken ct) =>
         [
             .. (await GetAsync("/v1/events?limit=500", ApiJsonContext.Default.ListResponseEventItem, ct)).Items.Where(
                 e => e.Event.Type.StartsWith("node.", StringComparison.Ordinal)

@@ -16,7 +16,7 @@ internal sealed class ServerProcess : IAsyncDisposable
     private readonly ServerPlace _place;
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-");
     private readonly GantryProcess _process;
-    private readonly IReadOnlyList<int> _ports = Ports.Free(4);
+    private readonly IReadOnlyList<int> _ports = Ports.FindFree(4);
     private ClusterOnEngine? _cluster;
 
     private ServerProcess(ServerPlace place)
@@ -87,7 +87,7 @@ internal sealed class ServerProcess : IAsyncDisposable
     {
         Launch(failpoint: null);
         var (system, after) = await Eventually.FindAsync(
-            TrySystemAsync,
+            TryGetStatusAsync,
             Eventually.WaitTimeout,
             () => Task.FromResult($"the server answers. {Log}"),
             ct
@@ -98,7 +98,7 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     /// <summary>Starts it so that it dies at a named step, and does not wait.</summary>
     /// <param name="failpoint"><c>name:n</c>.</param>
-    public void StartToDie(string failpoint) => Launch(failpoint);
+    public void StartWithFailpoint(string failpoint) => Launch(failpoint);
 
     /// <summary>Kills the server with <c>kill -9</c>.</summary>
     public Task KillAsync(CancellationToken ct) => _process.KillAsync(ct);
@@ -111,7 +111,7 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     /// <summary>Creates the user ci with the role deployer.</summary>
     /// <returns>A CLI that connects to this server over HTTPS as that user.</returns>
-    public async Task<GantryCommand> DeployerAsync(CancellationToken ct)
+    public async Task<GantryCommand> CreateDeployerAsync(CancellationToken ct)
     {
         var admin = new GantryCommand(Folder) { ["GANTRY_HOST"] = $"unix://{SocketPath}" };
         (await admin.RunAsync(ct, "user", "create", "ci", "--role", "deployer", "--no-password")).Expect(0);
@@ -132,13 +132,13 @@ internal sealed class ServerProcess : IAsyncDisposable
     }
 
     /// <returns>Null while it does not answer.</returns>
-    public async Task<ServerStatus?> TrySystemAsync(CancellationToken ct)
+    public async Task<ServerStatus?> TryGetStatusAsync(CancellationToken ct)
     {
         if (HasExited)
             Assert.Fail($"The server ended with exit code {_process.ExitCode} where it should answer.\n{Log}");
         try
         {
-            return await Api.SystemAsync(ct);
+            return await Api.GetStatusAsync(ct);
         }
         catch (HttpRequestException)
         {

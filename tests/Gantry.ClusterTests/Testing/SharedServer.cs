@@ -31,7 +31,7 @@ public sealed class SharedServer(LocalEngine engine) : IAsyncLifetime
                 AddressPool
             )
         ).Expect(0);
-        await _process.UntilItsNodeIsReadyAsync(TestContext.Current.CancellationToken);
+        await _process.WaitForLocalNodeAsync(TestContext.Current.CancellationToken);
     }
 
     public async ValueTask DisposeAsync()

@@ -7,7 +7,7 @@ internal sealed class StackProject(ServerProcess server, string description) : I
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory($"gt-{description}-");
 
-    public string Name { get; } = RandomStack.Named(description);
+    public string Name { get; } = RandomStack.CreateName(description);
 
     public async Task<CommandOutcome> DeployAsync(string compose, params string[] options)
     {
@@ -26,14 +26,14 @@ internal sealed class StackProject(ServerProcess server, string description) : I
         );
 
     /// <returns>What runs, by slot: <c>1 v2</c> is the first task of a service, with <c>VERSION=v2</c>.</returns>
-    public async Task<IReadOnlyList<string>> RunningAsync(CancellationToken ct) =>
-        [.. (await ContainersAsync(ct)).Where(c => c.IsRunning).Select(c => $"{c.Slot} {c.Version}")];
+    public async Task<IReadOnlyList<string>> GetRunningAsync(CancellationToken ct) =>
+        [.. (await GetContainersAsync(ct)).Where(c => c.IsRunning).Select(c => $"{c.Slot} {c.Version}")];
 
     /// <returns>Lists the containers, including exited ones, ordered by slot and start time.</returns>
-    public async Task<IReadOnlyList<VersionContainer>> ContainersAsync(CancellationToken ct)
+    public async Task<IReadOnlyList<VersionContainer>> GetContainersAsync(CancellationToken ct)
     {
         var found = new List<VersionContainer>();
-        foreach (var container in (await server.Cluster.ContainersAsync(ct)).Where(c => c.Stack == Name))
+        foreach (var container in (await server.Cluster.GetContainersAsync(ct)).Where(c => c.Stack == Name))
         {
             try
             {

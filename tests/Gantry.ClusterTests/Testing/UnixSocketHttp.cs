@@ -6,7 +6,7 @@ namespace Gantry.ClusterTests.Testing;
 internal static class UnixSocketHttp
 {
     /// <summary>Creates a handler that connects to this socket regardless of the host in the URL.</summary>
-    public static SocketsHttpHandler HandlerFor(string socketPath) =>
+    public static SocketsHttpHandler CreateHandler(string socketPath) =>
         new()
         {
             UseProxy = false,

@@ -7,7 +7,7 @@ namespace Gantry.ClusterTests.Transcripts;
 public sealed class RunningShell(LocalEngine engine) : IAsyncLifetime
 {
     private readonly SharedServer _shared = new(engine);
-    private readonly string _stack = RandomStack.Named("terminal");
+    private readonly string _stack = RandomStack.CreateName("terminal");
 
     internal ServerProcess Server => _shared.Process;
 

@@ -22,19 +22,19 @@ internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IA
     public static async Task<Stage> OpenAsync(LocalEngine engine, bool hasTerminal, CancellationToken ct)
     {
         var server = await ServerProcess.StartAsync(engine, ct);
-        await server.UntilItsNodeIsReadyAsync(ct);
+        await server.WaitForLocalNodeAsync(ct);
         return new Stage(server, hasTerminal);
     }
 
     /// <summary>Runs a story, and leaves the server without stacks or volumes.</summary>
     public async Task<IReadOnlyList<Said>> PlayAsync(Story story, CancellationToken ct)
     {
-        var home = Directory.CreateDirectory(Path.Combine(server.Folder, RandomStack.Named("home")));
+        var home = Directory.CreateDirectory(Path.Combine(server.Folder, RandomStack.CreateName("home")));
         CopySamples(home.FullName);
         var client = new Client(server, home.FullName);
         var clock = new SteadyText();
         await NameWhatVariesAsync(clock, client, ct);
-        var stacks = story.Stacks.ToDictionary(s => s, RandomStack.Named);
+        var stacks = story.Stacks.ToDictionary(s => s, RandomStack.CreateName);
         foreach (var (name, real) in stacks)
             clock.Rename(real, name);
 
@@ -51,10 +51,10 @@ internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IA
         }
         finally
         {
-            foreach (var left in (await server.Api.StacksAsync(ct)).Items)
+            foreach (var left in (await server.Api.GetStacksAsync(ct)).Items)
                 await server.Api.TryRemoveAsync(left.Name, ct);
-            await server.UntilAsync(
-                async token => (await server.Api.StacksAsync(token)).Items.Count == 0,
+            await server.WaitUntilAsync(
+                async token => (await server.Api.GetStacksAsync(token)).Items.Count == 0,
                 Eventually.WaitTimeout,
                 "all stacks are gone",
                 ct
@@ -79,7 +79,7 @@ internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IA
 
     private async Task NameWhatVariesAsync(SteadyText clock, Client client, CancellationToken ct)
     {
-        var port = Ports.Free().ToString(CultureInfo.InvariantCulture);
+        var port = Ports.FindFree().ToString(CultureInfo.InvariantCulture);
         client.Variables["HELLO_PORT"] = port;
         clock.Rename($":{port}", ":8080");
         clock.Rename($"{port}->", "8080->");
@@ -87,7 +87,7 @@ internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IA
         clock.Rename(server.SocketPath, "/run/gantry/gantry.sock");
         clock.Rename(server.ConfigPath, "~/.config/gantry/config.yaml");
         clock.Rename(client.Home, "~");
-        var system = await server.Api.SystemAsync(ct);
+        var system = await server.Api.GetStatusAsync(ct);
         clock.Rename(system.EngineVersion, "28.0.1");
         clock.Rename(system.Version, "1.0.0");
     }

@@ -120,7 +120,7 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
     [Fact]
     public async Task Ctrl_C_during_a_deploy_leaves_it_going_and_says_how_to_follow_it()
     {
-        var stack = RandomStack.Named("unhurried");
+        var stack = RandomStack.CreateName("unhurried");
         await File.WriteAllTextAsync(Path.Combine(Server.Folder, "unhurried.yaml"), NeverHealthy, Ct);
         using var deploy = await Client.AtTerminalAsync(Ct, "deploy", "-f", "unhurried.yaml", stack);
         await deploy.UntilPrintedAsync("0/1", Ct);
@@ -133,7 +133,7 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
             Screen.Render(deploy.Printed),
             StringComparison.Ordinal
         );
-        var left = await Server.Api.StacksAsync(Ct);
+        var left = await Server.Api.GetStacksAsync(Ct);
         var id = Assert.Single(left.Items, s => s.Name == stack).DeploymentId;
         Assert.Equal(DeploymentState.Running, (await Server.Api.DeploymentAsync(DeploymentId.Parse(id!), Ct)).State);
         await Server.Api.TryRemoveAsync(stack, Ct);
@@ -142,7 +142,7 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
     [Fact]
     public async Task A_deploy_that_replaces_what_runs_is_asked_for_on_a_terminal()
     {
-        var stack = RandomStack.Named("asked");
+        var stack = RandomStack.CreateName("asked");
         await Server.DeployAndWaitAsync(stack, Composes.Sleeper(), Ct);
         var file = Path.Combine(Server.Folder, "asked.yaml");
         await File.WriteAllTextAsync(file, Composes.Sleeper(tag: "2"), Ct);
@@ -172,9 +172,9 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
         """;
 
     private Task<TimeSpan> UntilOnlyTheServiceRunsAsync() =>
-        Server.UntilAsync(
+        Server.WaitUntilAsync(
             async token =>
-                (await Server.Cluster.ContainersAsync(token)).Count(c =>
+                (await Server.Cluster.GetContainersAsync(token)).Count(c =>
                     c.IsRunning && c.Slot.StartsWith(running.Service, StringComparison.Ordinal)
                 ) == 1,
             Eventually.WaitTimeout,

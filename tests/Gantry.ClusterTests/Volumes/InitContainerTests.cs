@@ -5,7 +5,7 @@ namespace Gantry.ClusterTests.Volumes;
 /// <summary><c>pre_start</c> on three machines.</summary>
 public sealed class InitContainerTests(VolumeCluster lab) : IClassFixture<VolumeCluster>
 {
-    private readonly string _stack = RandomStack.Named("init");
+    private readonly string _stack = RandomStack.CreateName("init");
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -14,7 +14,7 @@ public sealed class InitContainerTests(VolumeCluster lab) : IClassFixture<Volume
     {
         await DeployAsync(0, GetKeys("v1"));
         var (node, first) = await lab.WaitForTaskAsync(_stack);
-        await lab.GetMachine(node).Engine.DockerAsync(Ct, "stop", first.Id);
+        await lab.GetMachine(node).Engine.RunDockerAsync(Ct, "stop", first.Id);
         await lab.WaitForTaskAsync(_stack, otherThan: first);
         await DeployAsync(0, GetKeys("v2"));
         await lab.WaitForTaskAsync(_stack);
@@ -41,7 +41,7 @@ public sealed class InitContainerTests(VolumeCluster lab) : IClassFixture<Volume
         );
         var engine = lab.GetMachine("m2").Engine;
         await lab.WaitAsync(
-            async () => (await engine.DockerAsync(Ct, "ps", "-q", "--filter", "name=pre-start")).Length > 0,
+            async () => (await engine.RunDockerAsync(Ct, "ps", "-q", "--filter", "name=pre-start")).Length > 0,
             "the step runs"
         );
         var worker = lab.Cluster.Workers.Single(w => w.Machine.Name == "m2");
@@ -85,7 +85,7 @@ public sealed class InitContainerTests(VolumeCluster lab) : IClassFixture<Volume
     public async Task A_step_has_its_own_image_from_another_node_and_the_networks_and_configs_of_its_service()
     {
         await lab.Cluster.MountSecretFoldersAsync(Ct);
-        await lab.GetMachine("m1").Engine.DockerAsync(Ct, "tag", "busybox:1.36", "localhost/seed:1");
+        await lab.GetMachine("m1").Engine.RunDockerAsync(Ct, "tag", "busybox:1.36", "localhost/seed:1");
         await File.WriteAllBytesAsync(lab.GetPath("large"), new byte[1000 * 1024], Ct);
 
         await lab.ApplyAsync(
@@ -122,6 +122,6 @@ public sealed class InitContainerTests(VolumeCluster lab) : IClassFixture<Volume
     {
         await lab.RunAsync(0, "stack", "rm", _stack, "--volumes", "-y");
         foreach (var machine in lab.Cluster.Lab.Machines)
-            Assert.Empty(await machine.Engine.DockerAsync(Ct, "ps", "-aq", "--filter", $"name={_stack}"));
+            Assert.Empty(await machine.Engine.RunDockerAsync(Ct, "ps", "-aq", "--filter", $"name={_stack}"));
     }
 }

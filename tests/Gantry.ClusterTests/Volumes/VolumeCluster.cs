@@ -34,7 +34,7 @@ public sealed class VolumeCluster : IAsyncLifetime
     internal LabMachine GetMachine(string name) => Cluster.Lab.Machines.Single(m => m.Name == name);
 
     internal async Task<CommandOutcome> RunAsync(int exitCode, params string[] args) =>
-        (await Cluster.GantryAsync(Ct, args)).Expect(exitCode);
+        (await Cluster.RunGantryAsync(Ct, args)).Expect(exitCode);
 
     /// <param name="command"><c>deploy</c> or <c>plan</c>.</param>
     internal async Task<CommandOutcome> ApplyAsync(int exitCode, string command, string stack, string compose)
@@ -49,7 +49,7 @@ public sealed class VolumeCluster : IAsyncLifetime
     /// <returns>The name of the stack.</returns>
     internal async Task<string> DeployOnAsync(string node)
     {
-        var stack = RandomStack.Named("db");
+        var stack = RandomStack.CreateName("db");
         await ApplyAsync(
             0,
             "deploy",
@@ -69,7 +69,7 @@ public sealed class VolumeCluster : IAsyncLifetime
     /// <summary>Runs a script in a container that Gantry does not know, with the volume at <c>/d</c>.</summary>
     internal Task<string> RunOnEngineAsync(string node, string volume, string script) =>
         GetMachine(node)
-            .Engine.DockerAsync(
+            .Engine.RunDockerAsync(
                 Ct,
                 "run",
                 "--rm",
@@ -99,22 +99,27 @@ public sealed class VolumeCluster : IAsyncLifetime
     {
         var (task, _) = await Eventually.FindAsync(
             async ct =>
-                (await Cluster.Server.Api.TasksAsync(stack, all: false, ct)).SingleOrDefault(t =>
+                (await Cluster.Server.Api.GetTasksAsync(stack, all: false, ct)).SingleOrDefault(t =>
                     t.InService
                     && $"{t.Id}" != otherThan?.TaskId
                     && Cluster.Running().Where(c => c.Stack == stack).ToList() is [var only]
                     && only.TaskId == $"{t.Id}"
                 ),
             3 * Eventually.WaitTimeout,
-            () => Cluster.StoryAsync($"a task of {stack} runs"),
+            () => Cluster.FormatDiagnosticsAsync($"a task of {stack} runs"),
             Ct
         );
         var container = Cluster.Running().Single(c => c.Stack == stack);
         await GetMachine(task.Node!)
-            .Engine.DockerAsync(Ct, "exec", container.Id, "sh", "-c", "until pidof sleep; do usleep 50000; done");
+            .Engine.RunDockerAsync(Ct, "exec", container.Id, "sh", "-c", "until pidof sleep; do usleep 50000; done");
         return (task.Node!, container);
     }
 
     internal Task WaitAsync(Func<Task<bool>> condition, string claim) =>
-        Eventually.HoldsAsync(_ => condition(), 3 * Eventually.WaitTimeout, () => Cluster.StoryAsync(claim), Ct);
+        Eventually.HoldsAsync(
+            _ => condition(),
+            3 * Eventually.WaitTimeout,
+            () => Cluster.FormatDiagnosticsAsync(claim),
+            Ct
+        );
 }

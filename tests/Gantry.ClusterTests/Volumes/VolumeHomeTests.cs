@@ -18,7 +18,7 @@ public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeClu
         await lab.ExecAsync(service, "echo newer >/d/order");
 
         var (_, first) = await lab.WaitForTaskAsync(stack);
-        await lab.GetMachine("m2").Engine.DockerAsync(Ct, "kill", first.Id);
+        await lab.GetMachine("m2").Engine.RunDockerAsync(Ct, "kill", first.Id);
         var (node, second) = await lab.WaitForTaskAsync(stack, otherThan: first);
 
         Assert.Equal(("m2", "newer\n"), (node, await lab.ExecAsync(service, "cat /d/order")));
@@ -43,35 +43,39 @@ public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeClu
         {
             var (worker, engine) = (lab.Cluster.Workers[0], lab.GetMachine("m2").Engine);
             await worker.KillAsync(Ct);
-            await engine.DockerAsync(
+            await engine.RunDockerAsync(
                 Ct,
                 [
                     "rm",
                     "-f",
-                    .. (await engine.DockerAsync(Ct, "ps", "-aq", "--filter", $"volume={volume}")).Split(
+                    .. (await engine.RunDockerAsync(Ct, "ps", "-aq", "--filter", $"volume={volume}")).Split(
                         '\n',
                         StringSplitOptions.RemoveEmptyEntries
                     ),
                 ]
             );
-            await engine.DockerAsync(Ct, "volume", "rm", volume);
+            await engine.RunDockerAsync(Ct, "volume", "rm", volume);
             worker.StartAgain();
             await lab.WaitAsync(
                 async () =>
-                    (await lab.Cluster.GantryAsync(Ct, "explain", service)).Output.Contains(
+                    (await lab.Cluster.RunGantryAsync(Ct, "explain", service)).Output.Contains(
                         $"gantry volume reset {volume}",
                         StringComparison.Ordinal
                     ),
                 "explain offers a reset"
             );
-            Assert.DoesNotContain(volume, await engine.DockerAsync(Ct, "volume", "ls", "-q"), StringComparison.Ordinal);
+            Assert.DoesNotContain(
+                volume,
+                await engine.RunDockerAsync(Ct, "volume", "ls", "-q"),
+                StringComparison.Ordinal
+            );
         }
     }
 
     [Fact]
     public async Task A_volume_that_exists_already_attracts_its_task_and_between_several_the_user_chooses()
     {
-        var stack = RandomStack.Named("old");
+        var stack = RandomStack.CreateName("old");
         var compose =
             $"services: {{db: {{{VolumeCluster.Logger}, volumes: ['data:/d']}}}}\nvolumes: {{data: {{name: {stack}}}}}";
         await lab.RunOnEngineAsync("m3", stack, "echo precious >/d/order");
@@ -95,7 +99,7 @@ public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeClu
 
         // Compose still runs the service.
         var engine = lab.GetMachine("m3").Engine;
-        var earlier = await engine.DockerAsync(
+        var earlier = await engine.RunDockerAsync(
             Ct,
             "run",
             "-d",
@@ -112,12 +116,12 @@ public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeClu
         var deploying = lab.ApplyAsync(0, "deploy", stack, compose);
         await lab.WaitAsync(
             async () =>
-                (await lab.Cluster.Server.Api.TasksAsync(null, all: false, Ct)).Any(t =>
+                (await lab.Cluster.Server.Api.GetTasksAsync(null, all: false, Ct)).Any(t =>
                     t.Observed.Message.EndsWith($"it still uses {stack}.", StringComparison.Ordinal)
                 ),
             "the task waits"
         );
-        await engine.DockerAsync(Ct, "rm", "-f", earlier);
+        await engine.RunDockerAsync(Ct, "rm", "-f", earlier);
         await deploying;
 
         Assert.Equal("precious\n", await lab.ExecAsync($"{stack}_db", "cat /d/order"));
@@ -129,12 +133,12 @@ public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeClu
     [Fact]
     public async Task Each_slot_keeps_its_own_data_and_never_shares_it_with_its_next_task()
     {
-        var stack = RandomStack.Named("slots");
+        var stack = RandomStack.CreateName("slots");
         var image = $"{stack}:1";
         var engine = lab.Cluster.ServerMachine.Engine;
-        var container = await engine.DockerAsync(Ct, "create", "busybox:1.36");
-        await engine.DockerAsync(Ct, "commit", "-c", "VOLUME /d", container, image);
-        await engine.DockerAsync(Ct, "rm", container);
+        var container = await engine.RunDockerAsync(Ct, "create", "busybox:1.36");
+        await engine.RunDockerAsync(Ct, "commit", "-c", "VOLUME /d", container, image);
+        await engine.RunDockerAsync(Ct, "rm", container);
 
         foreach (var version in (int[])[1, 2])
         {
@@ -164,7 +168,7 @@ public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeClu
         foreach (var machine in lab.Cluster.Lab.Machines)
             Assert.DoesNotContain(
                 stack,
-                await machine.Engine.DockerAsync(Ct, "volume", "ls", "-q"),
+                await machine.Engine.RunDockerAsync(Ct, "volume", "ls", "-q"),
                 StringComparison.Ordinal
             );
     }
@@ -172,7 +176,7 @@ public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeClu
     [Fact]
     public async Task A_renamed_service_waits_for_the_old_one_and_several_writers_get_a_warning()
     {
-        var stack = RandomStack.Named("name");
+        var stack = RandomStack.CreateName("name");
         var slow = VolumeCluster.Logger.Replace("echo stop", "sleep 3; echo stop", StringComparison.Ordinal);
         await lab.ApplyAsync(
             0,

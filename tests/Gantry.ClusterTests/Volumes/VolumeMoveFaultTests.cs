@@ -32,7 +32,7 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
         {
             var restart = await ArmAsync(step);
 
-            var moving = lab.Cluster.GantryAsync(Ct, "volume", "move", $"{stack}_data", "--to", "m3");
+            var moving = lab.Cluster.RunGantryAsync(Ct, "volume", "move", $"{stack}_data", "--to", "m3");
             await restart();
             var outcome = await moving;
 
@@ -54,7 +54,7 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
     {
         var (stack, checksum) = await DeployAsync();
         var volume = $"{stack}_data";
-        var root = await lab.GetMachine("m3").Engine.DockerAsync(Ct, "info", "-f", "{{.DockerRootDir}}");
+        var root = await lab.GetMachine("m3").Engine.RunDockerAsync(Ct, "info", "-f", "{{.DockerRootDir}}");
         var staging = Directory
             .CreateDirectory(Path.Combine(root, "volumes", $"gantry-incoming.{volume}", "_data"))
             .FullName;
@@ -104,7 +104,7 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
         );
         var isManager = step.StartsWith("manager", StringComparison.Ordinal);
         await (isManager ? server.KillAsync(Ct) : worker.KillAsync(Ct));
-        (isManager ? server.StartToDie : (Action<string>)worker.StartToDie)($"move.{step}");
+        (isManager ? server.StartWithFailpoint : (Action<string>)worker.StartWithFailpoint)($"move.{step}");
         await WaitUntilConnectedAsync();
         return async () =>
         {
@@ -124,8 +124,8 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
     private Task WaitUntilConnectedAsync() =>
         lab.WaitAsync(
             async () =>
-                await lab.Cluster.NodesAsync(Ct) is not null
-                && (await lab.Cluster.Server.Api.NodesAsync(Ct)).Items.All(n =>
+                await lab.Cluster.GetNodesAsync(Ct) is not null
+                && (await lab.Cluster.Server.Api.GetNodesAsync(Ct)).Items.All(n =>
                     n is { State: Model.Nodes.NodeState.Ready, Problem: null }
                 )
                 && (await lab.Cluster.Server.Api.GetTextAsync("/v1/volume-uses", Ct)).Contains(
@@ -144,7 +144,7 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
         Assert.Equal(checksum.TrimEnd(), await lab.RunOnEngineAsync("m2", $"{stack}_data", Checksum));
         await lab.WaitAsync(
             async () =>
-                !(await lab.GetMachine("m3").Engine.DockerAsync(Ct, "volume", "ls", "-q")).Contains(
+                !(await lab.GetMachine("m3").Engine.RunDockerAsync(Ct, "volume", "ls", "-q")).Contains(
                     "gantry-incoming",
                     StringComparison.Ordinal
                 ),

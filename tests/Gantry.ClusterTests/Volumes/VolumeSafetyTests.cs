@@ -23,7 +23,7 @@ public sealed class VolumeSafetyTests(VolumeCluster lab) : IClassFixture<VolumeC
         await lab.RunAsync(0, "volume", "prune", "-y");
 
         var retained = await lab.GetMachine("m2")
-            .Engine.DockerAsync(Ct, "volume", "ls", "-q", "--filter", $"name={volume}.stale");
+            .Engine.RunDockerAsync(Ct, "volume", "ls", "-q", "--filter", $"name={volume}.stale");
         var name = Assert.Single(retained.Split('\n', StringSplitOptions.RemoveEmptyEntries));
         Assert.Equal("newer", await lab.RunOnEngineAsync("m2", name, "cat /d/order"));
         await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
@@ -48,7 +48,7 @@ public sealed class VolumeSafetyTests(VolumeCluster lab) : IClassFixture<VolumeC
     [Fact]
     public async Task Nothing_runs_on_the_previous_copy_when_volume_use_returns()
     {
-        var stack = RandomStack.Named("use");
+        var stack = RandomStack.CreateName("use");
         var (volume, backup) = ($"{stack}_data", lab.GetPath($"{stack}.tar"));
         var slow = VolumeCluster.Logger.Replace("echo stop", "sleep 3; echo stop", StringComparison.Ordinal);
         await lab.ApplyAsync(
@@ -72,7 +72,7 @@ public sealed class VolumeSafetyTests(VolumeCluster lab) : IClassFixture<VolumeC
     [Fact]
     public async Task A_deploy_does_not_leave_the_data_of_an_unnamed_volume_behind_unless_it_is_allowed()
     {
-        var stack = RandomStack.Named("anon");
+        var stack = RandomStack.CreateName("anon");
         await DeployAsync(0, "db", "/d");
         await lab.ExecAsync($"{stack}_db", "echo precious >/d/order");
 
@@ -110,7 +110,7 @@ public sealed class VolumeSafetyTests(VolumeCluster lab) : IClassFixture<VolumeC
     [Fact]
     public async Task A_stack_that_is_deployed_again_is_told_of_its_kept_data_and_prune_leaves_that()
     {
-        var stack = RandomStack.Named("again");
+        var stack = RandomStack.CreateName("again");
         await ApplyAsync(0, "deploy", "/d");
         var (node, _) = await lab.WaitForTaskAsync(stack);
         await lab.RunAsync(0, "stack", "rm", stack, "-y");

@@ -111,7 +111,7 @@ public sealed class DockerCreateBodyTests(LocalEngine local) : IAsyncDisposable
         var id = await _scope.RunAsync("usage", body, Ct);
         await local
             .Engine.Containers.ReadLogsAsync(id, new ContainerLogQuery(Follow: true), Ct)
-            .UntilAsync("ready", Ct);
+            .WaitUntilAsync("ready", Ct);
         var pid = (await local.Engine.Containers.InspectAsync(id, Ct)).State.Pid;
 
         var usage = new ContainerUsageReader("/proc").Read(pid, id) ?? default;
@@ -141,7 +141,7 @@ public sealed class DockerCreateBodyTests(LocalEngine local) : IAsyncDisposable
         var id = await _scope.RunAsync("oom", body, Ct);
 
         await local.Engine.Containers.WaitAsync(id, Ct);
-        var seen = await Events.UntilAsync(
+        var seen = await Events.WaitUntilAsync(
             local.Engine.WatchEventsAsync(_scope.Ours.With("type", "container"), since, Ct),
             "die",
             Ct

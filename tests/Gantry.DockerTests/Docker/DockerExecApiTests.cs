@@ -50,7 +50,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
 
         await Execs.ResizeAsync(exec, columns: 99, rows: 33, Ct);
         await session.WriteAsync("\n"u8.ToArray(), Ct);
-        await session.ReadOutputAsync(Ct).UntilAsync("33 99", Ct);
+        await session.ReadOutputAsync(Ct).WaitUntilAsync("33 99", Ct);
         await Execs.ResizeAsync(exec, columns: 120, rows: 40, Ct);
         await session.WriteAsync("\n"u8.ToArray(), Ct);
 
@@ -67,7 +67,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
             tty: true
         );
         await using var session = await Execs.StartAsync(exec, tty: true, Ct);
-        await session.ReadOutputAsync(Ct).UntilAsync("ready", Ct);
+        await session.ReadOutputAsync(Ct).WaitUntilAsync("ready", Ct);
 
         await session.WriteAsync("\u0003"u8.ToArray(), Ct);
 
@@ -110,7 +110,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
     {
         var exec = await CreateAsync("echo ready; sleep 600");
         await using var session = await Execs.StartAsync(exec, tty: false, Ct);
-        await session.ReadOutputAsync(Ct).UntilAsync("ready", Ct);
+        await session.ReadOutputAsync(Ct).WaitUntilAsync("ready", Ct);
 
         var details = await Execs.InspectAsync(exec, Ct);
 

@@ -219,7 +219,7 @@ public abstract class EngineContract : IAsyncDisposable
         var id = await Scope.RunAsync("healthy", BecomesHealthy(), Ct);
         var before = (await Containers.InspectAsync(id, Ct)).State.Health?.Status;
 
-        await Events.UntilAsync(Scope.Engine.WatchEventsAsync(Scope.Ours, since, Ct), "health_status: healthy", Ct);
+        await Events.WaitUntilAsync(Scope.Engine.WatchEventsAsync(Scope.Ours, since, Ct), "health_status: healthy", Ct);
 
         Assert.Equal("starting", before);
         Assert.Equal("healthy", (await Containers.InspectAsync(id, Ct)).State.Health?.Status);
@@ -231,7 +231,7 @@ public abstract class EngineContract : IAsyncDisposable
     {
         var since = Now();
         var id = await Scope.RunAsync("leaving", BecomesHealthy(), Ct);
-        await Events.UntilAsync(Scope.Engine.WatchEventsAsync(Scope.Ours, since, Ct), "health_status: healthy", Ct);
+        await Events.WaitUntilAsync(Scope.Engine.WatchEventsAsync(Scope.Ours, since, Ct), "health_status: healthy", Ct);
 
         await Containers.StopAsync(id, TimeSpan.Zero, Ct);
         var stopped = await Containers.InspectAsync(id, Ct);
@@ -250,8 +250,8 @@ public abstract class EngineContract : IAsyncDisposable
         await Containers.RemoveAsync(id, force: false, volumes: true, Ct);
         var filter = Scope.Ours.With("type", "container");
 
-        var all = await Events.UntilAsync(Scope.Engine.WatchEventsAsync(filter, since, Ct), "destroy", Ct);
-        var rest = await Events.UntilAsync(
+        var all = await Events.WaitUntilAsync(Scope.Engine.WatchEventsAsync(filter, since, Ct), "destroy", Ct);
+        var rest = await Events.WaitUntilAsync(
             Scope.Engine.WatchEventsAsync(filter, new EngineTimestamp(all[1].TimeNano + 1), Ct),
             "destroy",
             Ct

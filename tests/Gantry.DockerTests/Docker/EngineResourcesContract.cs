@@ -107,7 +107,7 @@ public abstract class EngineResourcesContract : IAsyncDisposable
     [Fact]
     public async Task A_host_port_belongs_to_one_container()
     {
-        var port = FreePort();
+        var port = FindFreePort();
         var body = Runs() with
         {
             ExposedPorts = new Dictionary<string, EmptyObject> { ["80/tcp"] = new() },
@@ -145,7 +145,7 @@ public abstract class EngineResourcesContract : IAsyncDisposable
                 {
                     PortBindings = new Dictionary<string, IReadOnlyList<PortBinding>?>
                     {
-                        ["80/tcp"] = [new("127.0.0.1", FreePort())],
+                        ["80/tcp"] = [new("127.0.0.1", FindFreePort())],
                     },
                 },
             },
@@ -229,7 +229,7 @@ public abstract class EngineResourcesContract : IAsyncDisposable
     private static async Task<EngineException> FailsAsync(Task call) =>
         await Assert.ThrowsAsync<EngineException>(() => call);
 
-    private static string FreePort()
+    private static string FindFreePort()
     {
         using var listener = new TcpListener(IPAddress.Loopback, port: 0);
         listener.Start();

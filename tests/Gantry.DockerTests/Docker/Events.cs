@@ -5,7 +5,7 @@ namespace Gantry.DockerTests.Docker;
 internal static class Events
 {
     /// <summary>Reads events until this action occurs.</summary>
-    public static async Task<List<EngineEvent>> UntilAsync(
+    public static async Task<List<EngineEvent>> WaitUntilAsync(
         IAsyncEnumerable<EngineEvent> events,
         string action,
         CancellationToken ct

@@ -15,7 +15,7 @@ internal static class Output
     }
 
     /// <summary>Reads until the text is there, and leaves the rest alone.</summary>
-    public static async Task<string> UntilAsync(
+    public static async Task<string> WaitUntilAsync(
         this IAsyncEnumerable<OutputFrame> frames,
         string requested,
         CancellationToken ct

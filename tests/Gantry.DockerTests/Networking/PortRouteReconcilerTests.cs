@@ -12,7 +12,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
 
     private readonly List<IPEndPoint> _backends = web.Backends;
     private readonly List<IPNetwork> _subnets = web.Subnets;
-    private readonly int _port = NetworkLab.FreePort();
+    private readonly int _port = NetworkLab.FindFreePort();
     private readonly PortRouteReconciler _routes = new(web.Lab.Suffix, NullLogger<PortRouteReconciler>.Instance);
 
     private NetworkLab Lab => web.Lab;
@@ -220,7 +220,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     public async Task A_client_whose_port_was_used_before_keeps_its_connection_when_the_earlier_one_is_forgotten()
     {
         await ApplyAsync([_backends[0]]);
-        var client = new IPEndPoint(IPAddress.Loopback, NetworkLab.FreePort());
+        var client = new IPEndPoint(IPAddress.Loopback, NetworkLab.FindFreePort());
         var (before, after) = (Connect(), default(Socket));
         Request(before);
         await ApplyAsync([_backends[1]]);

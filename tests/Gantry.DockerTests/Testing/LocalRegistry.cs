@@ -72,7 +72,7 @@ internal sealed class LocalRegistry : IAsyncDisposable
         )
             throw new InvalidOperationException("docker-registry is not in PATH: apt-get install docker-registry.");
 
-        var registry = new LocalRegistry(FreePort());
+        var registry = new LocalRegistry(FindFreePort());
         using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         timeoutCts.CancelAfter(TimeSpan.FromSeconds(60));
         while (!await registry.AnswersAsync(timeoutCts.Token))
@@ -153,7 +153,7 @@ internal sealed class LocalRegistry : IAsyncDisposable
         return tar;
     }
 
-    private static int FreePort()
+    private static int FindFreePort()
     {
         using var listener = new TcpListener(IPAddress.Loopback, port: 0);
         listener.Start();

@@ -38,7 +38,7 @@ internal sealed class NetworkLab : IAsyncDisposable
 
     public static IPAddress Gateway(IPNetwork subnet) => At(subnet, 1);
 
-    public static int FreePort()
+    public static int FindFreePort()
     {
         using var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
         socket.Bind(new IPEndPoint(IPAddress.Any, 0));

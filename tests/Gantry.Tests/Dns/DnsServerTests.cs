@@ -125,7 +125,7 @@ public sealed class DnsServerTests : IAsyncDisposable
         var port = NewPort();
         var second = new IPEndPoint(IPAddress.Parse("127.9.0.100"), port);
         _server.Listen(new HashSet<IPEndPoint> { second });
-        await UntilAsync(() => _server.Bound.Contains(second) && _server.Bound.Count == 2);
+        await WaitUntilAsync(() => _server.Bound.Contains(second) && _server.Bound.Count == 2);
 
         using var free = DnsSocket.Bind(gateway);
         Assert.Equal(2, (await AskUdpAsync(second, DnsPackets.Question("web"))).Answers.Count);
@@ -139,7 +139,7 @@ public sealed class DnsServerTests : IAsyncDisposable
 
         _server.Listen(new HashSet<IPEndPoint> { notYet });
 
-        await UntilAsync(() => _server.Bound.Contains(notYet));
+        await WaitUntilAsync(() => _server.Bound.Contains(notYet));
         Assert.Empty(_server.Problems);
     }
 
@@ -151,11 +151,11 @@ public sealed class DnsServerTests : IAsyncDisposable
         var taken = (IPEndPoint)holder.Udp.LocalEndPoint!;
 
         _server.Listen(new HashSet<IPEndPoint> { taken });
-        await UntilAsync(() => _server.Problems.ContainsKey(taken));
+        await WaitUntilAsync(() => _server.Problems.ContainsKey(taken));
         Assert.Contains("already in use", _server.Problems[taken], StringComparison.Ordinal);
 
         holder.Dispose();
-        await UntilAsync(() => _server.Bound.Contains(taken) && _server.Problems.Count == 0);
+        await WaitUntilAsync(() => _server.Bound.Contains(taken) && _server.Problems.Count == 0);
     }
 
     [Fact]
@@ -171,7 +171,7 @@ public sealed class DnsServerTests : IAsyncDisposable
         await _server.StopAsync(Ct);
         using var next = NewServer(gateway);
         await next.StartAsync(Ct);
-        await UntilAsync(() => next.Bound.Count > 0 || next.Problems.Count > 0);
+        await WaitUntilAsync(() => next.Bound.Count > 0 || next.Problems.Count > 0);
 
         Assert.Empty(next.Problems);
         await next.StopAsync(Ct);
@@ -205,7 +205,7 @@ public sealed class DnsServerTests : IAsyncDisposable
         var gateway = new IPEndPoint(IPAddress.Parse("127.9.0.1"), NewPort());
         _server.Listen(new HashSet<IPEndPoint> { gateway });
         await _server.StartAsync(Ct);
-        await UntilAsync(() => _server.Bound.Contains(gateway));
+        await WaitUntilAsync(() => _server.Bound.Contains(gateway));
         return gateway;
     }
 
@@ -226,7 +226,7 @@ public sealed class DnsServerTests : IAsyncDisposable
         return ((IPEndPoint)socket.Udp.LocalEndPoint!).Port;
     }
 
-    private static async Task UntilAsync(Func<bool> condition)
+    private static async Task WaitUntilAsync(Func<bool> condition)
     {
         var start = TimeProvider.System.GetTimestamp();
         while (!condition())

@@ -229,7 +229,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
     {
         Use(_route with { Policy = policy }, First, Second);
 
-        Assert.Equal(tasks, (await TasksAsync(40)).Count);
+        Assert.Equal(tasks, (await GetTasksAsync(40)).Count);
     }
 
     [Fact]
@@ -242,7 +242,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
             Ct
         );
 
-        Assert.NotEqual(open.Headers.GetValues("X-Task").Single(), Assert.Single(await TasksAsync(4)));
+        Assert.NotEqual(open.Headers.GetValues("X-Task").Single(), Assert.Single(await GetTasksAsync(4)));
     }
 
     [Fact]
@@ -252,10 +252,10 @@ public sealed class RouteOptionTests : IAsyncLifetime
         var first = await GetAsync("/");
         var cookie = ("Cookie", first.Headers["Set-Cookie"].Split(';')[0]);
 
-        Assert.Equal([first.Headers["X-Task"]], await TasksAsync(4, cookie));
+        Assert.Equal([first.Headers["X-Task"]], await GetTasksAsync(4, cookie));
         var other = first.Headers["X-Task"] == First ? Second : First;
         Use(_route with { IsSticky = true }, other);
-        Assert.Equal([other], await TasksAsync(1, cookie));
+        Assert.Equal([other], await GetTasksAsync(1, cookie));
     }
 
     [Fact]
@@ -264,17 +264,17 @@ public sealed class RouteOptionTests : IAsyncLifetime
         Use(_route with { Health = new IngressHealthCheck("/health", Short) }, First, Second);
 
         _sick[First] = true;
-        await UntilAsync(Second);
+        await WaitUntilAsync(Second);
         _sick[Second] = true;
-        await UntilAsync("503");
+        await WaitUntilAsync("503");
         _sick[First] = false;
-        await UntilAsync(First);
+        await WaitUntilAsync(First);
 
-        async Task UntilAsync(string only)
+        async Task WaitUntilAsync(string only)
         {
             using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
             timeoutCts.CancelAfter(TimeSpan.FromSeconds(30));
-            while (!(await TasksAsync(4)).SetEquals([only]))
+            while (!(await GetTasksAsync(4)).SetEquals([only]))
                 timeoutCts.Token.ThrowIfCancellationRequested();
         }
     }
@@ -370,7 +370,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
     }
 
     /// <returns>Sends requests and returns the tasks that responded, or the status code where none did.</returns>
-    private async Task<HashSet<string>> TasksAsync(int requests, params (string, string)[] headers)
+    private async Task<HashSet<string>> GetTasksAsync(int requests, params (string, string)[] headers)
     {
         HashSet<string> tasks = [];
         for (var i = 0; i < requests; i++)

@@ -29,7 +29,7 @@ public sealed class NodeCredentialsProviderTests
             await rig.RotateAsync(finish: true);
         }
 
-        var after = await Entry(rig, folder, await rig.TokenAsync()).GetCredentialsAsync(folder, Ct);
+        var after = await Entry(rig, folder, await rig.CreateTokenAsync()).GetCredentialsAsync(folder, Ct);
 
         Assert.Equal(before.Id, after?.Id);
         Assert.Equal(rig.Authority.Fingerprints, after?.Fingerprints);
@@ -43,7 +43,7 @@ public sealed class NodeCredentialsProviderTests
         var folder = rig.NewFolder();
         var node = await rig.JoinClusterAsync(folder: folder);
 
-        var token = await other.TokenAsync();
+        var token = await other.CreateTokenAsync();
         var rejected = await Assert.ThrowsAsync<CliException>(() =>
             Entry(other, folder, token).GetCredentialsAsync(folder, Ct)
         );
@@ -57,7 +57,7 @@ public sealed class NodeCredentialsProviderTests
     public async Task The_token_of_the_first_start_is_not_used_again()
     {
         await using var rig = await LinkRig.StartAsync();
-        var (folder, token) = (rig.NewFolder(), await rig.TokenAsync());
+        var (folder, token) = (rig.NewFolder(), await rig.CreateTokenAsync());
         var first = await Entry(rig, folder, token).GetCredentialsAsync(folder, Ct);
 
         var second = await Entry(rig, folder, token).GetCredentialsAsync(folder, Ct);

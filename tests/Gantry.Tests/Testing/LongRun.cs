@@ -5,5 +5,5 @@ namespace Gantry.Tests.Testing;
 /// </summary>
 internal static class LongRun
 {
-    public static bool IsAsked { get; } = !string.IsNullOrEmpty(Environment.GetEnvironmentVariable("GANTRY_LONG"));
+    public static bool IsEnabled { get; } = !string.IsNullOrEmpty(Environment.GetEnvironmentVariable("GANTRY_LONG"));
 }

@@ -160,7 +160,7 @@ public sealed class ImageTransferTests : IAsyncDisposable
         )
         {
             var first = one.ReadAtLeastAsync(new byte[3], 3, cancellationToken: Ct);
-            await WorkerNode.UntilAsync(() => saved.Count == 1);
+            await WorkerNode.WaitUntilAsync(() => saved.Count == 1);
             await saved[0].Writer.WriteAsync("abc"u8.ToArray(), Ct);
             Assert.Equal(3, await first);
             await saved[0].Writer.WriteAsync("def"u8.ToArray(), Ct);
@@ -172,7 +172,7 @@ public sealed class ImageTransferTests : IAsyncDisposable
         }
 
         await using var later = archives.Open(Image);
-        await WorkerNode.UntilAsync(() => saved.Count == 2);
+        await WorkerNode.WaitUntilAsync(() => saved.Count == 2);
     }
 
     [Fact]

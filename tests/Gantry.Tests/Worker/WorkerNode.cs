@@ -156,7 +156,7 @@ internal sealed class WorkerNode : IAsyncDisposable
 
     public async Task<ObservedTaskStatus> SaysAsync(AssignedTask task, Func<ObservedTaskStatus, bool> claim)
     {
-        await UntilAsync(
+        await WaitUntilAsync(
             () => FindStatus(task.Id) is { } status && claim(status),
             () => $"task said: {FindStatus(task.Id)}"
         );
@@ -167,7 +167,7 @@ internal sealed class WorkerNode : IAsyncDisposable
         SaysAsync(task, o => o.State == state);
 
     /// <summary>Waits for the condition without advancing the clock.</summary>
-    public static Task UntilAsync(Func<bool> condition, Func<string>? instead = null) =>
+    public static Task WaitUntilAsync(Func<bool> condition, Func<string>? instead = null) =>
         WaitAsync(condition, () => { }, instead);
 
     public static async Task HoldsAsync(Func<Task<bool>> condition)
@@ -195,7 +195,7 @@ internal sealed class WorkerNode : IAsyncDisposable
         }
     }
 
-    public async Task<IReadOnlyList<ContainerSummary>> ContainersAsync() =>
+    public async Task<IReadOnlyList<ContainerSummary>> GetContainersAsync() =>
         await Engine.Containers.ListAsync(EngineObjectFilter.None, all: true, Ct);
 
     public async ValueTask DisposeAsync()

@@ -155,7 +155,7 @@ public sealed class CaRotationTests
         var before = await rig.JoinClusterAsync(folder: folder);
         await rig.RotateAsync();
         await rig.RotateAsync(finish: true);
-        var token = await rig.TokenAsync();
+        var token = await rig.CreateTokenAsync();
 
         Assert.False(folder.HasKnown(token.Authority));
         Assert.Equal(
@@ -178,10 +178,10 @@ public sealed class CaRotationTests
     public async Task Tokens_of_before_work_until_the_end_and_those_made_meanwhile_name_the_next_CA()
     {
         await using var rig = await LinkRig.StartAsync();
-        var (one, other) = (await rig.TokenAsync(), await rig.TokenAsync());
+        var (one, other) = (await rig.CreateTokenAsync(), await rig.CreateTokenAsync());
         await rig.JoinClusterAsync("holds-it-open");
         await rig.RotateAsync();
-        var meanwhile = await rig.TokenAsync();
+        var meanwhile = await rig.CreateTokenAsync();
 
         var joined = await new ClusterJoinClient(rig.NewFolder(), TimeProvider.System).JoinAsync(
             rig.Manager,

@@ -30,7 +30,7 @@ public sealed class JoinTests
     public async Task A_token_lets_in_as_many_machines_as_it_says()
     {
         await using var rig = await LinkRig.StartAsync();
-        var token = await rig.TokenAsync();
+        var token = await rig.CreateTokenAsync();
         await new ClusterJoinClient(rig.NewFolder(), TimeProvider.System).JoinAsync(
             rig.Manager,
             token,
@@ -54,7 +54,7 @@ public sealed class JoinTests
     public async Task A_machine_that_did_not_hear_the_answer_asks_again_and_is_the_same_node()
     {
         await using var rig = await LinkRig.StartAsync();
-        var (token, folder) = (await rig.TokenAsync(), rig.NewFolder());
+        var (token, folder) = (await rig.CreateTokenAsync(), rig.NewFolder());
 
         var first = await new ClusterJoinClient(folder, TimeProvider.System).JoinAsync(
             rig.Manager,
@@ -105,7 +105,7 @@ public sealed class JoinTests
     public async Task A_token_with_a_wrong_secret_is_refused()
     {
         await using var rig = await LinkRig.StartAsync();
-        var token = await rig.TokenAsync();
+        var token = await rig.CreateTokenAsync();
 
         var rejected = await rig.AssertRejectedAsync(token with { Secret = new string('0', 32) });
 
@@ -134,7 +134,7 @@ public sealed class JoinTests
     {
         var time = new ManualTime(TimeProvider.System.GetUtcNow());
         await using var rig = await LinkRig.StartAsync(time);
-        var token = await rig.TokenAsync(TimeSpan.FromMinutes(5));
+        var token = await rig.CreateTokenAsync(TimeSpan.FromMinutes(5));
 
         time.Advance(TimeSpan.FromMinutes(6));
         var rejected = await rig.AssertRejectedAsync(token);
@@ -146,7 +146,7 @@ public sealed class JoinTests
     public async Task A_token_that_was_revoked_is_refused()
     {
         await using var rig = await LinkRig.StartAsync();
-        var token = await rig.TokenAsync();
+        var token = await rig.CreateTokenAsync();
 
         await rig.Tokens.RevokeAsync(token.Id, default, new Actor("ana"), dryRun: false, Ct);
 
@@ -157,7 +157,7 @@ public sealed class JoinTests
     public async Task A_workers_token_makes_no_manager()
     {
         await using var rig = await LinkRig.StartAsync();
-        var token = await rig.TokenAsync();
+        var token = await rig.CreateTokenAsync();
         var request = new JoinRequest(
             token.Id,
             token.Secret,
@@ -181,7 +181,7 @@ public sealed class JoinTests
     {
         await using var rig = await LinkRig.StartAsync();
         await using var other = await LinkRig.StartAsync();
-        var token = await other.TokenAsync();
+        var token = await other.CreateTokenAsync();
 
         var rejected = await rig.AssertRejectedAsync(token);
 
@@ -193,7 +193,7 @@ public sealed class JoinTests
     public async Task Names_in_a_signing_request_mean_nothing()
     {
         await using var rig = await LinkRig.StartAsync();
-        var token = await rig.TokenAsync();
+        var token = await rig.CreateTokenAsync();
         using var key = System.Security.Cryptography.ECDsa.Create(
             System.Security.Cryptography.ECCurve.NamedCurves.nistP256
         );

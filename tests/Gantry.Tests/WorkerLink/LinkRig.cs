@@ -132,7 +132,7 @@ internal sealed class LinkRig : IAsyncDisposable
         return rig;
     }
 
-    public async Task<EncodedJoinToken> TokenAsync(TimeSpan? lifetime = null, int uses = 1) =>
+    public async Task<EncodedJoinToken> CreateTokenAsync(TimeSpan? lifetime = null, int uses = 1) =>
         Assert
             .IsType<ObjectChangeOutcome<(JoinToken Token, EncodedJoinToken Text)>.Succeeded>(
                 await Tokens.CreateAsync(
@@ -153,7 +153,7 @@ internal sealed class LinkRig : IAsyncDisposable
     public async Task<NodeCredentials> JoinClusterAsync(string hostname = "web", NodeCredentialsStore? folder = null) =>
         await new ClusterJoinClient(folder ?? NewFolder(), TimeProvider.System).JoinAsync(
             Manager,
-            await TokenAsync(),
+            await CreateTokenAsync(),
             hostname,
             "192.0.2.7",
             Ct

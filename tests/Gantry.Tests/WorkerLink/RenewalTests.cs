@@ -32,12 +32,12 @@ public sealed class RenewalTests
         );
         var others = time.Waiting;
         await renewal.StartAsync(Ct);
-        await WorkerNode.UntilAsync(() => time.Waiting > others);
+        await WorkerNode.WaitUntilAsync(() => time.Waiting > others);
 
         time.Advance(TimeSpan.FromMinutes(39));
         Assert.DoesNotContain(rig.Asked, path => path.EndsWith("/renew", StringComparison.Ordinal));
         time.Advance(TimeSpan.FromMinutes(2));
-        await WorkerNode.UntilAsync(() =>
+        await WorkerNode.WaitUntilAsync(() =>
             managerClient.Credentials.Certificate.SerialNumber != node.Certificate.SerialNumber
         );
 
@@ -64,7 +64,7 @@ public sealed class RenewalTests
             await managerClient.SendHeartbeatAsync(node.Id, new Heartbeat(1, 1), Ct);
         }
 
-        await WorkerNode.UntilAsync(() => Connections(rig) < 45, () => $"{Connections(rig)} connections are open.");
+        await WorkerNode.WaitUntilAsync(() => Connections(rig) < 45, () => $"{Connections(rig)} connections are open.");
         await OpenAsync("next");
         await worker.WriteAsync("still"u8.ToArray(), Ct);
         var heard = new byte[5];

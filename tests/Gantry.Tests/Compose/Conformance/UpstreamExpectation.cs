@@ -69,7 +69,10 @@ internal sealed record UpstreamExpectation(string Test, string TextIndexes, Bund
     public static Bundle CreateBundle(IReadOnlyList<string> texts, string numbers) =>
         ComposeText.Bundle("") with
         {
-            ComposeFiles = [.. numbers.Split('+').Select(n => new BundleFile($"compose{n}.yaml", texts[ParseIndex(n)]))],
+            ComposeFiles =
+            [
+                .. numbers.Split('+').Select(n => new BundleFile($"compose{n}.yaml", texts[ParseIndex(n)])),
+            ],
             Profiles = ["*"],
         };
 

@@ -54,7 +54,9 @@ public sealed class UpstreamTests(ITestOutputHelper output)
             .Where(p => !p.StartsWith('#') && p.Length > 0)
             .ToList();
         foreach (var expectation in paragraphs.Select(p => UpstreamExpectation.Parse(p, cases)))
-            invalid.AddRange(Wrong(expectation, cases).Select(w => $"{expectation.Test} {expectation.TextIndexes}: {w}"));
+            invalid.AddRange(
+                Wrong(expectation, cases).Select(w => $"{expectation.Test} {expectation.TextIndexes}: {w}")
+            );
 
         output.WriteLine($"{paragraphs.Count} expectations.");
         Assert.True(invalid.Count == 0, string.Join('\n', invalid));

@@ -167,7 +167,7 @@ public sealed class StackHostPrivilegeDetectorTests
     )
     {
         await using var rig = await ApiRig.StartAsync();
-        var dora = ("Authorization", await UserTests.TokenAsync(rig, "dora", "deployer:shop"));
+        var dora = ("Authorization", await UserTests.CreateTokenAsync(rig, "dora", "deployer:shop"));
         using var denied = await PutAsync(rig, compose, "?dryRun=true", dora);
         var rejection = (
             await denied.Content.ReadFromJsonAsync(
@@ -231,7 +231,7 @@ public sealed class StackHostPrivilegeDetectorTests
         )
             .EnsureSuccessStatusCode()
             .Dispose();
-        var dora = ("Authorization", await UserTests.TokenAsync(rig, "dora", "viewer:shop"));
+        var dora = ("Authorization", await UserTests.CreateTokenAsync(rig, "dora", "viewer:shop"));
         (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", """{"groups":["devs"]}"""))
             .EnsureSuccessStatusCode()
             .Dispose();
@@ -258,7 +258,7 @@ public sealed class StackHostPrivilegeDetectorTests
     public async Task A_change_of_rules_that_would_have_no_effect_is_refused(string change)
     {
         await using var rig = await ApiRig.StartAsync();
-        await UserTests.TokenAsync(rig, "dora", "deployer");
+        await UserTests.CreateTokenAsync(rig, "dora", "deployer");
 
         using var response = await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", change);
 
@@ -308,7 +308,7 @@ public sealed class StackHostPrivilegeDetectorTests
             .EnsureSuccessStatusCode()
             .Dispose();
         await rig.WhenInServiceAsync("shop", 3);
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
         rig.Rights = AccessLevel.Write;
         var revision = rig.Store.Current.Revision;
 
@@ -439,7 +439,7 @@ public sealed class StackHostPrivilegeDetectorTests
         {
             (await PutAsync(rig, compose, "")).EnsureSuccessStatusCode().Dispose();
             await rig.WhenInServiceAsync("shop", 1);
-            await rig.WhenThroughAsync();
+            await rig.WaitUntilFinishedAsync();
         }
 
         rig.Rights = AccessLevel.Write;
@@ -462,7 +462,7 @@ public sealed class StackHostPrivilegeDetectorTests
         {
             (await PutAsync(rig, compose, "")).EnsureSuccessStatusCode().Dispose();
             await rig.WhenInServiceAsync("shop", 1);
-            await rig.WhenThroughAsync();
+            await rig.WaitUntilFinishedAsync();
         }
 
         // A rollback could restore the previous revision.
@@ -549,7 +549,7 @@ public sealed class StackHostPrivilegeDetectorTests
                 .EnsureSuccessStatusCode()
                 .Dispose();
             await rig.WhenInServiceAsync("shop", 1);
-            await rig.WhenThroughAsync();
+            await rig.WaitUntilFinishedAsync();
 
             var state = rig.Store.Current;
             var task = NodeAssignments
@@ -563,7 +563,7 @@ public sealed class StackHostPrivilegeDetectorTests
     public async Task What_an_administrator_deploys_with_access_to_the_node_is_on_record()
     {
         await using var rig = await ApiRig.StartAsync();
-        var ana = ("Authorization", await UserTests.TokenAsync(rig, "ana", "admin"));
+        var ana = ("Authorization", await UserTests.CreateTokenAsync(rig, "ana", "admin"));
 
         (await PutAsync(rig, Web("privileged: true"), "", ana)).EnsureSuccessStatusCode().Dispose();
 
@@ -609,7 +609,7 @@ public sealed class StackHostPrivilegeDetectorTests
             (await PutAsync(rig, Web($"{line}, deploy: {{update_config: {{monitor: 0s}}}}"), ""))
                 .EnsureSuccessStatusCode()
                 .Dispose();
-            await rig.WhenThroughAsync();
+            await rig.WaitUntilFinishedAsync();
         }
 
         rig.Rights = AccessLevel.Write;
@@ -632,7 +632,7 @@ public sealed class StackHostPrivilegeDetectorTests
     public async Task Where_the_cluster_forbids_root_it_needs_a_rule(string setting, bool isAllowed)
     {
         await using var rig = await ApiRig.StartAsync();
-        var dora = ("Authorization", await UserTests.TokenAsync(rig, "dora", "deployer"));
+        var dora = ("Authorization", await UserTests.CreateTokenAsync(rig, "dora", "deployer"));
         (await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"runAsNonRoot":true}"""))
             .EnsureSuccessStatusCode()
             .Dispose();

@@ -50,7 +50,10 @@ internal sealed class SnapshotModel(Dictionary<StoredObjectKey, (object Noun, lo
         Assert.Equal(All<Network>().OrderBy(n => n.Name, StringComparer.Ordinal), snapshot.Networks);
         Assert.Equal(All<Volume>().OrderBy(v => v.Name, StringComparer.Ordinal), snapshot.Volumes);
         Assert.Equal(All<Deployment>().OrderBy(d => d.Id), snapshot.Deployments);
-        Assert.Equal(All<StoredRegistryLogin>().OrderBy(r => r.Host, StringComparer.Ordinal), snapshot.GetAll<StoredRegistryLogin>());
+        Assert.Equal(
+            All<StoredRegistryLogin>().OrderBy(r => r.Host, StringComparer.Ordinal),
+            snapshot.GetAll<StoredRegistryLogin>()
+        );
         Assert.All(All<ServiceTask>(), t => Assert.Same(t, snapshot.Find(t.Id)));
         Assert.All(All<Service>(), s => Assert.Same(s, snapshot.FindService(s.Stack, s.Name)));
         Assert.All(All<Node>(), n => Assert.Same(n, snapshot.FindNode(n.Name)));

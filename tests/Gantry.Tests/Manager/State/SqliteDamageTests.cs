@@ -18,7 +18,7 @@ public sealed class SqliteDamageTests : IDisposable
         await _file.CrashAsync(_ => { });
         File.Delete(_file.Path);
 
-        Assert.Contains("is missing", (await _file.RefusedUntouchedAsync()).Message);
+        Assert.Contains("is missing", (await _file.AssertRefusedAndUnchangedAsync()).Message);
     }
 
     [Fact]
@@ -27,7 +27,7 @@ public sealed class SqliteDamageTests : IDisposable
         await _file.FillAsync();
         _file.Change(database => database.Execute("DELETE FROM objects WHERE key = 's3'"));
 
-        Assert.Contains("objects instead of", (await _file.RefusedUntouchedAsync()).Message);
+        Assert.Contains("objects instead of", (await _file.AssertRefusedAndUnchangedAsync()).Message);
     }
 
     [Fact]
@@ -38,7 +38,7 @@ public sealed class SqliteDamageTests : IDisposable
             database.Execute("UPDATE objects SET value = replace(value, 'ada', 'eve') WHERE key = 's3'")
         );
 
-        Assert.Contains("checksum", (await _file.RefusedUntouchedAsync()).Message);
+        Assert.Contains("checksum", (await _file.AssertRefusedAndUnchangedAsync()).Message);
     }
 
     [Fact]

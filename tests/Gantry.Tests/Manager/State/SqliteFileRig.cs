@@ -84,7 +84,7 @@ internal sealed class SqliteFileRig : IDisposable
         CopyBack("crash");
     }
 
-    public async Task<StoreOpenException> RefusedUntouchedAsync()
+    public async Task<StoreOpenException> AssertRefusedAndUnchangedAsync()
     {
         var before = FilesThere();
 

@@ -53,7 +53,7 @@ public sealed class SqliteFileTests : IDisposable
         await _file.FillAsync();
         _file.Change(database => database.Execute($"PRAGMA user_version={Schema.Version + 1}"));
 
-        var rejected = await _file.RefusedUntouchedAsync();
+        var rejected = await _file.AssertRefusedAndUnchangedAsync();
 
         Assert.Contains("newer version", rejected.Message);
     }
@@ -64,7 +64,7 @@ public sealed class SqliteFileTests : IDisposable
         await _file.FillAsync();
         await _file.CrashAsync(database => database.Execute($"PRAGMA user_version={Schema.Version + 1}"));
 
-        var rejected = await _file.RefusedUntouchedAsync();
+        var rejected = await _file.AssertRefusedAndUnchangedAsync();
 
         Assert.Contains("newer version", rejected.Message);
     }
@@ -75,7 +75,7 @@ public sealed class SqliteFileTests : IDisposable
         await _file.FillAsync();
         _file.Change(database => database.Execute("PRAGMA application_id=7"));
 
-        Assert.Contains("another program", (await _file.RefusedUntouchedAsync()).Message);
+        Assert.Contains("another program", (await _file.AssertRefusedAndUnchangedAsync()).Message);
     }
 
     [Theory]
@@ -87,7 +87,7 @@ public sealed class SqliteFileTests : IDisposable
         Directory.CreateDirectory(_file.Folder);
         await File.WriteAllBytesAsync(_file.Path, new byte[length], Ct);
 
-        Assert.Contains("not an SQLite database", (await _file.RefusedUntouchedAsync()).Message);
+        Assert.Contains("not an SQLite database", (await _file.AssertRefusedAndUnchangedAsync()).Message);
     }
 
     [Fact]

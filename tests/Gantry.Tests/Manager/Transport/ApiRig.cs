@@ -110,7 +110,7 @@ internal sealed class ApiRig : IAsyncDisposable
             headers
         );
 
-    public async Task<string> ETagAsync(string path)
+    public async Task<string> GetETagAsync(string path)
     {
         using var read = await SendAsync(HttpMethod.Get, path);
         return read.Headers.ETag!.Tag;
@@ -178,11 +178,11 @@ internal sealed class ApiRig : IAsyncDisposable
     {
         (await DeployAsync("shop", "services: {web: {image: web:1}}")).Dispose();
         await WhenInServiceAsync("shop", 1);
-        await WhenThroughAsync();
+        await WaitUntilFinishedAsync();
     }
 
     /// <summary>Waits until every deployment has succeeded.</summary>
-    public Task WhenThroughAsync() =>
+    public Task WaitUntilFinishedAsync() =>
         WhenAsync(state => state.Deployments.All(d => d.State == DeploymentState.Succeeded));
 
     public async Task<WebSocket> ConnectAsync(string path, string? authorization = null)

@@ -76,7 +76,7 @@ public sealed class AttackTests
         string[] roles = ["viewer", "deployer", "operator", "admin"];
         List<(string, string)> callers = [("X-Caller", "nobody")];
         foreach (var role in roles)
-            callers.Add(("Authorization", await UserTests.TokenAsync(rig, $"a-{role}", role)));
+            callers.Add(("Authorization", await UserTests.CreateTokenAsync(rig, $"a-{role}", role)));
 
         var table = new StringBuilder(
             $"# Routes and roles\n\nWho may use which route of the API. A test asks a running server with a token of each role, and writes this table.\n\n| route | no login | {string.Join(" | ", roles)} |\n|---|---|---|---|---|---|\n"
@@ -117,7 +117,7 @@ public sealed class AttackTests
         (await rig.SendAsync(HttpMethod.Put, "/v1/users/eve", """{"roles":["admin:other"]}"""))
             .EnsureSuccessStatusCode()
             .Dispose();
-        var eve = await TokenAsync(rig, "eve");
+        var eve = await CreateTokenAsync(rig, "eve");
         Assert.Equal(HttpStatusCode.OK, await StatusAsync(rig, "/v1/me", eve));
         var revision = rig.Store.Current.Revision;
 
@@ -161,7 +161,7 @@ public sealed class AttackTests
         (await rig.SendAsync(HttpMethod.Put, "/v1/users/eve", """{"roles":["admin:other"]}"""))
             .EnsureSuccessStatusCode()
             .Dispose();
-        var (name, token) = await TokenAsync(rig, "eve");
+        var (name, token) = await CreateTokenAsync(rig, "eve");
 
         var answer = await rig.SendRawAsync(
             $"{request} HTTP/1.1\r\nHost: localhost\r\n{name}: {token}\r\nX-HTTP-Method-Override: DELETE\r\nConnection: close\r\n\r\n"
@@ -185,7 +185,7 @@ public sealed class AttackTests
             HttpMethod.Get,
             $"/v1/{list}?watch=true",
             null,
-            ("Authorization", await UserTests.TokenAsync(rig, "dora", "viewer:shop"))
+            ("Authorization", await UserTests.CreateTokenAsync(rig, "dora", "viewer:shop"))
         );
         using var lines = new StreamReader(
             await stream.Content.ReadAsStreamAsync(TestContext.Current.CancellationToken)
@@ -212,7 +212,7 @@ public sealed class AttackTests
         (await rig.SendAsync(HttpMethod.Put, "/v1/users/ann", """{"roles":["viewer"]}"""))
             .EnsureSuccessStatusCode()
             .Dispose();
-        var (name, header) = await TokenAsync(rig, "ann");
+        var (name, header) = await CreateTokenAsync(rig, "ann");
         var token = header["Bearer ".Length..];
         var rest = token["gantry-token".Length..];
 
@@ -450,7 +450,7 @@ public sealed class AttackTests
         (await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", """{"roles":["viewer"]}"""))
             .EnsureSuccessStatusCode()
             .Dispose();
-        var vera = await TokenAsync(rig, "vera");
+        var vera = await CreateTokenAsync(rig, "vera");
         var before = rig.Store.Current.Revision;
 
         using var rejected = await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n1", null, vera);
@@ -480,7 +480,7 @@ public sealed class AttackTests
             HttpMethod.Get,
             "/v1/events?watch=true",
             null,
-            await TokenAsync(rig, "vera")
+            await CreateTokenAsync(rig, "vera")
         );
         var events = await stream.Content.ReadAsStreamAsync(Ct);
         Assert.True(await events.ReadAsync(new byte[1], Ct) > 0);
@@ -499,7 +499,7 @@ public sealed class AttackTests
     }
 
     /// <returns>The header with which requests come from this user.</returns>
-    private static async Task<(string, string)> TokenAsync(ApiRig rig, string user)
+    private static async Task<(string, string)> CreateTokenAsync(ApiRig rig, string user)
     {
         var request = new CreateCredentialRequest(CredentialKind.Token, "test", user);
         using var response = await rig.SendAsync(

@@ -140,7 +140,7 @@ public sealed class ControlApiDependenciesTests
         await using var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("shop", Web)).Dispose();
         await rig.WhenInServiceAsync("shop", 2);
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
         var tasks = rig.Store.Current.Tasks.Select(t => t.Id).ToList();
 
         using var response = await rig.DeployAsync("shop", Web);
@@ -162,7 +162,7 @@ public sealed class ControlApiDependenciesTests
                 "services: {a: {image: 'a:1', networks: [x, y]}, b: {image: 'b:1'}}\nnetworks: {x: {}, y: {}}"
             )
         ).Dispose();
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
 
         using var response = await rig.DeployAsync(
             "shop",
@@ -204,7 +204,7 @@ public sealed class ControlApiDependenciesTests
     {
         await using var rig = await ApiRig.StartAsync();
         await DeployShopAsync(rig);
-        var etag = await rig.ETagAsync("/v1/stacks/shop");
+        var etag = await rig.GetETagAsync("/v1/stacks/shop");
         var other = Web.Replace("web:1", "web:2", StringComparison.Ordinal);
 
         using var first = await rig.DeployAsync("shop", other, "", ("If-Match", etag));
@@ -221,7 +221,7 @@ public sealed class ControlApiDependenciesTests
     {
         await using var rig = await ApiRig.StartAsync();
         await DeployShopAsync(rig);
-        var seen = ("If-Match", await rig.ETagAsync("/v1/stacks/shop"));
+        var seen = ("If-Match", await rig.GetETagAsync("/v1/stacks/shop"));
 
         using var first = await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/stop", null, seen);
         HttpStatusCode[] others =
@@ -241,7 +241,7 @@ public sealed class ControlApiDependenciesTests
     {
         await using var rig = await ApiRig.StartAsync();
         await DeployShopAsync(rig);
-        var seen = ("If-Match", await rig.ETagAsync("/v1/stacks/shop"));
+        var seen = ("If-Match", await rig.GetETagAsync("/v1/stacks/shop"));
 
         using var removal = await rig.SendAsync(HttpMethod.Delete, "/v1/stacks/shop", null, seen);
         await rig.WhenAsync(state => state.FindStack("shop") is null);
@@ -278,7 +278,7 @@ public sealed class ControlApiDependenciesTests
     {
         await using var rig = await ApiRig.StartAsync();
         await DeployShopAsync(rig);
-        var etag = await rig.ETagAsync("/v1/services/shop_web");
+        var etag = await rig.GetETagAsync("/v1/services/shop_web");
 
         using var first = await rig.SendAsync(
             HttpMethod.Post,

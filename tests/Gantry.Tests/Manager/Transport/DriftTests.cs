@@ -25,7 +25,7 @@ public sealed class DriftTests
         await using var rig = await CreateRigAsync(PlainNetwork, PlainVolume);
 
         var changed = await StrictAsync(rig);
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
         var again = await StrictAsync(rig);
         var planned = await ApiRig.ReadAsync(
             await rig.DeployAsync("shop", Web, "?dryRun=true"),
@@ -60,7 +60,7 @@ public sealed class DriftTests
     {
         await using var rig = await CreateRigAsync(PlainNetwork, PlainVolume);
         (await rig.DeployAsync("shop", Web)).Dispose();
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
 
         var network = await rig.GetAsync("/v1/networks/shop_back", ApiJsonContext.Default.NetworkItem);
         var volume = Assert.Single(
@@ -135,7 +135,7 @@ public sealed class DriftTests
             )
         ).Dispose();
         await rig.WhenInServiceAsync("shop", 1);
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
         await ReportAsync(rig, network, volume, foreign);
         return rig;
     }

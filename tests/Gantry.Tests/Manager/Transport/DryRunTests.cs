@@ -209,7 +209,7 @@ public sealed partial class DryRunTests
                 "services: {web: {image: web:1, x-gantry: {ingress: {host: a.test, port: 80}}}, nightly: {image: web:1, deploy: {placement: {constraints: [node.hostname == none]}}, x-gantry: {ingress: {host: b.test, port: 80}, cron: {schedule: '@yearly'}}}}"
             )
         ).Dispose();
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
         (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", """{"username":"ann","password":"old"}"""))
             .EnsureSuccessStatusCode()
             .Dispose();

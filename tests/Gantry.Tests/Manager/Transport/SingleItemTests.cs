@@ -50,7 +50,7 @@ public sealed class SingleItemTests
     public async Task A_nodes_etag_guards_it_against_what_somebody_else_decided()
     {
         await using var rig = await ApiRig.StartAsync();
-        var etag = await rig.ETagAsync("/v1/nodes/n1");
+        var etag = await rig.GetETagAsync("/v1/nodes/n1");
 
         using var first = await rig.SendAsync(
             HttpMethod.Post,
@@ -81,7 +81,7 @@ public sealed class SingleItemTests
     public async Task A_nodes_etag_stays_while_only_its_usage_moves()
     {
         await using var rig = await ApiRig.StartAsync();
-        var etag = await rig.ETagAsync("/v1/nodes/n1");
+        var etag = await rig.GetETagAsync("/v1/nodes/n1");
         await rig.Store.UpdateAsync(
             tx =>
             {
@@ -91,7 +91,7 @@ public sealed class SingleItemTests
             TestContext.Current.CancellationToken
         );
 
-        Assert.Equal(etag, await rig.ETagAsync("/v1/nodes/n1"));
+        Assert.Equal(etag, await rig.GetETagAsync("/v1/nodes/n1"));
     }
 
     [Theory]
@@ -103,11 +103,11 @@ public sealed class SingleItemTests
         await using var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("shop", "services: {web: {image: web:1, deploy: {replicas: 2}}}")).Dispose();
         await rig.WhenInServiceAsync("shop", 2);
-        await rig.WhenThroughAsync();
-        var seen = await rig.ETagAsync("/v1/services/shop_web");
+        await rig.WaitUntilFinishedAsync();
+        var seen = await rig.GetETagAsync("/v1/services/shop_web");
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":3}""")).Dispose();
         await rig.WhenInServiceAsync("shop", 3);
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
         var tasks = rig.Store.Current.Tasks.Select(t => t.Id).ToList();
         var deployments = rig.Store.Current.Deployments.Count();
 
@@ -123,7 +123,7 @@ public sealed class SingleItemTests
             new HttpMethod(method),
             path,
             body,
-            ("If-Match", await rig.ETagAsync("/v1/services/shop_web"))
+            ("If-Match", await rig.GetETagAsync("/v1/services/shop_web"))
         );
 
         Assert.Equal(HttpStatusCode.Accepted, fresh.StatusCode);
@@ -135,16 +135,16 @@ public sealed class SingleItemTests
         await using var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("shop", "services: {web: {image: web:1, deploy: {replicas: 2}}}")).Dispose();
         await rig.WhenInServiceAsync("shop", 2);
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
         (await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/stop")).Dispose();
         await rig.WhenInServiceAsync("shop", 0);
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
 
         using var response = await rig.SendAsync(
             HttpMethod.Post,
             "/v1/stacks/shop/start",
             null,
-            ("If-Match", await rig.ETagAsync("/v1/stacks/shop"))
+            ("If-Match", await rig.GetETagAsync("/v1/stacks/shop"))
         );
 
         Assert.Equal(HttpStatusCode.Accepted, response.StatusCode);
@@ -157,7 +157,7 @@ public sealed class SingleItemTests
         await using var rig = await ApiRig.StartAsync();
         rig.Worker = _ => new MemoryStream();
         (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", Login)).Dispose();
-        var etag = await rig.ETagAsync("/v1/registries/r.example");
+        var etag = await rig.GetETagAsync("/v1/registries/r.example");
 
         using var first = await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", Login, ("If-Match", etag));
         using var second = await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", Login, ("If-Match", etag));

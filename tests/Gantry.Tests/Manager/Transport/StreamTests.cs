@@ -204,7 +204,7 @@ public sealed class StreamTests
     public async Task Logs_and_a_shell_end_within_five_seconds_after_their_user_lost_the_role()
     {
         await using var rig = await CreateDeployedRigAsync();
-        var dora = await UserTests.TokenAsync(rig, "dora", "deployer");
+        var dora = await UserTests.CreateTokenAsync(rig, "dora", "deployer");
         rig.Worker = request =>
             request.Kind == WorkerStreamType.Exec ? DuplexStream.CreatePair().Item1 : Lines([("a", 1)]);
         using var logs = await rig.SendAsync(

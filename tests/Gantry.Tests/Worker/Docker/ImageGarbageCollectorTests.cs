@@ -133,7 +133,7 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
         var runner = _worker.Run(task);
         await _worker.ReachesAsync(task, TaskState.Running);
         runner.SetDesired(task with { Desired = DesiredTaskState.Remove });
-        await WorkerNode.UntilAsync(() => runner.IsFinished);
+        await WorkerNode.WaitUntilAsync(() => runner.IsFinished);
     }
 
     private async Task<List<string>> ImagesAsync() =>

@@ -179,7 +179,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         var network = new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", []);
         var task = OnNetwork("shop_default");
         await StartAsync(network, task);
-        await WorkerNode.UntilAsync(() => _worker.Node.Networks.Refused.Count == 1);
+        await WorkerNode.WaitUntilAsync(() => _worker.Node.Networks.Refused.Count == 1);
 
         await _worker.Engine.Networks.CreateAsync(
             new CreateNetworkRequest("shop_default")
@@ -304,7 +304,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
 
         await StartAsync(new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", []), task);
 
-        await WorkerNode.UntilAsync(() => _worker.Node.Networks.Refused.Count > 0);
+        await WorkerNode.WaitUntilAsync(() => _worker.Node.Networks.Refused.Count > 0);
         Assert.Equal([new SubnetConflict("shop_default", "10.128.0.0/25")], _worker.Node.Networks.Refused);
     }
 
@@ -318,7 +318,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         };
         var task = OnNetwork("shop_default");
         await StartAsync(network, task);
-        await WorkerNode.UntilAsync(() => _worker.Node.Networks.Refused.Count == 1);
+        await WorkerNode.WaitUntilAsync(() => _worker.Node.Networks.Refused.Count == 1);
 
         _worker.Interfaces.Clear();
 

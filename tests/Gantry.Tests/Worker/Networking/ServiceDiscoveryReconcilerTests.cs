@@ -61,11 +61,11 @@ public sealed class ServiceDiscoveryReconcilerTests : IDisposable
     {
         _discovery.Restore(ServiceDiscoveryState.None);
         await _discovery.StartAsync(Ct);
-        await WorkerNode.UntilAsync(() => _time.Waiting == 1);
+        await WorkerNode.WaitUntilAsync(() => _time.Waiting == 1);
 
         _time.Advance(TimeSpan.FromSeconds(11));
 
-        await WorkerNode.UntilAsync(() => _time.Waiting == 1);
+        await WorkerNode.WaitUntilAsync(() => _time.Waiting == 1);
         await _discovery.StopAsync(Ct);
     }
 
@@ -80,7 +80,7 @@ public sealed class ServiceDiscoveryReconcilerTests : IDisposable
             _discovery.Follow(new Assignments(Term: 1, version, IsFull: false, [], []) { Routes = [] });
             Thread.SpinWait(version);
             _discovery.Follow(new Assignments(Term: 1, version + 1, IsFull: false, [], []));
-            await WorkerNode.UntilAsync(
+            await WorkerNode.WaitUntilAsync(
                 () => _discovery.AppliedVersion == version + 1,
                 () => $"acknowledged {_discovery.AppliedVersion} of {version + 1}"
             );

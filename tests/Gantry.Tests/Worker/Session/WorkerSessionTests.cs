@@ -150,7 +150,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         _link.Send(Full(task));
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(3));
 
-        Assert.Equal("running", Assert.Single(await _worker.ContainersAsync()).State);
+        Assert.Equal("running", Assert.Single(await _worker.GetContainersAsync()).State);
         Assert.Equal("this process", _link.Hello?.Process);
     }
 
@@ -322,7 +322,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         await _worker.AdvanceUntilAsync(() => _watch.Problem is not null);
 
         // Wait without advancing the clock.
-        await WorkerNode.UntilAsync(() => _link.Node is { EngineProblem: not null });
+        await WorkerNode.WaitUntilAsync(() => _link.Node is { EngineProblem: not null });
     }
 
     [Fact]
@@ -335,7 +335,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
             )
         );
 
-        await WorkerNode.UntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.128.0.2")));
+        await WorkerNode.WaitUntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.128.0.2")));
     }
 
     [Fact]
@@ -352,7 +352,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
             )
         );
 
-        await WorkerNode.UntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.55.77.2")));
+        await WorkerNode.WaitUntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.55.77.2")));
 
         // The manager sends the network again, without knowing its range.
         _link.Send(
@@ -361,7 +361,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
             )
         );
 
-        await WorkerNode.UntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.128.0.2")));
+        await WorkerNode.WaitUntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.128.0.2")));
         Assert.True(_dns.Names.Owns(IPAddress.Parse("10.55.77.2")));
     }
 
@@ -380,7 +380,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
                 Assignments: new Assignments(Term: 1, Version: 1, IsFull: true, [], []) { Networks = [Front] }
             )
         );
-        await WorkerNode.UntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.128.0.2")));
+        await WorkerNode.WaitUntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.128.0.2")));
 
         _link.Send(
             new ManagerToWorkerMessage(
@@ -391,7 +391,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
             )
         );
 
-        await WorkerNode.UntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.128.0.130")));
+        await WorkerNode.WaitUntilAsync(() => _dns.Names.Owns(IPAddress.Parse("10.128.0.130")));
         Assert.True(_dns.Names.Owns(IPAddress.Parse("10.128.0.2")));
     }
 

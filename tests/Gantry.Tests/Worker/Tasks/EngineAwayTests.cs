@@ -68,7 +68,7 @@ public sealed class EngineAwayTests : IAsyncDisposable
         await _worker.AdvanceUntilAsync(() => IsReached(task));
 
         _worker.ProcessEnds[_worker.Tasks.Find(task.Id)!.Container!.Pid]();
-        await WorkerNode.UntilAsync(() => !IsReached(task));
+        await WorkerNode.WaitUntilAsync(() => !IsReached(task));
 
         // An event about something else comes first.
         _worker.Tasks.Find(task.Id)!.MarkStale();

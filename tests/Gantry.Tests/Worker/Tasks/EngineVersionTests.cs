@@ -34,7 +34,7 @@ public sealed class EngineVersionTests : IAsyncDisposable
             (await _worker.ReachesAsync(task, TaskState.Failed)).Message,
             StringComparison.Ordinal
         );
-        Assert.Empty(await _worker.ContainersAsync());
+        Assert.Empty(await _worker.GetContainersAsync());
     }
 
     [Fact]
@@ -54,7 +54,7 @@ public sealed class EngineVersionTests : IAsyncDisposable
         _worker.Run(task);
 
         await _worker.ReachesAsync(task, TaskState.Running);
-        var container = Assert.Single(await _worker.ContainersAsync());
+        var container = Assert.Single(await _worker.GetContainersAsync());
         var check = (await _worker.Engine.Containers.InspectAsync(container.Id, Ct)).Config.Healthcheck;
         Assert.Equal((9_000_000_000, null), (check?.Interval, check?.StartInterval));
     }

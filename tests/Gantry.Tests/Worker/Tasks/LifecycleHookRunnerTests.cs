@@ -17,7 +17,7 @@ public sealed class LifecycleHookRunnerTests : IAsyncDisposable
                 : TimeSpan.Zero;
         var task = _worker.NewTask(spec: new ContainerSpec("sim:runs") { PostStart = [new LifecycleHook(["wait"])] });
         var runner = _worker.Run(task);
-        await WorkerNode.UntilAsync(() => hangs);
+        await WorkerNode.WaitUntilAsync(() => hangs);
 
         runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown });
 

@@ -29,7 +29,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         await PostAsync(new Assignments(Term: 1, Version: 2, IsFull: false, [], [one.Id]));
 
         await ContainsAsync(two);
-        await WorkerNode.UntilAsync(() => _worker.Tasks.Find(one.Id) is null);
+        await WorkerNode.WaitUntilAsync(() => _worker.Tasks.Find(one.Id) is null);
     }
 
     [Fact]
@@ -85,7 +85,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
 
         await StartAsync(Full(known));
 
-        await WorkerNode.UntilAsync(() => !Directory.Exists(_worker.GetFiles(gone)));
+        await WorkerNode.WaitUntilAsync(() => !Directory.Exists(_worker.GetFiles(gone)));
     }
 
     [Fact]
@@ -122,7 +122,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
             }
         );
         await MakeAsync(orphan);
-        var id = Assert.Single(await _worker.ContainersAsync()).Id;
+        var id = Assert.Single(await _worker.GetContainersAsync()).Id;
         var ended = _worker.Engine.Containers.WaitAsync(id, Ct);
         var start = _worker.Time.GetUtcNow();
         await StartAsync(Full());
@@ -153,10 +153,10 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         await _worker.ReachesAsync(known, TaskState.Running);
 
         await PostAsync(Full());
-        await WorkerNode.UntilAsync(() => _worker.Tasks.Find(known.Id) is null);
+        await WorkerNode.WaitUntilAsync(() => _worker.Tasks.Find(known.Id) is null);
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(25));
 
-        Assert.Equal(["/foreign"], Assert.Single(await _worker.ContainersAsync()).Names);
+        Assert.Equal(["/foreign"], Assert.Single(await _worker.GetContainersAsync()).Names);
     }
 
     [Fact]
@@ -214,7 +214,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Running);
 
         Assert.Equal(id, _worker.FindStatus(task.Id)?.ContainerId);
-        Assert.Single(await _worker.ContainersAsync());
+        Assert.Single(await _worker.GetContainersAsync());
     }
 
     [Fact]
@@ -231,12 +231,12 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     public async Task A_network_goes_with_its_last_container_and_not_ten_seconds_later()
     {
         var task = Assert.Single(await RunOnFrontAsync(count: 1));
-        Assert.Contains(Front.Spec.Name, await NetworksAsync());
+        Assert.Contains(Front.Spec.Name, await GetNetworksAsync());
 
         _worker.Node.Networks.Assign([]);
         await PostAsync(new Assignments(Term: 1, Version: 2, IsFull: false, [], [task.Id]) { Networks = [] });
 
-        await WorkerNode.HoldsAsync(async () => !(await NetworksAsync()).Contains(Front.Spec.Name));
+        await WorkerNode.HoldsAsync(async () => !(await GetNetworksAsync()).Contains(Front.Spec.Name));
         Assert.Equal(new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero), _worker.Time.GetUtcNow());
     }
 
@@ -256,7 +256,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         foreach (var task in tasks)
             await PostAsync(new Assignments(Term: 1, Version: 2, IsFull: false, [], [task.Id]) { Networks = [] });
 
-        await WorkerNode.HoldsAsync(async () => !(await NetworksAsync()).Contains(Front.Spec.Name));
+        await WorkerNode.HoldsAsync(async () => !(await GetNetworksAsync()).Contains(Front.Spec.Name));
         Assert.Equal(1, requested);
     }
 
@@ -275,10 +275,10 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
                 : null;
         _worker.Node.Networks.Assign([]);
         await PostAsync(new Assignments(Term: 1, Version: 2, IsFull: false, [], [task.Id]) { Networks = [] });
-        await WorkerNode.UntilAsync(() => Volatile.Read(ref requested) == 1);
+        await WorkerNode.WaitUntilAsync(() => Volatile.Read(ref requested) == 1);
 
         await _worker.AdvanceUntilAsync(() => Volatile.Read(ref requested) > 1);
-        await WorkerNode.HoldsAsync(async () => !(await NetworksAsync()).Contains(Front.Spec.Name));
+        await WorkerNode.HoldsAsync(async () => !(await GetNetworksAsync()).Contains(Front.Spec.Name));
     }
 
     [Fact]
@@ -287,14 +287,14 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         await RunOnFrontAsync(count: 1);
         _worker.Node.Networks.Assign([]);
         await PostAsync(Full());
-        await WorkerNode.HoldsAsync(async () => !(await NetworksAsync()).Contains(Front.Spec.Name));
+        await WorkerNode.HoldsAsync(async () => !(await GetNetworksAsync()).Contains(Front.Spec.Name));
 
         var next = _worker.NewTask(spec: On(Front));
         _worker.Node.Networks.Assign([Front]);
         await PostAsync(Full(next));
 
         await _worker.ReachesAsync(next, TaskState.Running);
-        Assert.Contains(Front.Spec.Name, await NetworksAsync());
+        Assert.Contains(Front.Spec.Name, await GetNetworksAsync());
     }
 
     [Fact]
@@ -304,7 +304,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         _worker.Node.Networks.Assign([Front, Back]);
         await StartAsync(Full(task));
 
-        await WorkerNode.UntilAsync(() => _worker.Moved.Count > 0);
+        await WorkerNode.WaitUntilAsync(() => _worker.Moved.Count > 0);
 
         var asker = Assert.Single(_worker.Moved[^1]);
         Assert.Equal(["shop_front", "shop_back"], asker.Networks);
@@ -323,7 +323,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         _worker.Node.Networks.Assign([Front]);
         await StartAsync(Full(task, _worker.NewTask(spec: On(Front))));
 
-        await WorkerNode.UntilAsync(() => _worker.Moved.Any(m => m.Count > 0));
+        await WorkerNode.WaitUntilAsync(() => _worker.Moved.Any(m => m.Count > 0));
 
         var asker = Assert.Single(_worker.Moved[^1]);
         Assert.Equal(["shop_front"], asker.Networks);
@@ -338,7 +338,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         _worker.Node.Networks.Assign([Front]);
         await StartAsync(Full(task));
 
-        await WorkerNode.UntilAsync(() => _worker.Moved.Count > 0);
+        await WorkerNode.WaitUntilAsync(() => _worker.Moved.Count > 0);
 
         Assert.Equal("web", Assert.Single(_worker.Moved[^1]).Service);
     }
@@ -379,12 +379,12 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         return created.Id;
     }
 
-    private async Task<List<string>> NetworksAsync() =>
+    private async Task<List<string>> GetNetworksAsync() =>
         [.. (await _worker.Engine.Networks.ListAsync(EngineObjectFilter.None, Ct)).Select(n => n.Name)];
 
     private Task ContainsAsync(params AssignedTask[] tasks) =>
         WorkerNode.HoldsAsync(async () =>
-            (await _worker.ContainersAsync())
+            (await _worker.GetContainersAsync())
                 .Select(c => c.Labels[GantryObjectLabels.Task])
                 .Order()
                 .SequenceEqual(tasks.Select(t => t.Id.ToString()).Order())

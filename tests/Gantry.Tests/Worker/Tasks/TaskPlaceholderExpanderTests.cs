@@ -97,7 +97,7 @@ public sealed class TaskPlaceholderExpanderTests : IAsyncDisposable
 
         var failed = await _worker.ReachesAsync(task, TaskState.Failed);
         Assert.Contains("unknown template '{{.Task.Nobody}}'", failed.Message, StringComparison.Ordinal);
-        Assert.Empty(await _worker.ContainersAsync());
+        Assert.Empty(await _worker.GetContainersAsync());
     }
 
     public ValueTask DisposeAsync() => _worker.DisposeAsync();

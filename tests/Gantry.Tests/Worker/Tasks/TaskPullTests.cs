@@ -82,7 +82,7 @@ public sealed class TaskPullTests : IAsyncDisposable
         Assert.Matches("'sim:runs'.*There is no manager.*'never'", status.Message);
         Wording.Check(status.Message);
         Assert.DoesNotContain("pull image", requested);
-        Assert.Empty(await _worker.ContainersAsync());
+        Assert.Empty(await _worker.GetContainersAsync());
     }
 
     [Fact]
@@ -106,7 +106,7 @@ public sealed class TaskPullTests : IAsyncDisposable
         _worker.Run(task);
 
         await _worker.ReachesAsync(task, TaskState.Running);
-        Assert.Equal(id, Assert.Single(await _worker.ContainersAsync()).Image);
+        Assert.Equal(id, Assert.Single(await _worker.GetContainersAsync()).Image);
     }
 
     [Theory]
@@ -171,7 +171,7 @@ public sealed class TaskPullTests : IAsyncDisposable
         Assert.True(status.IsContainerGone);
         await _worker.AdvanceAsync(TimeSpan.FromMinutes(1));
         Assert.Empty(await _worker.Engine.Images.ListAsync(EngineObjectFilter.None, Ct));
-        Assert.Empty(await _worker.ContainersAsync());
+        Assert.Empty(await _worker.GetContainersAsync());
     }
 
     [Fact]
@@ -187,7 +187,7 @@ public sealed class TaskPullTests : IAsyncDisposable
         var (first, second) = (_worker.NewTask("sim:pull-10s"), _worker.NewTask("sim:pull-10s"));
         var leaving = _worker.Run(first);
         _worker.Run(second);
-        await WorkerNode.UntilAsync(() =>
+        await WorkerNode.WaitUntilAsync(() =>
             _worker.FindStatus(first.Id) is not null && _worker.FindStatus(second.Id) is not null
         );
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(1));

@@ -90,7 +90,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
 
         var status = await _worker.ReachesAsync(task, runs ? TaskState.Running : TaskState.Failed);
 
-        Assert.Equal(runs ? 1 : 0, (await _worker.ContainersAsync()).Count);
+        Assert.Equal(runs ? 1 : 0, (await _worker.GetContainersAsync()).Count);
         Assert.Equal(!runs, status.Message?.Contains("volumes: /etc of the node", StringComparison.Ordinal));
     }
 
@@ -133,7 +133,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
 
         await _worker.ReachesAsync(task, runs ? TaskState.Running : TaskState.Failed);
 
-        Assert.Equal(runs ? 1 : 0, (await _worker.ContainersAsync()).Count);
+        Assert.Equal(runs ? 1 : 0, (await _worker.GetContainersAsync()).Count);
     }
 
     [Fact]
@@ -144,7 +144,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
 
         var status = await _worker.ReachesAsync(task, TaskState.Running);
 
-        var container = Assert.Single(await _worker.ContainersAsync());
+        var container = Assert.Single(await _worker.GetContainersAsync());
         Assert.Equal(container.Id, status.ContainerId);
         Assert.Equal([new TaskAddress("shop_default", "10.128.0.2")], status.Addresses);
         Assert.Contains('@', status.ImageIdentity ?? "");
@@ -187,7 +187,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         var task = _worker.NewTask(desired: DesiredTaskState.Ready);
         var runner = _worker.Run(task);
         await _worker.ReachesAsync(task, TaskState.Ready);
-        Assert.Equal("created", Assert.Single(await _worker.ContainersAsync()).State);
+        Assert.Equal("created", Assert.Single(await _worker.GetContainersAsync()).State);
 
         runner.SetDesired(task with { Desired = DesiredTaskState.Running });
 
@@ -205,7 +205,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         _worker.Run(task);
 
         Assert.Equal(created.Id, (await _worker.ReachesAsync(task, TaskState.Running)).ContainerId);
-        Assert.Single(await _worker.ContainersAsync());
+        Assert.Single(await _worker.GetContainersAsync());
     }
 
     [Fact]
@@ -224,7 +224,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
 
         var status = await _worker.ReachesAsync(task, TaskState.Failed);
         Assert.Contains("is already in use", status.Message);
-        Assert.Equal("created", Assert.Single(await _worker.ContainersAsync()).State);
+        Assert.Equal("created", Assert.Single(await _worker.GetContainersAsync()).State);
     }
 
     [Fact]
@@ -256,7 +256,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         _worker.Engine.Gate.Resume();
         await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Running);
 
-        Assert.Single(await _worker.ContainersAsync());
+        Assert.Single(await _worker.GetContainersAsync());
     }
 
     [Fact]
@@ -288,7 +288,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         var status = await _worker.ReachesAsync(task, TaskState.Failed);
         Assert.True(status.IsContainerGone);
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(30));
-        Assert.Empty(await _worker.ContainersAsync());
+        Assert.Empty(await _worker.GetContainersAsync());
     }
 
     [Theory]
@@ -344,7 +344,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         await _worker.RunnersEndedAsync().WaitAsync(TimeSpan.FromSeconds(30), TimeProvider.System, Ct);
 
         Assert.True(runner.IsFinished);
-        Assert.Empty(await _worker.ContainersAsync());
+        Assert.Empty(await _worker.GetContainersAsync());
     }
 
     [Fact]
@@ -373,7 +373,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         _worker.StopRunners();
         await _worker.RunnersEndedAsync().WaitAsync(TimeSpan.FromSeconds(30), TimeProvider.System, Ct);
 
-        Assert.Equal("running", Assert.Single(await _worker.ContainersAsync()).State);
+        Assert.Equal("running", Assert.Single(await _worker.GetContainersAsync()).State);
     }
 
     [Theory]
@@ -403,7 +403,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
         _worker.Run(task);
 
         await _worker.ReachesAsync(task, runs ? TaskState.Running : TaskState.Failed);
-        Assert.Equal(runs ? 1 : 0, (await _worker.ContainersAsync()).Count);
+        Assert.Equal(runs ? 1 : 0, (await _worker.GetContainersAsync()).Count);
 
         void Assign(bool hasOption)
         {

@@ -83,7 +83,7 @@ public sealed class DrainTests
         var run = new CliRun(server);
 
         var running = run.RunAsync("node", "drain", "n1", "--timeout", "90s");
-        await UntilAsync(() => server.Requests.Any(r => r.Call == Leaving));
+        await WaitUntilAsync(() => server.Requests.Any(r => r.Call == Leaving));
         run.Time.Advance(TimeSpan.FromSeconds(91));
         var result = await running;
 
@@ -116,7 +116,7 @@ public sealed class DrainTests
         Assert.Single(server.Requests, r => r.Call != Plan);
     }
 
-    private static async Task UntilAsync(Func<bool> isSo)
+    private static async Task WaitUntilAsync(Func<bool> isSo)
     {
         while (!isSo())
             await Task.Delay(TimeSpan.FromMilliseconds(2), TimeProvider.System, TestContext.Current.CancellationToken);

@@ -142,7 +142,7 @@ public sealed class DeployTests
         var run = new CliRun(server);
 
         var running = run.RunAsync("deploy", "shop", "--timeout", "30s", "--progress", "none");
-        await UntilAsync(() => server.Requests.Any(r => r.Call == Watch));
+        await WaitUntilAsync(() => server.Requests.Any(r => r.Call == Watch));
         run.Time.Advance(TimeSpan.FromSeconds(30));
 
         Assert.Equal(code, (await running).ExitCode);
@@ -157,7 +157,7 @@ public sealed class DeployTests
         using var interrupt = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
 
         var running = new CliRun(server).RunAsync(interrupt.Token, "deploy", "shop");
-        await UntilAsync(() => server.Requests.Any(r => r.Call == Watch));
+        await WaitUntilAsync(() => server.Requests.Any(r => r.Call == Watch));
         await interrupt.CancelAsync();
         var result = await running;
 
@@ -318,7 +318,7 @@ public sealed class DeployTests
         await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, ct);
     }
 
-    private static async Task UntilAsync(Func<bool> holds)
+    private static async Task WaitUntilAsync(Func<bool> holds)
     {
         while (!holds())
         {

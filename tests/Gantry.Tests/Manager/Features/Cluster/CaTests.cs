@@ -134,7 +134,7 @@ public sealed class CaTests
     public async Task Only_who_administers_the_cluster_replaces_its_CA_and_only_as_it_was_seen()
     {
         await using var rig = await ApiRig.StartAsync();
-        var seen = await rig.ETagAsync("/v1/ca");
+        var seen = await rig.GetETagAsync("/v1/ca");
         (await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"rebalance":"auto"}"""))
             .EnsureSuccessStatusCode()
             .Dispose();

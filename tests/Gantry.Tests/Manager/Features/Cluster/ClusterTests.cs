@@ -193,7 +193,7 @@ public sealed class ClusterTests
     public async Task Settings_that_somebody_else_changed_meanwhile_are_left_alone()
     {
         await using var rig = await ApiRig.StartAsync();
-        var seen = ("If-Match", await rig.ETagAsync("/v1/cluster"));
+        var seen = ("If-Match", await rig.GetETagAsync("/v1/cluster"));
 
         using var first = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"strategy":"epvm"}""", seen);
         using var second = await rig.SendAsync(

@@ -15,7 +15,7 @@ public sealed class FinishedCommandTests
         (
             await rig.DeployAsync("shop", "services: {web: {image: web:1, volumes: ['data:/d']}}\nvolumes: {data: }")
         ).Dispose();
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
 
         using var started = await rig.SendAsync(
             HttpMethod.Post,

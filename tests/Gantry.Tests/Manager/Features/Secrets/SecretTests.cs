@@ -40,7 +40,7 @@ public sealed class SecretTests
         await using var rig = await ApiRig.StartAsync();
         await SetAsync(rig, "secrets", "one");
         (await rig.DeployAsync("shop", Users)).Dispose();
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
         Assert.Empty((await SetAsync(rig, "secrets", "one")).Restarts);
 
         var changed = await SetAsync(rig, "secrets", "two");
@@ -103,7 +103,7 @@ public sealed class SecretTests
             rig.Store.Current.FindSecret(SecretKind.Secret, "key")!.Fingerprint
         );
 
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
         var use = Assert.Single(
             (await rig.GetAsync("/v1/secrets/key/uses", ApiJsonContext.Default.ListResponseSecretConsumerItem)).Items
         );
@@ -160,12 +160,12 @@ public sealed class SecretTests
         (await rig.DeployAsync("shop", Compose.Replace("%", "one", StringComparison.Ordinal)))
             .EnsureSuccessStatusCode()
             .Dispose();
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
         await SetAsync(rig, "configs", "two");
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
 
         (await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/redeploy")).EnsureSuccessStatusCode().Dispose();
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
         Assert.Equal(2, (await ReadAsync(rig, "configs")).Version);
 
         // An explicit deploy of the file does apply the file's value.
@@ -203,7 +203,7 @@ public sealed class SecretTests
 
         (await rig.DeployAsync("shop", Users)).EnsureSuccessStatusCode().Dispose();
         await rig.WhenInServiceAsync("shop", 1);
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
 
         Assert.Equal(("1", false), await PruneAsync(rig, "key", all: true));
         Assert.Equal(("", false), await PruneAsync(rig, "key", all: true));

@@ -65,7 +65,7 @@ public sealed class PrivilegedNeighbourTests
         )
         {
             (await rig.DeployAsync("shop", compose)).EnsureSuccessStatusCode().Dispose();
-            await rig.WhenThroughAsync();
+            await rig.WaitUntilFinishedAsync();
         }
 
         Assert.Equal(["shop_v"], rig.Store.Current.FindStack("shop")?.PlainVolumes);
@@ -99,7 +99,7 @@ public sealed class PrivilegedNeighbourTests
         var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("shop", Granted)).EnsureSuccessStatusCode().Dispose();
         await rig.WhenInServiceAsync("shop", 4);
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
         rig.Rights = AccessLevel.Write;
         return rig;
     }

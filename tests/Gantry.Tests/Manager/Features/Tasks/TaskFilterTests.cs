@@ -71,7 +71,7 @@ public sealed class TaskFilterTests
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/restart")).EnsureSuccessStatusCode().Dispose();
-        await rig.WhenThroughAsync();
+        await rig.WaitUntilFinishedAsync();
 
         var current = await rig.GetAsync("/v1/tasks?service=web", ApiJsonContext.Default.ListResponseTaskItem);
         var withPrevious = await rig.GetAsync(

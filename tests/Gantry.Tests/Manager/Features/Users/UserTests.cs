@@ -30,8 +30,8 @@ public sealed class UserTests
             )
         ).Dispose();
         await rig.WhenInServiceAsync("shop-backup", 1);
-        await rig.WhenThroughAsync();
-        var dora = await TokenAsync(rig, "dora", "deployer:shop");
+        await rig.WaitUntilFinishedAsync();
+        var dora = await CreateTokenAsync(rig, "dora", "deployer:shop");
         var theirs = rig.Store.Current.GetServices("shop-backup").Single();
 
         foreach (
@@ -159,8 +159,8 @@ public sealed class UserTests
         await rig.DeployShopAsync();
         (await rig.DeployAsync("blog", "services: {web: {image: web:1}, vault: {image: web:1}}")).Dispose();
         await rig.WhenInServiceAsync("blog", 2);
-        await rig.WhenThroughAsync();
-        var dora = await TokenAsync(rig, "dora", "deployer:shop");
+        await rig.WaitUntilFinishedAsync();
+        var dora = await CreateTokenAsync(rig, "dora", "deployer:shop");
 
         foreach (
             var path in new[]
@@ -247,7 +247,7 @@ public sealed class UserTests
                 ),
             Ct
         );
-        var dora = await TokenAsync(rig, "dora", "deployer:shop");
+        var dora = await CreateTokenAsync(rig, "dora", "deployer:shop");
 
         (await rig.SendAsync(HttpMethod.Put, "/v1/secrets/theirs", """{"value":"eA=="}"""))
             .EnsureSuccessStatusCode()
@@ -322,7 +322,7 @@ public sealed class UserTests
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
-        await TokenAsync(rig, "olga", "operator");
+        await CreateTokenAsync(rig, "olga", "operator");
 
         var reading = await CreateTokenAsync(rig, "olga", new RoleGrant(Role.Viewer));
         Assert.Equal(Role.Viewer, (await MeAsync(rig, reading)).Role);
@@ -337,8 +337,8 @@ public sealed class UserTests
     {
         await using var rig = await ApiRig.StartAsync();
         var (ana, olga) = (
-            await TokenAsync(rig, "ana", "admin"),
-            ("Authorization", await TokenAsync(rig, "olga", "operator"))
+            await CreateTokenAsync(rig, "ana", "admin"),
+            ("Authorization", await CreateTokenAsync(rig, "olga", "operator"))
         );
         var theirs = rig.Store.Current.Credentials.Single(c => c.User == "ana").Id;
 
@@ -363,7 +363,7 @@ public sealed class UserTests
     public async Task A_token_is_worth_nothing_once_it_has_expired()
     {
         await using var rig = await ApiRig.StartAsync();
-        var olga = await TokenAsync(rig, "olga", "operator");
+        var olga = await CreateTokenAsync(rig, "olga", "operator");
         using var before = await rig.SendAsync(HttpMethod.Get, "/v1/nodes", null, ("Authorization", olga));
         Assert.Equal(HttpStatusCode.OK, before.StatusCode);
 
@@ -389,7 +389,7 @@ public sealed class UserTests
         (await rig.SendAsync(HttpMethod.Put, "/v1/groups/ops", """{"roles":["operator"]}"""))
             .EnsureSuccessStatusCode()
             .Dispose();
-        var olga = await TokenAsync(rig, "olga", "viewer");
+        var olga = await CreateTokenAsync(rig, "olga", "viewer");
         Assert.Equal(Role.Viewer, (await MeAsync(rig, olga)).Role);
 
         (await rig.SendAsync(HttpMethod.Put, "/v1/users/olga", """{"roles":["viewer"],"groups":["ops"]}"""))
@@ -403,7 +403,7 @@ public sealed class UserTests
     public async Task A_token_that_can_do_less_cannot_create_one_that_can_do_more()
     {
         await using var rig = await ApiRig.StartAsync();
-        await TokenAsync(rig, "olga", "operator");
+        await CreateTokenAsync(rig, "olga", "operator");
         var limited = ("Authorization", await CreateTokenAsync(rig, "olga", new RoleGrant(Role.Viewer)));
         const string Wish = """{"kind":"token","name":"more"}""";
 
@@ -430,7 +430,7 @@ public sealed class UserTests
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
-        await TokenAsync(rig, "ci", "deployer");
+        await CreateTokenAsync(rig, "ci", "deployer");
         using var created = await rig.SendAsync(
             HttpMethod.Post,
             "/v1/credentials",
@@ -519,7 +519,7 @@ public sealed class UserTests
     public async Task An_open_stream_ends_when_its_token_is_revoked()
     {
         await using var rig = await ApiRig.StartAsync();
-        var vera = await TokenAsync(rig, "vera", "viewer");
+        var vera = await CreateTokenAsync(rig, "vera", "viewer");
         using var stream = await rig.SendAsync(HttpMethod.Get, "/v1/stacks?watch=true", null, ("Authorization", vera));
         var body = await stream.Content.ReadAsStreamAsync(Ct);
         Assert.True(await body.ReadAsync(new byte[1], Ct) > 0);
@@ -703,7 +703,7 @@ public sealed class UserTests
         );
 
     /// <returns>The header with which requests come from a new user with this role.</returns>
-    internal static async Task<string> TokenAsync(ApiRig rig, string user, string role)
+    internal static async Task<string> CreateTokenAsync(ApiRig rig, string user, string role)
     {
         using var created = await rig.SendAsync(HttpMethod.Put, $"/v1/users/{user}", $$"""{"roles":["{{role}}"]}""");
         Assert.Equal(HttpStatusCode.OK, created.StatusCode);

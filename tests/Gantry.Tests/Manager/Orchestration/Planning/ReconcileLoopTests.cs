@@ -83,7 +83,7 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
                 Ct
             );
             if (revision % 100 == 0)
-                await UntilAsync(store, s => s.FindStack("shop")?.AppliedRevision == revision);
+                await WaitUntilAsync(store, s => s.FindStack("shop")?.AppliedRevision == revision);
         }
 
         await _stopCts.CancelAsync();
@@ -178,7 +178,7 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
             Ct
         );
 
-    private static async Task UntilAsync(StateStore store, Func<Snapshot, bool> isSo)
+    private static async Task WaitUntilAsync(StateStore store, Func<Snapshot, bool> isSo)
     {
         for (var state = store.Current; !isSo(state); state = store.Current)
             await store.WaitForChangeAsync(state.Revision, Ct);

@@ -13,7 +13,7 @@ namespace Gantry.Tests.Manager.Orchestration.Planning;
 
 public sealed class StackChangePlannerTests
 {
-    private static readonly int Clusters = LongRun.IsAsked ? 1_000 : 150;
+    private static readonly int Clusters = LongRun.IsEnabled ? 1_000 : 150;
 
     [Theory]
     [InlineData(SchedulingStrategy.Spread)]

@@ -6,7 +6,7 @@ namespace Gantry.Tests.Manager.Orchestration.Schedule;
 /// <summary>Tests placement invariants on random clusters, one per seed.</summary>
 public sealed class PlacerPropertyTests
 {
-    private static readonly int Clusters = LongRun.IsAsked ? 1_200 : 400;
+    private static readonly int Clusters = LongRun.IsEnabled ? 1_200 : 400;
 
     [Fact]
     public void Chooses_the_nodes_that_a_plain_scan_chooses()
