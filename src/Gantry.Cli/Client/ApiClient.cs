@@ -22,7 +22,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
     public ApiClientConfiguration Target => target;
 
     /// <summary>Sends a call and reads the complete response.</summary>
-    /// <exception cref="CliException">The server cannot be reached or returned an error.</exception>
+    /// <exception cref="CliException">The server cannot be reached or has returned an error.</exception>
     public Task<T> CallAsync<T>(ApiRequest request, JsonTypeInfo<T> type, CancellationToken ct)
         where T : class => SendWithTimeoutAsync(request, (answer, token) => ReadAsync(answer.Body, type, token), ct);
 

@@ -1,8 +1,10 @@
 namespace Gantry.Cli.Client;
 
 /// <summary>The server that a command connects to, with its credentials.</summary>
-/// <param name="Addresses">Tried in this order until one answers.</param>
-/// <param name="CertificateAuthority">PEM. If given, the only trusted root; null trusts the machine's roots.</param>
+/// <param name="Addresses">The server's addresses, tried in this order until one answers.</param>
+/// <param name="CertificateAuthority">
+/// The CA certificate, in PEM format. If given, the only trusted root; null trusts the machine's roots.
+/// </param>
 internal sealed record ApiClientConfiguration(
     IReadOnlyList<ApiAddress> Addresses,
     string? Token = null,
@@ -10,8 +12,8 @@ internal sealed record ApiClientConfiguration(
 )
 {
     /// <summary>
-    /// The token is that of <c>GANTRY_TOKEN</c>. It is also sent over a unix socket, where the client would otherwise
-    /// be an administrator.
+    /// Whether the token comes from <c>GANTRY_TOKEN</c>. It is also sent over a unix socket, where the client would
+    /// otherwise be an administrator.
     /// </summary>
     public bool IsTokenFromEnvironment { get; init; }
 

@@ -7,7 +7,7 @@ internal static class ApiPathBuilder
 {
     private const string Root = "/v1";
 
-    /// <summary><c>/v1/first/second…</c></summary>
+    /// <summary>Builds <c>/v1/first/second…</c>.</summary>
     public static string Build(params ReadOnlySpan<string> segments)
     {
         var path = new StringBuilder(Root);

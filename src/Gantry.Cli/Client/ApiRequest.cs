@@ -4,13 +4,13 @@ using System.Text.Json.Serialization.Metadata;
 namespace Gantry.Cli.Client;
 
 /// <summary>An HTTP request to the control API.</summary>
-/// <param name="Path">Absolute and already escaped, including the query.</param>
+/// <param name="Path">The absolute, escaped path, including the query.</param>
 internal sealed record ApiRequest(string Method, string Path, byte[]? Body = null)
 {
     /// <summary>Additional headers; null for none.</summary>
     public IReadOnlyList<(string Name, string Value)>? Headers { get; init; }
 
-    /// <summary>The call changes nothing and can be retried safely.</summary>
+    /// <summary>Whether the call changes nothing and can be retried safely.</summary>
     public bool OnlyReads => Method == "GET" || Path.Contains("dryRun=true", StringComparison.Ordinal);
 
     public static ApiRequest Get(string path) => new("GET", path);

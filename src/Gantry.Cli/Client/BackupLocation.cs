@@ -4,7 +4,7 @@ using Gantry.Model.Volumes;
 namespace Gantry.Cli.Client;
 
 /// <summary>Where a backup is kept: a file, <c>s3://BUCKET/KEY</c>, or <c>-</c> for the standard streams.</summary>
-/// <param name="endpoint">URL of the S3 server; null: the default.</param>
+/// <param name="endpoint">The URL of the S3 server, or null for the default.</param>
 internal sealed class BackupLocation(string place, string? endpoint, CliEnvironment environment)
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
@@ -16,7 +16,7 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
     public override string ToString() => IsStandardStream ? "standard output" : place;
 
     /// <summary>Writes a backup. An earlier file of that name is replaced only when the new one is complete.</summary>
-    /// <exception cref="CliException">The place cannot be written.</exception>
+    /// <exception cref="CliException">The location cannot be written.</exception>
     public async Task WriteAsync(Func<Stream, Task> write, CancellationToken ct)
     {
         if (IsStandardStream)
@@ -45,7 +45,7 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
     /// <summary>
     /// Opens a backup. A file is checked first; the others are checked by the node that receives them.
     /// </summary>
-    /// <exception cref="CliException">There is none, or it is damaged.</exception>
+    /// <exception cref="CliException">The backup is missing or damaged.</exception>
     public async Task<Stream> OpenAsync(CancellationToken ct)
     {
         if (IsStandardStream)

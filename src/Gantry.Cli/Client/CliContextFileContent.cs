@@ -1,7 +1,7 @@
 namespace Gantry.Cli.Client;
 
 /// <summary>The contents of the context file.</summary>
-/// <param name="Current">Used if a command names none; null is the default socket.</param>
+/// <param name="Current">The context used if a command names none, or null for the default socket.</param>
 internal sealed record CliContextFileContent(string? Current, IReadOnlyList<CliContextFileEntry> Contexts)
 {
     public static readonly CliContextFileContent Empty = new(null, []);

@@ -1,8 +1,8 @@
 namespace Gantry.Cli.Client;
 
 /// <summary>A named server in the context file, with its credentials.</summary>
-/// <param name="Addresses">As typed; tried in this order.</param>
-/// <param name="CertificateAuthority">PEM.</param>
+/// <param name="Addresses">The server's addresses as the user typed them, tried in this order.</param>
+/// <param name="CertificateAuthority">The CA certificate, in PEM format.</param>
 internal sealed record CliContextFileEntry(
     string Name,
     IReadOnlyList<string> Addresses,
@@ -13,6 +13,6 @@ internal sealed record CliContextFileEntry(
     public ApiClientConfiguration ToTarget() =>
         new([.. Addresses.Select(ApiAddress.Parse)], Token, CertificateAuthority);
 
-    // Without the token: a record would print all its members.
+    // Omit the token: a record would print all its members.
     public override string ToString() => $"context {Name}";
 }

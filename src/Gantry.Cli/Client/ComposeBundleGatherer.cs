@@ -199,10 +199,12 @@ internal sealed class ComposeBundleGatherer(CliEnvironment environment)
 }
 
 /// <summary>Where to read a bundle from, as typed by the user.</summary>
-/// <param name="Files">Empty: the default names in the working directory or its parents.</param>
-/// <param name="EnvFiles">Empty: <c>.env</c> in the project folder, if it exists.</param>
-/// <param name="StackName">Null: taken from the files or the folder.</param>
-/// <param name="ProjectDirectory">Null: the folder of the first file.</param>
+/// <param name="Files">
+/// The compose files. If empty, the default names are searched for in the working directory and its parents.
+/// </param>
+/// <param name="EnvFiles">The env files. If empty, <c>.env</c> in the project folder is used, if it exists.</param>
+/// <param name="StackName">The stack name, or null to take it from the files or the folder.</param>
+/// <param name="ProjectDirectory">The project folder, or null for the folder of the first file.</param>
 internal sealed record ComposeFileOptions(
     IReadOnlyList<string> Files,
     IReadOnlyList<string> EnvFiles,
@@ -214,7 +216,7 @@ internal sealed record ComposeFileOptions(
 
 /// <summary>A bundle of local compose files and the result of reading it.</summary>
 /// <param name="StackName">Null if the files are invalid and nothing else names the stack.</param>
-/// <param name="Reading">The result of parsing it on this client; the server parses it again.</param>
+/// <param name="Reading">The result of parsing the bundle on this client; the server parses it again.</param>
 /// <param name="Notes">Messages for the user about which files were chosen.</param>
 internal sealed record GatheredComposeBundle(
     string? StackName,

@@ -52,7 +52,7 @@ internal sealed class DockerCredentialStoreReader(string name, CliEnvironment en
         }
         catch (IOException)
         {
-            // It exited without reading its input: its output and exit code tell why.
+            // The helper exited without reading its input: its output and exit code tell why.
         }
     }
 

@@ -117,7 +117,7 @@ internal sealed class DockerLoginReader(CliEnvironment environment)
 /// <param name="Auth">base64 of <c>user:password</c>.</param>
 internal sealed record DockerConfigAuth(string? Auth, string? Username, string? Password, string? IdentityToken)
 {
-    // Without the password: a record would print all its members.
+    // Omit the password: a record would print all its members.
     public override string ToString() => "docker login";
 }
 

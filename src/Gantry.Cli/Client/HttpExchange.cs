@@ -15,7 +15,7 @@ internal sealed class HttpExchange(HttpClient client, HttpResponseMessage respon
 
     /// <summary>Creates a request for <see cref="SendAsync"/>.</summary>
     /// <param name="host">The value of the Host header.</param>
-    /// <param name="path">Escaped, with its query. It is sent unchanged, because access keys sign it.</param>
+    /// <param name="path">The escaped path, with its query. It is sent unchanged, because access keys sign it.</param>
     public static HttpRequestMessage CreateRequest(string method, string host, string path)
     {
         // The scheme is always http: the connection that HttpClient gets is already encrypted, if it has to be.

@@ -10,7 +10,7 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Cli.Client;
 
-/// <summary>Images of this machine's docker, and how they get into the cluster.</summary>
+/// <summary>Finds images in the local Docker Engine and uploads them to the cluster.</summary>
 internal sealed class LocalImageUploader(ApiClient api)
 {
     private const string Executable = "docker";
@@ -40,7 +40,7 @@ internal sealed class LocalImageUploader(ApiClient api)
             ],
         };
 
-    /// <summary>Returns those of the images that docker has here, in no particular order.</summary>
+    /// <summary>Returns the given images that exist in the local Docker Engine, in no particular order.</summary>
     /// <param name="images">References or ids.</param>
     /// <returns>Empty if there is no docker, or it does not respond.</returns>
     public static async Task<IReadOnlyList<LocalImageDetails>> FindAsync(
@@ -78,7 +78,7 @@ internal sealed class LocalImageUploader(ApiClient api)
     /// Sends the images of a deploy that only this machine's docker has, and adds their ids to its bundle.
     /// </summary>
     /// <param name="services">The services whose image may be in the local Docker Engine.</param>
-    /// <param name="isDryRun">Nothing is sent.</param>
+    /// <param name="isDryRun">If true, no image is sent.</param>
     public async Task<Bundle> AddToAsync(
         Bundle bundle,
         IReadOnlyList<ServiceSpec> services,
@@ -169,9 +169,9 @@ internal sealed class LocalImageUploader(ApiClient api)
     }
 
     /// <summary>Sends an image to a node, without the layers that the node has.</summary>
-    /// <param name="name">The name that it gets there; null: none.</param>
-    /// <param name="node">Null: the server chooses one.</param>
-    /// <exception cref="CliException">The node does not accept it, or docker cannot read it.</exception>
+    /// <param name="name">The name to give the image on the node, or null for no name.</param>
+    /// <param name="node">The target node, or null to let the server choose.</param>
+    /// <exception cref="CliException">The node does not accept the image, or docker cannot read it.</exception>
     public async Task<ImageTransferResult> PushAsync(
         LocalImageDetails image,
         string? name,
@@ -228,7 +228,7 @@ internal sealed class LocalImageUploader(ApiClient api)
         }
     }
 
-    /// <returns>Null if there is no docker here.</returns>
+    /// <returns>Null if docker is not installed.</returns>
     private static Process? Start(IReadOnlyList<string> arguments)
     {
         try
@@ -257,7 +257,7 @@ internal sealed record LocalImageDetails(string Id, long Size)
 
     public LocalImageLayers? RootFS { get; init; }
 
-    /// <param name="image">Reference or id.</param>
+    /// <param name="image">The image reference or ID.</param>
     public bool Is(string image) =>
         Id == image || RepoTags?.Contains(ImageReferenceParser.ToFamiliarName(image)) == true;
 }

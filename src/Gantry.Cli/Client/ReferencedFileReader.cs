@@ -28,7 +28,7 @@ internal sealed class ReferencedFileReader(
     private readonly Dictionary<string, string> _variables = new(StringComparer.Ordinal);
     private int _includes;
 
-    /// <summary>In the order in which they were first referred to.</summary>
+    /// <summary>The files, in the order in which they were first referred to.</summary>
     public IReadOnlyList<BundleFile> Files => [.. _read.Values.OfType<BundleFile>()];
 
     public IReadOnlyDictionary<string, string> Variables => _variables;
@@ -114,7 +114,7 @@ internal sealed class ReferencedFileReader(
                 continue;
             _variables[name] = value;
 
-            // It may be the start of a bind mount's source.
+            // The value may be the start of a bind mount's source.
             if (value is ['~', ..] && find("HOME") is { } home)
                 _variables["HOME"] = home;
         }

@@ -18,7 +18,7 @@ internal sealed class S3BackupClient : IDisposable
     /// <param name="endpoint">The server's URL; null uses the environment variables, or else Amazon S3.</param>
     /// <param name="getVariable">Returns the value of an environment variable.</param>
     /// <exception cref="CliException">
-    /// The place is invalid, or the variables with the access key are missing.
+    /// The location is invalid, or the variables with the access key are missing.
     /// </exception>
     public S3BackupClient(string place, string? endpoint, Func<string, string?> getVariable)
     {
@@ -60,7 +60,7 @@ internal sealed class S3BackupClient : IDisposable
     }
 
     /// <summary>Writes the object. An earlier one stays if this fails.</summary>
-    /// <exception cref="CliException">The storage refuses it, or cannot be reached.</exception>
+    /// <exception cref="CliException">The storage refuses the upload, or cannot be reached.</exception>
     public async Task WriteAsync(Func<Stream, Task> write, CancellationToken ct)
     {
         var uploadId = (await TranslateErrorsAsync(_s3.InitiateMultipartUploadAsync(_bucket, _key, ct))).UploadId;

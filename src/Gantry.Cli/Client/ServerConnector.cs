@@ -15,8 +15,8 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>Connects to the first address that responds, and returns both.</summary>
-    /// <exception cref="CliException">None responded; the message gives the reason for each.</exception>
+    /// <summary>Connects to the first address that responds, and returns the connection and the address.</summary>
+    /// <exception cref="CliException">No address responded; the message gives the reason for each.</exception>
     public async Task<(ApiAddress Address, Stream Stream)> OpenAsync(CancellationToken ct)
     {
         var failures = new List<CliException>();
@@ -49,7 +49,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
     }
 
     /// <summary>Asks a server that is not trusted yet for its cluster's CA. Nothing is sent to it.</summary>
-    /// <returns>PEM. Only to be used once the user has confirmed its fingerprint.</returns>
+    /// <returns>The CA certificate, in PEM format. Use it only after the user has confirmed its fingerprint.</returns>
     /// <exception cref="CliException">The server is unreachable, or is not a Gantry server.</exception>
     public async Task<string> ReadAuthorityAsync(ApiAddress.Https address, CancellationToken ct)
     {

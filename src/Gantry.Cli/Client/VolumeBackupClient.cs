@@ -12,9 +12,9 @@ internal sealed class VolumeBackupClient(ApiClient api)
 {
     private const int BlockBytes = 128 * 1024;
 
-    /// <param name="node">Null: the only one that has the volume.</param>
-    /// <param name="isPaused">Pauses the containers that use the volume meanwhile.</param>
-    /// <exception cref="CliException">The copy is incomplete, or there is none.</exception>
+    /// <param name="node">The node to read from, or null for the only node that has the volume.</param>
+    /// <param name="isPaused">Pauses the containers that use the volume during the backup.</param>
+    /// <exception cref="CliException">The copy is missing or incomplete.</exception>
     public async Task BackUpAsync(string volume, string? node, bool isPaused, Stream to, CancellationToken ct)
     {
         var path = ApiPathBuilder.With(

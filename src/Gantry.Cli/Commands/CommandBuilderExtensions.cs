@@ -5,7 +5,7 @@ namespace Gantry.Cli.Commands;
 /// <summary>Extension methods for defining commands.</summary>
 internal static class CommandBuilderExtensions
 {
-    /// <returns>For example <c>gantry stack ls</c>.</returns>
+    /// <returns>The full command name, for example <c>gantry stack ls</c>.</returns>
     public static string GetFullName(this Command command) =>
         command.Parents.FirstOrDefault() is Command parent ? $"{parent.GetFullName()} {command.Name}" : "gantry";
 

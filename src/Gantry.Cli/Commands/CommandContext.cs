@@ -113,7 +113,7 @@ internal sealed class CommandContext(ParseResult parseResult, SharedArguments sh
     /// <summary>
     /// Fetches and prints objects of one kind, as JSON by default; with <c>--watch</c> also their changes.
     /// </summary>
-    /// <param name="kind">As in the API's path: <c>stacks</c>.</param>
+    /// <param name="kind">The kind of object, as in the API's path: <c>stacks</c>.</param>
     public async Task<int> InspectAsync<T>(
         string kind,
         IReadOnlyList<string> names,
@@ -169,7 +169,7 @@ internal sealed class CommandContext(ParseResult parseResult, SharedArguments sh
             : format;
     }
 
-    /// <param name="name">Printed by <c>-o name</c>.</param>
+    /// <param name="name">The name printed by <c>-o name</c>.</param>
     /// <param name="type">
     /// Called only if needed: initializing JSON takes a fifth of the time of a short command.
     /// </param>

@@ -14,6 +14,6 @@ internal sealed record CompletionSource(string List, string Member = "name", int
     public static readonly CompletionSource Nodes = new("nodes");
     public static readonly CompletionSource Deployments = new("deployments", "id", RandomId.ShownLength);
 
-    /// <summary>Read from the local context file, not from the API.</summary>
+    /// <summary>Context names, read from the local context file, not from the API.</summary>
     public static readonly CompletionSource Contexts = new("contexts");
 }

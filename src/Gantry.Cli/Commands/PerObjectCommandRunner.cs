@@ -25,7 +25,7 @@ internal static class PerObjectCommandRunner
             var code = await TryAsync(context, name, action, ct);
             codes.Add(code);
 
-            // After these codes the next one would wait just as long, or fail in the same way.
+            // After these codes the next operation would wait just as long, or fail in the same way.
             if (code is not (ExitCode.Interrupted or ExitCode.Unreachable or ExitCode.Usage))
                 continue;
             if (codes.Count < names.Count)
@@ -43,7 +43,7 @@ internal static class PerObjectCommandRunner
     }
 
     /// <summary>Deletes objects of one kind and prints their names.</summary>
-    /// <param name="kind">As in the API's path: <c>registries</c>.</param>
+    /// <param name="kind">The kind of object, as in the API's path: <c>registries</c>.</param>
     /// <param name="dryRunText">What <c>--dry-run</c> prints for a name.</param>
     /// <inheritdoc cref="RunAsync" path="/returns"/>
     public static Task<int> DeleteAsync(

@@ -54,7 +54,7 @@ internal sealed class SharedOptions(CompletionNameProvider names)
 
     public Option<bool> Quiet => field ??= new("--quiet", "-q") { Description = "Only print IDs" };
 
-    /// <summary>For commands that do not list ids.</summary>
+    /// <summary>The option for commands that do not list ids.</summary>
     public Option<bool> Silent =>
         field ??= new("--quiet", "-q") { Description = "Print nothing; only set the exit code" };
 
@@ -63,7 +63,7 @@ internal sealed class SharedOptions(CompletionNameProvider names)
     public Option<string[]> Filter =>
         field ??= new("--filter", "-f") { Description = FilterText, HelpName = "KEY=VALUE" };
 
-    /// <summary>For commands in which <c>-f</c> means <c>--follow</c>.</summary>
+    /// <summary>The option for commands in which <c>-f</c> means <c>--follow</c>.</summary>
     public Option<string[]> LongFilter =>
         field ??= new("--filter") { Description = FilterText, HelpName = "KEY=VALUE" };
 

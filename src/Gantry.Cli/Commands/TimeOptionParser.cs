@@ -10,7 +10,7 @@ namespace Gantry.Cli.Commands;
 /// </summary>
 internal static class TimeOptionParser
 {
-    /// <exception cref="CliException">Not a duration; the message names the option.</exception>
+    /// <exception cref="CliException">The text is not a duration; the message names the option.</exception>
     public static TimeSpan Parse(string option, string text) =>
         ApiDurationParser.TryParse(text, out var span)
             ? span

@@ -15,7 +15,7 @@ internal sealed class TimeoutOption(string description, int minutes)
             HelpName = "DURATION",
         };
 
-    /// <returns>Null: no timeout.</returns>
+    /// <returns>The timeout, or null if there is none.</returns>
     public TimeSpan? GetTimeout(CommandContext context) =>
         context.Get(Option) switch
         {

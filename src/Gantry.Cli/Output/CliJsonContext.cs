@@ -28,7 +28,7 @@ internal sealed record ServerHealthReport(bool IsHealthy, string Source, string?
 
 /// <summary>Output of <c>validate -o json</c>.</summary>
 /// <param name="Stack">Null if nothing names the stack.</param>
-/// <param name="Services">By name; empty if the files are rejected.</param>
+/// <param name="Services">The service names; empty if the files are rejected.</param>
 /// <param name="DeployRefusals">Valid settings that this version cannot deploy, one sentence each.</param>
 internal sealed record ComposeValidationReport(
     bool Valid,
@@ -68,8 +68,8 @@ internal sealed record ComposeValidationReport(
             ComposeProblemFormatter.GetSourceLine(problem, bundle)
         );
 
-    /// <param name="Line">From 1; 0 if the line is unknown.</param>
-    /// <param name="Column">From 1.</param>
+    /// <param name="Line">The line number, starting at 1; 0 if the line is unknown.</param>
+    /// <param name="Column">The column number, starting at 1.</param>
     /// <param name="Quote">The line itself; null if it is not available.</param>
     internal sealed record ValidationProblem(
         string Severity,

@@ -7,7 +7,7 @@ internal static class ExitCode
     public const int Error = 1;
     public const int Usage = 2;
 
-    /// <summary>Only with <c>--detailed-exitcode</c>.</summary>
+    /// <summary>The plan contains changes. Returned only with <c>--detailed-exitcode</c>.</summary>
     public const int PlanHasChanges = 3;
 
     public const int DeploymentFailed = 4;

@@ -14,7 +14,7 @@ internal sealed class FileDescriptorException(int error) : IOException(Marshal.G
     private const int WindowsPipeClosing = 232;
     private const int WindowsPipeNotConnected = 233;
 
-    /// <summary>Whether the other side has closed it, or it was never open.</summary>
+    /// <summary>Whether the other side has closed the descriptor, or it was never open.</summary>
     public bool IsClosed =>
         OperatingSystem.IsWindows()
             ? error is WindowsInvalidHandle or WindowsBrokenPipe or WindowsPipeClosing or WindowsPipeNotConnected

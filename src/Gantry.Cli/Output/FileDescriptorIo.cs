@@ -49,7 +49,7 @@ internal static partial class FileDescriptorIo
     }
 
     /// <param name="events"><see cref="Readable"/> or <see cref="Writable"/>.</param>
-    /// <param name="milliseconds">-1 waits forever.</param>
+    /// <param name="milliseconds">The timeout; -1 waits forever.</param>
     /// <returns>
     /// True if the descriptor is ready or the other side has closed it; false after the timeout or a signal.
     /// </returns>

@@ -12,7 +12,7 @@ internal sealed class ItemFilter<T>
     private ItemFilter(TableDefinition<T> table, List<IGrouping<string, string>> desired) =>
         (_table, _desired) = (table, desired);
 
-    /// <exception cref="CliException">Not key=value, or an unknown key.</exception>
+    /// <exception cref="CliException">The text is not key=value, or an unknown key.</exception>
     public static ItemFilter<T> Parse(TableDefinition<T> table, IReadOnlyList<string> filters)
     {
         var desired = filters.Select(Split).GroupBy(f => f.Key, f => f.Value).ToList();

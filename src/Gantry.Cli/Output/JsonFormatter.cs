@@ -44,7 +44,7 @@ internal static class JsonFormatter
         });
 
     /// <summary>Indents existing JSON; members that this version does not know are kept.</summary>
-    /// <exception cref="CliException">Not valid JSON.</exception>
+    /// <exception cref="CliException">The text is not valid JSON.</exception>
     public static string Format(ReadOnlyMemory<byte> json)
     {
         try

@@ -9,9 +9,13 @@ namespace Gantry.Cli.Output;
 /// </summary>
 internal static class OutputFile
 {
-    /// <param name="mode">Null: that of the file that is replaced, or the default. Ignored on Windows.</param>
-    /// <exception cref="IOException">It cannot be written. An earlier regular file is unchanged.</exception>
-    /// <exception cref="UnauthorizedAccessException">As above, or the path is a directory.</exception>
+    /// <param name="mode">
+    /// The file permissions. Null keeps those of the replaced file, or uses the default. Ignored on Windows.
+    /// </param>
+    /// <exception cref="IOException">The file cannot be written. An earlier regular file is unchanged.</exception>
+    /// <exception cref="UnauthorizedAccessException">
+    /// The file cannot be written, or the path is a directory.
+    /// </exception>
     public static async Task WriteAsync(string path, UnixFileMode? mode, Func<Stream, Task> write, CancellationToken ct)
     {
         if (FindReplaceable(path) is not { } target)
@@ -50,8 +54,8 @@ internal static class OutputFile
         if (UnixFileSystem.FindType(path) is not { } type)
             return link is null ? path : null;
 
-        // /dev/stdout and its like stand for an open file, which a new file of the same name is not. On macOS, the
-        // entries of /dev/fd are not links.
+        // Paths such as /dev/stdout refer to an open file, so they cannot be replaced. On macOS, the entries of /dev/fd
+        // are not links.
         var isDescriptor =
             (link is not null || OperatingSystem.IsMacOS())
             && Path.GetFullPath(path).Split('/') is [_, "dev" or "proc", ..];

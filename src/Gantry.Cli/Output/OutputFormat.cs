@@ -5,7 +5,7 @@ internal abstract record OutputFormat
 {
     private OutputFormat() { }
 
-    /// <exception cref="CliException">Unknown format.</exception>
+    /// <exception cref="CliException">The format is unknown.</exception>
     public static OutputFormat Parse(string? output, string? format, bool isQuiet, OutputFormat fallback)
     {
         if (isQuiet && (output ?? format) is not null)

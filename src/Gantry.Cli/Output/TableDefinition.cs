@@ -3,8 +3,8 @@ using System.Text.Json.Serialization.Metadata;
 namespace Gantry.Cli.Output;
 
 /// <summary>Defines how one kind of object is shown in lists.</summary>
-/// <param name="Id">Printed by <c>-q</c>.</param>
-/// <param name="Name">Printed by <c>-o name</c>.</param>
+/// <param name="Id">The ID printed by <c>-q</c>.</param>
+/// <param name="Name">The name printed by <c>-o name</c>.</param>
 /// <param name="Filters">The keys of <c>--filter key=value</c>.</param>
 internal sealed record TableDefinition<T>(
     JsonTypeInfo<T> Json,
@@ -29,7 +29,9 @@ internal sealed record TableDefinition<T>(
 }
 
 /// <summary>One column of a table in command output.</summary>
-/// <param name="Header">Upper case; without its spaces it is also a field of <c>--format</c>.</param>
+/// <param name="Header">
+/// The column header, in upper case; without its spaces it is also a field of <c>--format</c>.
+/// </param>
 /// <param name="IsWide">Shown only with <c>-o wide</c>.</param>
 internal sealed record ListTableColumn<T>(string Header, Func<T, TableCellContext<T>, string> Text, bool IsWide = false)
     where T : class;

@@ -12,7 +12,7 @@ internal static class UnixFileSystem
     private const uint TypeField = 1;
     private const int TypeMask = 0xf000;
 
-    /// <summary>Follows symbolic links.</summary>
+    /// <summary>Returns the type of a file, following symbolic links.</summary>
     /// <returns>Null if the file does not exist or cannot be reached.</returns>
     public static FileEntryType? FindType(string path)
     {

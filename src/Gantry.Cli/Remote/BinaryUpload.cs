@@ -6,12 +6,13 @@ namespace Gantry.Cli.Remote;
 
 /// <summary>The gantry binary to upload to another machine.</summary>
 /// <param name="Architecture">
-/// The kernel's name for it; null if unknown: the machine itself will show whether the binary runs.
+/// The kernel's name for the binary's architecture; null if unknown: the machine itself will show whether the binary
+/// runs.
 /// </param>
 /// <param name="Hash">SHA-256 in hexadecimal.</param>
 internal sealed record BinaryUpload(string Path, string? Architecture, string Hash, long Bytes)
 {
-    /// <param name="named">Path of another binary than this one.</param>
+    /// <param name="named">The path of a binary to upload instead of the running one.</param>
     /// <exception cref="CliException">There is no binary that can be copied.</exception>
     public static async Task<BinaryUpload> CreateAsync(string? named, CancellationToken ct)
     {

@@ -66,7 +66,7 @@ internal sealed record ProcessResult(int ExitCode, string Output, string Errors)
         }
         catch (IOException)
         {
-            // It exited before it had read everything: its exit code and last output tell why.
+            // The program exited before it had read everything: its exit code and last output tell why.
         }
     }
 }

@@ -3,8 +3,8 @@ using Gantry.Model.Ids;
 namespace Gantry.Cli.Remote;
 
 /// <summary>Facts about a remote machine, as reported by look.sh.</summary>
-/// <param name="Architecture">The kernel's name for it: <c>x86_64</c>.</param>
-/// <param name="System">The name in its os-release file.</param>
+/// <param name="Architecture">The kernel's name for the architecture, such as <c>x86_64</c>.</param>
+/// <param name="System">The name in the machine's os-release file.</param>
 /// <param name="Root"><c>yes</c>, <c>sudo</c> or <c>no</c>.</param>
 /// <param name="Installer">apt-get, dnf or apk; empty if it has none of them.</param>
 /// <param name="EngineVersion">Version of the running engine; empty if none responds.</param>

@@ -4,8 +4,8 @@ namespace Gantry.Cli.Remote;
 /// A shell script that this program runs on another machine. Standard input stays free for secrets, which must not
 /// appear in the process list.
 /// </summary>
-/// <param name="Name">Name of its file in Remote/Scripts.</param>
-/// <param name="Step">What it does, as in <c>Could not …</c>.</param>
+/// <param name="Name">The name of the script's file in Remote/Scripts.</param>
+/// <param name="Step">What the script does, as in <c>Could not …</c>.</param>
 internal sealed record RemoteScript(string Name, string Step, bool NeedsRoot)
 {
     public static readonly RemoteScript Inspect = new("inspect.sh", "inspect the machine", NeedsRoot: false);

@@ -42,7 +42,7 @@ internal static class SshHostKeyReader
         ];
     }
 
-    /// <summary>In ssh-keygen's form: <c>SHA256:…</c>.</summary>
+    /// <summary>Returns the fingerprint in ssh-keygen's form: <c>SHA256:…</c>.</summary>
     public static string ComputeFingerprint(string key) =>
         $"SHA256:{Convert.ToBase64String(SHA256.HashData(Convert.FromBase64String(key.Split(' ')[1]))).TrimEnd('=')}";
 

@@ -8,10 +8,10 @@ namespace Gantry.Cli.Remote;
 /// Destination of an ssh connection, <c>[user@]host[:port]</c>; the host may be an alias from the user's ssh
 /// configuration.
 /// </summary>
-/// <param name="Host">Without the brackets of an IPv6 address.</param>
+/// <param name="Host">The host, without the brackets of an IPv6 address.</param>
 internal sealed record SshTarget(string? User, string Host, int? Port)
 {
-    /// <exception cref="CliException">Not a valid target.</exception>
+    /// <exception cref="CliException">The text is not a valid target.</exception>
     public static SshTarget Parse(string text)
     {
         var index = text.LastIndexOf('@');
@@ -47,7 +47,7 @@ internal sealed record SshTarget(string? User, string Host, int? Port)
             );
     }
 
-    /// <summary>In ssh's form, without the port, which needs <c>-p</c>.</summary>
+    /// <summary>The destination in ssh's form, without the port, which needs <c>-p</c>.</summary>
     public string Login => User is null ? Host : $"{User}@{Host}";
 
     public override string ToString() =>

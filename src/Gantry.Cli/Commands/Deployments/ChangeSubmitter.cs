@@ -41,7 +41,7 @@ internal sealed class ChangeSubmitter(CommandContext context)
         _ = ProgressViewFactory.Create(context);
     }
 
-    // The response's plan is only printed with -o. Without, the server need not simulate the change once more.
+    // The response's plan is only printed with -o. Otherwise the server need not simulate the change once more.
     private Task<StackChangeResponse> SendAsync(ApiRequest change, CancellationToken ct) =>
         context.Api.CallAsync(
             context.IsGiven(context.Common.Output)

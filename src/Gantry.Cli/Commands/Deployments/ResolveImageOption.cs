@@ -18,7 +18,7 @@ internal static class ResolveImageOption
             CompletionSources = { "changed", "always", "never" },
         };
 
-    /// <exception cref="CliException">Unknown value.</exception>
+    /// <exception cref="CliException">The value is unknown.</exception>
     public static ImageTagResolutionMode Parse(string? when) =>
         when switch
         {

@@ -107,7 +107,7 @@ internal sealed class OneOffCommandMonitor(CommandContext context, JobRun run)
         }
         catch (CliException ex) when (ex.ExitCode != ExitCode.Unreachable)
         {
-            // It has ended already.
+            // The run has already ended.
         }
         catch (CliException ex)
         {

@@ -58,7 +58,7 @@ internal static class NetworkDnsExportCommand
         if (GetVirtualAddress(service) is { } address)
             yield return $"{address} {service.DnsName}";
 
-        // The first name of an address is the one that it has in the reverse direction.
+        // Reverse lookups return the first name listed for an address.
         foreach (var replica in service.Replicas)
             yield return $"{replica.Address} {replica.Name} tasks.{service.DnsName}{(service.VirtualAddress is null ? $" {service.DnsName}" : "")}";
     }

@@ -6,7 +6,7 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Networks;
 
-/// <summary><c>gantry network mesh</c> and <c>check</c>: they ask every node how its network is now.</summary>
+/// <summary><c>gantry network mesh</c> and <c>check</c>: query every node for its current network status.</summary>
 internal static class NetworkStatusCommands
 {
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(30);
@@ -78,7 +78,7 @@ internal static class NetworkStatusCommands
             };
     }
 
-    /// <param name="service">Full name; null for all.</param>
+    /// <param name="service">The service's full name, or null for all services.</param>
     public static async Task<ClusterNetworkStatus> FetchStatusAsync(
         CommandContext context,
         string? service,

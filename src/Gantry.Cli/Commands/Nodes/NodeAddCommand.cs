@@ -130,9 +130,9 @@ internal static class NodeAddCommand
 }
 
 /// <summary>Options of <c>gantry node add</c>.</summary>
-/// <param name="Name">Null: the machine's hostname.</param>
+/// <param name="Name">The node name, or null for the machine's hostname.</param>
 /// <param name="Join">
-/// The manager's address as seen from that machine; null: the manager's own advertised address.
+/// The manager's address as seen from that machine, or null for the manager's own advertised address.
 /// </param>
 /// <param name="MayInstall">False: missing software is reported instead of installed.</param>
 internal sealed record NodeAddOptions(

@@ -35,7 +35,7 @@ internal static class NodeLabelCommand
         var removed = new SortedSet<string>(StringComparer.Ordinal);
         foreach (var text in texts)
         {
-            // A value may end with a dash, so the first of both signs decides.
+            // A value may end with a dash, so check for "=" first.
             if (text.Split('=', 2) is [{ Length: > 0 } key, var value])
                 set[key] = value;
             else if (text is [.. { Length: > 0 } gone, '-'] && !text.Contains('='))

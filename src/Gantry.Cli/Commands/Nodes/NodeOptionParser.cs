@@ -6,7 +6,7 @@ namespace Gantry.Cli.Commands.Nodes;
 /// <summary>Parses the options that <c>gantry node add</c> and <c>gantry worker</c> share.</summary>
 internal static partial class NodeOptionParser
 {
-    /// <exception cref="CliException">Not a valid address; the message names the option.</exception>
+    /// <exception cref="CliException">The value is not a valid address; the message names the option.</exception>
     public static Uri ParseManagerAddress(string option, string text)
     {
         var whole = text.Contains("://", StringComparison.Ordinal) ? text : $"https://{text}";
@@ -21,7 +21,7 @@ internal static partial class NodeOptionParser
             );
     }
 
-    /// <exception cref="CliException">Not a valid node name.</exception>
+    /// <exception cref="CliException">The text is not a valid node name.</exception>
     public static string ParseName(string text) =>
         GetNameRegex().IsMatch(text)
             ? text

@@ -26,7 +26,7 @@ internal sealed class RemoteNodeInstaller(CommandContext context, RemoteShell sh
 
     public async Task<int> RunAsync(CancellationToken ct)
     {
-        // First, so that nothing is changed on the machine if the cluster does not respond.
+        // Contact the cluster first, so that nothing is changed on the machine if the cluster does not respond.
         var nodes = await FetchNodesAsync(ct);
         var machine = RemoteMachine.Parse(
             await shell.RunAsync(
@@ -250,7 +250,7 @@ internal sealed class RemoteNodeInstaller(CommandContext context, RemoteShell sh
         }
     }
 
-    // Also after an interruption: an unused token must not stay valid.
+    // Revoke even after an interruption: an unused token must not stay valid.
     private async Task RevokeAsync(JoinTokenId token)
     {
         using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(5), context.Time);

@@ -169,7 +169,7 @@ internal static class SecretHistoryCommands
             )
         ).Items.Select(i => i.Name);
 
-    /// <returns>Those of which something is removed.</returns>
+    /// <returns>The secrets or configs from which versions are removed.</returns>
     private static async Task<IReadOnlyList<SecretPruneResult>> PruneAsync(
         CommandContext context,
         string kindName,

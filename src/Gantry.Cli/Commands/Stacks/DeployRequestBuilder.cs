@@ -30,7 +30,7 @@ internal sealed class DeployRequestBuilder(
             context.Get(options.AllowOutside)
         );
 
-    /// <param name="isDryRun">Images are not sent to the cluster.</param>
+    /// <param name="isDryRun">If true, images are not sent to the cluster.</param>
     public async Task<(string Stack, DeployRequest Request)> GatherAsync(bool isDryRun, CancellationToken ct)
     {
         var gathered = PrintNotes(await new ComposeBundleGatherer(context.Environment).GatherWholeAsync(Source, ct));
@@ -84,7 +84,7 @@ internal sealed class DeployRequestBuilder(
         return gathered;
     }
 
-    /// <summary>Whether the client's docker may have the image that the file means.</summary>
+    /// <summary>Whether the client's docker may have the image that the file refers to.</summary>
     private static bool MayBeLocal(ServiceSpec service) =>
         !ImageReferenceParser.HasDigest(service.Container.Image)
         && !ImageReferenceParser.IsId(service.Container.Image)

@@ -176,7 +176,7 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
         }
         catch (Exception ex)
         {
-            // The loop that reads the channel reports it.
+            // The loop that reads the channel reports the error.
             lines.Complete(ex);
         }
     }

@@ -151,8 +151,8 @@ internal static class LogsCommand
 }
 
 /// <summary>Selects the log lines to read.</summary>
-/// <param name="Since">RFC 3339.</param>
-/// <param name="Tail">Null: all lines.</param>
+/// <param name="Since">The start time, in RFC 3339 format.</param>
+/// <param name="Tail">The number of most recent lines, or null for all lines.</param>
 internal sealed record LogQuery(bool Follow, string? Since, string? Until, string? Tail)
 {
     /// <summary>Number of a job's run; null for all.</summary>

@@ -3,7 +3,7 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Usage;
 
-/// <summary>Usage over time in a table's cell.</summary>
+/// <summary>Formats usage over time for a table cell.</summary>
 internal static class ResourceUsageCellFormatter
 {
     /// <summary>Formats inbound and outbound rates: <c>1.2MiB/s / 512B/s</c>.</summary>

@@ -27,7 +27,7 @@ internal static class UserCommands
             CreateGroupRm(shared)
         );
 
-    /// <exception cref="CliException">Not a role; the message lists them.</exception>
+    /// <exception cref="CliException">The text is not a role; the message lists them.</exception>
     public static IReadOnlyList<RoleGrant> ParseRoles(IReadOnlyList<string> texts) =>
         [
             .. texts

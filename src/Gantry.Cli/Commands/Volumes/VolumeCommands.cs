@@ -21,7 +21,7 @@ internal static class VolumeCommands
             VolumeRemovalCommands.CreatePrune(shared)
         );
 
-    /// <param name="isMeasured">With sizes.</param>
+    /// <param name="isMeasured">Whether to include sizes.</param>
     private static ListCommandDefinition<VolumeItem> DefineList(bool isMeasured) =>
         new(
             new TableDefinition<VolumeItem>(

@@ -45,7 +45,7 @@ internal static class VolumeMoveCommand
 
     /// <summary>Starts a move, and waits until it has ended and the services run again.</summary>
     /// <returns>The exit code.</returns>
-    /// <exception cref="CliException">It was refused, or has failed.</exception>
+    /// <exception cref="CliException">The move was refused, or has failed.</exception>
     public static async Task<int> MoveAsync(
         CommandContext context,
         string volume,

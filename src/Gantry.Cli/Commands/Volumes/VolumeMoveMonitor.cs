@@ -14,7 +14,7 @@ internal sealed class VolumeMoveMonitor(CommandContext context, string volume, V
 
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Long enough for a server to restart.</summary>
+    /// <summary>The timeout is long enough for a server to restart.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
     private VolumeMovePhase? _shownPhase;

@@ -64,7 +64,7 @@ internal static class VolumeRemovalCommands
     }
 
     /// <summary>Queries all nodes for their volume usage, and reports those that did not respond.</summary>
-    /// <param name="isMeasured">With sizes.</param>
+    /// <param name="isMeasured">Whether to include sizes.</param>
     public static async Task<IReadOnlyList<VolumeDiskUsage>> UsesAsync(
         CommandContext context,
         bool isMeasured,

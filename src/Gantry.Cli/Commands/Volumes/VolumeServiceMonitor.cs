@@ -13,7 +13,7 @@ internal sealed class VolumeServiceMonitor(CommandContext context, string volume
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
-    /// <summary>Long enough for a database to stop and to start.</summary>
+    /// <summary>The timeout is long enough for a database to stop and to start.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(5);
 
     /// <exception cref="CliException">A service is not ready in time.</exception>

@@ -5,7 +5,7 @@ namespace Gantry.Cli.Output.Progress;
 /// <summary>Text for a deployment's state, the same on terminals and in logs.</summary>
 internal static class DeploymentStateFormatter
 {
-    /// <summary><c>2/3 running, 1 old: waits for …</c></summary>
+    /// <summary>Formats the progress, for example <c>2/3 running, 1 old: waits for …</c>.</summary>
     public static string FormatProgress(ServiceDeploymentProgress service)
     {
         if (FormatFinalState(service) is { } end)
@@ -26,7 +26,7 @@ internal static class DeploymentStateFormatter
             _ => null,
         };
 
-    /// <summary><c>failed, 2 old still running, 1 failure</c></summary>
+    /// <summary>Formats the state and failures, for example <c>failed, 2 old still running, 1 failure</c>.</summary>
     public static string FormatStateAndLosses(ServiceDeploymentProgress service)
     {
         var old = service.Old > 0 ? $", {service.Old} old still running" : "";
@@ -50,7 +50,9 @@ internal static class DeploymentStateFormatter
             _ => throw new InvalidOperationException($"Unexpected deployment state: {state}."),
         };
 
-    /// <summary><c>shop_web scaled to 3 in 4.2s</c>, <c>shop: removal failed after 3.0s</c></summary>
+    /// <summary>
+    /// Formats the outcome, for example <c>shop_web scaled to 3 in 4.2s</c>, <c>shop: removal failed after 3.0s</c>.
+    /// </summary>
     public static string FormatOutcome(Deployment deployment)
     {
         var elapsed = deployment.FinishedAt is { } finished
@@ -61,7 +63,7 @@ internal static class DeploymentStateFormatter
             : $"{FormatSubject(deployment)}: {GetNoun(deployment.Kind)} {FormatState(deployment.State)}{(elapsed is null ? "" : $" after {elapsed}")}";
     }
 
-    /// <summary>Name of the stack or service that it changes.</summary>
+    /// <summary>Name of the stack or service that the deployment changes.</summary>
     public static string FormatSubject(Deployment deployment) =>
         deployment.Service is { } service ? $"{deployment.Stack}_{service}" : deployment.Stack;
 
