@@ -9,7 +9,7 @@ internal static class BundleFileFinder
     /// <summary>
     /// Finds a file that a compose file refers to; null if the bundle does not have it, or it is not text.
     /// </summary>
-    /// <param name="path">Relative to the project folder; <c>./a</c> and <c>a</c> are the same.</param>
+    /// <param name="path">The path, relative to the project folder; <c>./a</c> and <c>a</c> are the same.</param>
     public static BundleFile? Find(this Bundle bundle, string path) => FindByPath(bundle.Files, path);
 
     /// <summary>Like <see cref="Find"/>, but also searches the compose files.</summary>

@@ -36,7 +36,7 @@ public sealed record ComposeFileReferences(
     ) => Collect(composeFiles, ".", variables, yamlCache);
 
     /// <summary>Lists the needs of a file of <c>extends</c>, whose paths are relative to its own folder.</summary>
-    /// <param name="file">Its path as in <see cref="ReferencedFile"/>.</param>
+    /// <param name="file">The file's path, as in <see cref="ReferencedFile"/>.</param>
     public static ComposeFileReferences CollectFromBase(
         BundleFile file,
         IReadOnlyDictionary<string, string> variables
@@ -44,7 +44,7 @@ public sealed record ComposeFileReferences(
 
     /// <summary>Lists the needs of the files of an <c>include</c>.</summary>
     /// <param name="variables">
-    /// Includes those of the include's own env files: <see cref="IncludedFileVariableResolver"/>.
+    /// The variables, including those from the include's own env files: <see cref="IncludedFileVariableResolver"/>.
     /// </param>
     public static ComposeFileReferences CollectFromInclude(
         ReferencedInclude include,
@@ -202,7 +202,9 @@ public sealed record ComposeFileReferences(
 }
 
 /// <summary>A file that a compose file refers to.</summary>
-/// <param name="Path">As written in the compose file, with variables replaced: relative to the project folder.</param>
+/// <param name="Path">
+/// The path as written in the compose file, with variables replaced: relative to the project folder.
+/// </param>
 /// <param name="IsRequired">False if the file may be missing.</param>
 public sealed record ReferencedFile(string Path, bool IsRequired, ReferencedFileKind Kind);
 

@@ -1,7 +1,7 @@
 namespace Gantry.Compose;
 
 /// <summary>An error, warning or note about the input.</summary>
-/// <param name="Code">Stable, for scripts: <c>unknown_key</c>, <c>bad_port</c>, …</param>
+/// <param name="Code">A stable identifier for scripts: <c>unknown_key</c>, <c>bad_port</c>, …</param>
 /// <param name="Line">The line number, starting at 1; 0 if the line is unknown.</param>
 /// <param name="Column">The column number, starting at 1.</param>
 /// <param name="Hint">The likely fix, as a sentence.</param>

@@ -15,10 +15,10 @@ internal sealed class ComposeProblemCollector
 
     public bool HasErrors { get; private set; }
 
-    /// <summary>No more problems are accepted; callers can skip expensive checks.</summary>
+    /// <summary>Whether no more problems are accepted; callers can skip expensive checks.</summary>
     public bool IsFull => _problems.Count >= MaxProblems;
 
-    /// <summary>Sorted by file and line.</summary>
+    /// <summary>Returns the problems, sorted by file and line.</summary>
     public IReadOnlyList<ComposeProblem> ToSortedList(IReadOnlyList<string> fileOrder) =>
         [
             .. _problems

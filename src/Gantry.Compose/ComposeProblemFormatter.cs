@@ -12,7 +12,7 @@ public static class ComposeProblemFormatter
 {
     private const int ShownWidth = 100;
 
-    /// <param name="bundle">Has the files from which lines are quoted.</param>
+    /// <param name="bundle">The bundle with the files from which lines are quoted.</param>
     public static string Write(IEnumerable<ComposeProblem> problems, Bundle bundle)
     {
         var files = bundle

@@ -18,9 +18,10 @@ internal sealed class ExtendsFileLoader(
 {
     private readonly Dictionary<string, YamlNode.Mapping?> _read = new(StringComparer.Ordinal);
 
-    /// <param name="path">Normalized, relative to the project folder.</param>
+    /// <param name="path">The normalized path, relative to the project folder.</param>
     /// <returns>
-    /// In long forms, with paths relative to the project folder; null, with a problem, if there is no such file.
+    /// The document in the long syntax, with paths relative to the project folder; null, with a problem, if there is no
+    /// such file.
     /// </returns>
     public YamlNode.Mapping? Load(string path, YamlValue reference)
     {

@@ -53,7 +53,7 @@ public sealed class MergedComposeProject
     }
 
     /// <summary>
-    /// Writes it as a compose file with sorted keys. Relative paths stay relative to the project folder.
+    /// Writes the project as a compose file with sorted keys. Relative paths stay relative to the project folder.
     /// </summary>
     public string Write(ComposeOutputFormat format) => ComposeFileWriter.Write((JsonObject)ToJsonNode(_root), format);
 

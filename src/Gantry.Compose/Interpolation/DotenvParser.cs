@@ -304,7 +304,7 @@ public sealed class DotenvParser
 }
 
 /// <summary>The contents of a dotenv file.</summary>
-/// <param name="Values">In file order; if a name is repeated, the last line wins.</param>
+/// <param name="Values">The variables in file order; if a name is repeated, the last line wins.</param>
 /// <param name="Problems">Empty if the file is valid.</param>
 public sealed record DotenvParseResult(
     IReadOnlyDictionary<string, string> Values,

@@ -5,7 +5,9 @@ namespace Gantry.Compose.Interpolation;
 /// <summary>Finds the variables that a compose file refers to. A client puts only these into the bundle.</summary>
 internal static class ReferencedVariableFinder
 {
-    /// <summary>Sorted. Empty for a text that is not valid YAML: reading it later reports why.</summary>
+    /// <summary>
+    /// Returns the variable names, sorted. Empty for a text that is not valid YAML: reading it later reports why.
+    /// </summary>
     public static IReadOnlyCollection<string> Find(string text)
     {
         var names = new SortedSet<string>(StringComparer.Ordinal);

@@ -15,7 +15,7 @@ internal sealed class VariableInterpolator(Func<string, string?> find, Action<st
     /// <summary>Characters that variables added to the last text, even if expanding it failed.</summary>
     public int Spent { get; private set; }
 
-    /// <returns>Null if it failed; there is an error then.</returns>
+    /// <returns>The expanded text, or null if there is an error.</returns>
     public string? Expand(string text, out InterpolationError? error)
     {
         Spent = 0;

@@ -6,7 +6,7 @@ internal static class VariableReferenceParser
     private static readonly string[] Operators = [":-", ":?", ":+", "-", "?", "+"];
 
     /// <summary>Parses the reference that starts with the <c>$</c> at <paramref name="start"/>.</summary>
-    /// <returns>Null if it is a plain dollar sign.</returns>
+    /// <returns>Null if the character is a plain dollar sign.</returns>
     public static VariableReference? ReadAt(string text, int start, out InterpolationError? error)
     {
         error = null;

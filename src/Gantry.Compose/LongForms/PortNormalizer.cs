@@ -4,7 +4,7 @@ using Gantry.Compose.Values;
 
 namespace Gantry.Compose.LongForms;
 
-/// <summary><c>[[IP:](PORT|FROM-TO):]TARGET[-TARGET][/PROTOCOL]</c></summary>
+/// <summary>Parses <c>[[IP:](PORT|FROM-TO):]TARGET[-TARGET][/PROTOCOL]</c>.</summary>
 internal sealed class PortNormalizer
 {
     // Twice the usual range of a telephone exchange (16384-32768/udp is the largest range expected).
@@ -122,7 +122,7 @@ internal readonly record struct PortRange(int First, int Last)
 {
     public int Count => Last - First + 1;
 
-    /// <returns>Null if it is not a port from 0 to 65535 or a range of them.</returns>
+    /// <returns>Null if the text is not a port from 0 to 65535 or a range of them.</returns>
     public static PortRange? Parse(string text)
     {
         var dash = text.IndexOf('-');

@@ -3,7 +3,7 @@ using Gantry.Compose.Values;
 
 namespace Gantry.Compose.LongForms;
 
-/// <summary><c>[SOURCE:]TARGET[:OPTION,OPTION]</c></summary>
+/// <summary>Parses <c>[SOURCE:]TARGET[:OPTION,OPTION]</c>.</summary>
 internal static class VolumeNormalizer
 {
     public static YamlNode ToLong(YamlValue value)

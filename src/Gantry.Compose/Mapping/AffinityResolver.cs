@@ -132,7 +132,7 @@ internal sealed class AffinityResolver(
 }
 
 /// <summary>One entry of <c>affinity</c> or <c>anti_affinity</c>.</summary>
-/// <param name="Path">For messages: <c>services.web.x-gantry.affinity[0]</c>.</param>
+/// <param name="Path">The key path for messages, such as <c>services.web.x-gantry.affinity[0]</c>.</param>
 internal sealed record AffinityDeclaration(ServiceAffinity Affinity, bool IsApart, string Path, SourcePosition At)
 {
     public bool MustHold => Affinity.Weight is null;

@@ -54,7 +54,7 @@ internal static class BlockIoMapper
         }
     );
 
-    /// <returns>Null if it is empty.</returns>
+    /// <returns>Null if the section is empty.</returns>
     public static BlockIoTuning? Read(YamlValue value)
     {
         var builder = new ImmutableRecordBuilder<BlockIoTuning>(new BlockIoTuning());

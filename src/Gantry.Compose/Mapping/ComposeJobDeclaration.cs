@@ -7,7 +7,7 @@ internal sealed class ComposeJobDeclaration
 {
     public JobPolicy Policy { get; set; } = JobPolicy.Default;
 
-    /// <summary>Null if it adds nothing to the service's other settings.</summary>
+    /// <summary>The job settings, or null if they add nothing to the service's other settings.</summary>
     public JobPolicy? Settings => Policy == JobPolicy.Default ? null : Policy;
 
     public ValueWithPosition<int>? Completions { get; set; }

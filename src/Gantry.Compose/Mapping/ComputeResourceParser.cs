@@ -24,7 +24,7 @@ internal static class ComputeResourceParser
         return new ValueWithPosition<long>(bytes, value.Position);
     }
 
-    /// <summary>-1 and 0 mean no limit.</summary>
+    /// <summary>Parses a process limit. -1 and 0 mean no limit.</summary>
     public static ValueWithPosition<long>? ParsePids(YamlValue value) =>
         value.ReadLong(min: -1) is { } pids ? new ValueWithPosition<long>(Math.Max(0, pids), value.Position) : null;
 }

@@ -5,7 +5,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary><c>x-gantry.cron</c> of a service: when it runs.</summary>
+/// <summary>Maps <c>x-gantry.cron</c> of a service: when it runs.</summary>
 internal static class CronPolicyMapper
 {
     // The start time is arbitrary: a schedule with no occurrence in the following decades never fires.

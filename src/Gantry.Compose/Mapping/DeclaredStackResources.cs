@@ -7,10 +7,10 @@ using Gantry.Model.Volumes;
 namespace Gantry.Compose.Mapping;
 
 /// <summary>Networks, volumes, secrets and configs that services can refer to while they are mapped.</summary>
-/// <param name="Networks">By key in the file.</param>
-/// <param name="Volumes">By key in the file.</param>
-/// <param name="DeclaredSecrets">By key in the file.</param>
-/// <param name="DeclaredConfigs">By key in the file.</param>
+/// <param name="Networks">The networks, by key in the file.</param>
+/// <param name="Volumes">The volumes, by key in the file.</param>
+/// <param name="DeclaredSecrets">The secrets, by key in the file.</param>
+/// <param name="DeclaredConfigs">The configs, by key in the file.</param>
 internal sealed record DeclaredStackResources(
     string StackName,
     Bundle Bundle,
@@ -24,7 +24,8 @@ internal sealed record DeclaredStackResources(
     public const string DefaultNetwork = "default";
 
     /// <summary>
-    /// Services whose IPC namespace others use: the engine shares that of a container only if it was created for it.
+    /// Services whose IPC namespace others use: the engine shares a container's namespace only if it was created as
+    /// shareable.
     /// </summary>
     public HashSet<string> IpcHosts { get; } = [];
 

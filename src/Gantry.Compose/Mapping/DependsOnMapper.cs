@@ -4,7 +4,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary><c>depends_on</c> in long form.</summary>
+/// <summary>Maps <c>depends_on</c> in long form.</summary>
 internal static class DependsOnMapper
 {
     private static readonly Dictionary<string, DependencyCondition> Conditions = new()

@@ -4,7 +4,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary><c>devices</c> in long form, <c>gpus</c>, and the devices that <c>deploy</c> reserves.</summary>
+/// <summary>Maps <c>devices</c> in long form, <c>gpus</c>, and the devices that <c>deploy</c> reserves.</summary>
 internal static class DeviceAccessMapper
 {
     private const string Gpu = "gpu";

@@ -4,7 +4,7 @@ using Gantry.Compose.Values;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary><c>environment</c> and <c>env_file</c>.</summary>
+/// <summary>Maps <c>environment</c> and <c>env_file</c>.</summary>
 internal static class EnvironmentVariableMapper
 {
     public static readonly ComposeKeyTable<EnvFileDeclaration> Table = new(

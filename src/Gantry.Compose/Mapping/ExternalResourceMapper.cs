@@ -2,7 +2,7 @@ using Gantry.Compose.Values;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary><c>external</c> and <c>name</c> of networks and volumes.</summary>
+/// <summary>Maps <c>external</c> and <c>name</c> of networks and volumes.</summary>
 internal static class ExternalResourceMapper
 {
     public static string? ReadName(YamlValue value)

@@ -7,7 +7,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary><c>x-gantry.ingress</c> of a service: a host alone, or routes.</summary>
+/// <summary>Maps <c>x-gantry.ingress</c> of a service: a host alone, or routes.</summary>
 internal static class IngressRouteMapper
 {
     public static readonly Dictionary<string, LoadBalancingPolicy> Policies = new()
@@ -128,7 +128,7 @@ internal static class IngressRouteMapper
         }
     }
 
-    /// <summary>Fills in the port where the service leaves no choice.</summary>
+    /// <summary>Fills in the port if the service has only one candidate.</summary>
     /// <param name="labels">
     /// The labels of the service and its containers; used if there is no <c>x-gantry.ingress</c>.
     /// </param>

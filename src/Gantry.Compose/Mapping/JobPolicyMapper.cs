@@ -4,7 +4,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary><c>x-gantry.job</c> of a service, and the <c>deploy</c> settings for its runs.</summary>
+/// <summary>Maps <c>x-gantry.job</c> of a service, and the <c>deploy</c> settings for its runs.</summary>
 internal static class JobPolicyMapper
 {
     public static readonly ComposeKeyTable<ComposeJobDeclaration> Table = new(

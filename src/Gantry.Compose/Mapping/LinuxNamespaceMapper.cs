@@ -20,7 +20,9 @@ internal static class LinuxNamespaceMapper
         service.Container = service.Container with { Namespaces = changed == new LinuxNamespaces() ? null : changed };
     }
 
-    /// <returns>Null for an empty text, and, with a problem, for an unknown choice.</returns>
+    /// <returns>
+    /// Null if the text is empty or the choice is unknown. An unknown choice is reported as a problem.
+    /// </returns>
     public static string? Read(YamlValue value, params string[] choices)
     {
         if (value.ReadOptionalString() is not { } text)

@@ -4,7 +4,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary><c>volumes</c> in long form, and <c>tmpfs</c>.</summary>
+/// <summary>Maps <c>volumes</c> in long form, and <c>tmpfs</c>.</summary>
 internal static class MountMapper
 {
     private const string EngineSocket = "/var/run/docker.sock";
@@ -125,7 +125,7 @@ internal static class MountMapper
         );
     }
 
-    /// <summary><c>PATH[:size=64m,mode=1777,…]</c></summary>
+    /// <summary>Parses <c>PATH[:size=64m,mode=1777,…]</c>.</summary>
     public static void ReadTmpfs(ServiceDeclaration service, YamlValue value)
     {
         foreach (var item in value.ReadItems())

@@ -3,7 +3,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary><c>networks</c> of a service in long form.</summary>
+/// <summary>Maps <c>networks</c> of a service in long form.</summary>
 internal static class NetworkAttachmentMapper
 {
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<NetworkAttachment>> Table = new(

@@ -4,7 +4,7 @@ using Gantry.Model.Services;
 namespace Gantry.Compose.Mapping;
 
 /// <summary>
-/// <c>x-gantry.node_loss</c> of a service: what happens to its tasks when their node is lost or disconnected.
+/// Maps <c>x-gantry.node_loss</c> of a service: what happens to its tasks when their node is lost or disconnected.
 /// </summary>
 internal static class NodeLossPolicyMapper
 {

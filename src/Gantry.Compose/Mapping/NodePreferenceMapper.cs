@@ -39,7 +39,7 @@ internal static class NodePreferenceMapper
         service.Placement = service.Placement with { Preferences = preferences };
     }
 
-    /// <returns>Null, with a problem, if it is not a valid weight.</returns>
+    /// <returns>The weight, or null after reporting an invalid value.</returns>
     public static int? ReadWeight(YamlValue value, int min)
     {
         if (value.ReadInt(min) is not { } weight)

@@ -44,7 +44,7 @@ internal static class PreDeployJobBuilder
         return [.. all.OrderBy(s => s.Name, StringComparer.Ordinal)];
     }
 
-    // A migration that failed half way is not tried again by itself.
+    // A migration that failed halfway is not retried automatically.
     private static ServiceSpec BuildJob(ServiceSpec service, string name, IReadOnlyList<string> command) =>
         new(name, BuildContainer(service.Container, command), ServiceMode.ReplicatedJob)
         {

@@ -5,7 +5,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary><c>ports</c> in long form.</summary>
+/// <summary>Maps <c>ports</c> in long form.</summary>
 internal static class PublishedPortMapper
 {
     private static readonly Dictionary<string, PublishMode> Modes = new()

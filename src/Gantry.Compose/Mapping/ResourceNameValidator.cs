@@ -23,7 +23,7 @@ internal static partial class ResourceNameValidator
             : fitting;
     }
 
-    /// <summary>Whether the engine accepts it as the name of a network or volume.</summary>
+    /// <summary>Whether the engine accepts the text as the name of a network or volume.</summary>
     public static bool IsEngineName(string name) => name.Length <= 255 && EngineNameRegex().IsMatch(name);
 
     public static bool IsPlatform(string text) => PlatformRegex().IsMatch(text);

@@ -4,7 +4,7 @@ using Gantry.Model.Services;
 namespace Gantry.Compose.Mapping;
 
 /// <summary>
-/// <c>x-gantry.release</c> of a service: how a new version goes into service, beyond <c>update_config</c>.
+/// Maps <c>x-gantry.release</c> of a service: how a new version goes into service, beyond <c>update_config</c>.
 /// </summary>
 internal static class RolloutPolicyMapper
 {
@@ -77,7 +77,7 @@ internal static class RolloutPolicyMapper
             );
         }
 
-        // Alone, pre_deploy leaves the policy as it is by default.
+        // On its own, pre_deploy does not change the default policy.
         service.Release = policy == RolloutPolicy.Default ? null : policy;
         service.PreDeploy = declaration.PreDeploy;
     }

@@ -4,7 +4,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary><c>secrets</c> and <c>configs</c> of a service in long form.</summary>
+/// <summary>Maps <c>secrets</c> and <c>configs</c> of a service in long form.</summary>
 internal static class SecretMountMapper
 {
     public static readonly ComposeKeyTable<SecretReferenceDeclaration> SecretsTable = CreateTable(

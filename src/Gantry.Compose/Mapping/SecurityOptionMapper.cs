@@ -5,7 +5,7 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary><c>security_opt</c>.</summary>
+/// <summary>Maps <c>security_opt</c>.</summary>
 internal static class SecurityOptionMapper
 {
     /// <summary>
@@ -38,7 +38,7 @@ internal static class SecurityOptionMapper
     /// <summary>
     /// Returns the file that an option refers to. As in compose, it is always relative to the project folder.
     /// </summary>
-    /// <returns>Null if it refers to no file.</returns>
+    /// <returns>Null if the option refers to no file.</returns>
     public static string? GetProfilePath(string option) =>
         Split(option) is ("seccomp", { Length: > 0 } message)
         && message is not ("unconfined" or "builtin")

@@ -22,13 +22,13 @@ internal sealed class ServiceDeclaration(string name, YamlValue value, DeclaredS
 
     public ServiceMode Mode { get; set; } = ServiceMode.Replicated;
 
-    /// <summary>From <c>deploy.replicas</c>.</summary>
+    /// <summary>The value of <c>deploy.replicas</c>.</summary>
     public ValueWithPosition<int>? Replicas { get; set; }
 
     /// <summary>Null if there is no <c>build</c>.</summary>
     public BuildSpec? Build { get; set; }
 
-    /// <summary>From <c>deploy.endpoint_mode</c>.</summary>
+    /// <summary>The value of <c>deploy.endpoint_mode</c>.</summary>
     public EndpointMode? EndpointMode { get; set; }
 
     public UpdatePolicy? Update { get; set; }
@@ -37,10 +37,10 @@ internal sealed class ServiceDeclaration(string name, YamlValue value, DeclaredS
 
     public RolloutPolicy? Release { get; set; }
 
-    /// <summary>From <c>x-gantry.release.pre_deploy</c>; null if missing.</summary>
+    /// <summary>The value of <c>x-gantry.release.pre_deploy</c>; null if missing.</summary>
     public IReadOnlyList<string>? PreDeploy { get; set; }
 
-    /// <summary>From <c>scale</c>.</summary>
+    /// <summary>The value of <c>scale</c>.</summary>
     public ValueWithPosition<int>? Scale { get; set; }
 
     /// <summary>
@@ -49,10 +49,10 @@ internal sealed class ServiceDeclaration(string name, YamlValue value, DeclaredS
     /// </summary>
     public bool IsAwaited { get; set; }
 
-    /// <summary>From <c>restart</c>.</summary>
+    /// <summary>The value of <c>restart</c>.</summary>
     public RestartPolicy? Restart { get; set; }
 
-    /// <summary>From <c>deploy.restart_policy</c>, which takes precedence.</summary>
+    /// <summary>The value of <c>deploy.restart_policy</c>, which takes precedence.</summary>
     public RestartPolicy? DeployRestart { get; set; }
 
     public Placement Placement { get; set; } = Placement.Anywhere;
@@ -61,32 +61,34 @@ internal sealed class ServiceDeclaration(string name, YamlValue value, DeclaredS
 
     public List<PublishedPort> Ports { get; } = [];
 
-    /// <summary>From <c>x-gantry.ingress</c>, with a port of 0 where the file names none.</summary>
+    /// <summary>The routes from <c>x-gantry.ingress</c>, with a port of 0 where the file names none.</summary>
     public List<(IngressRoute Route, YamlValue At)> Ingress { get; } = [];
 
     public List<(Mount Mount, SourcePosition At)> Mounts { get; } = [];
 
-    /// <summary>From <c>use_api_socket</c>. A mount of the service at the same path takes precedence.</summary>
+    /// <summary>
+    /// The mount from <c>use_api_socket</c>. A mount of the service at the same path takes precedence.
+    /// </summary>
     public Mount? ApiSocket { get; set; }
 
     public List<(string Network, NetworkAttachment Attachment, SourcePosition At)>? Networks { get; set; }
 
-    /// <summary>As written in the file; null if missing.</summary>
+    /// <summary>The network mode as written in the file; null if missing.</summary>
     public YamlValue? NetworkMode { get; set; }
 
     public NodeLossPolicy? NodeLoss { get; set; }
 
-    /// <summary>From <c>x-gantry.job</c>.</summary>
+    /// <summary>The value of <c>x-gantry.job</c>.</summary>
     public ComposeJobDeclaration? Job { get; set; }
 
-    /// <summary>From <c>x-gantry.cron</c>.</summary>
+    /// <summary>The value of <c>x-gantry.cron</c>.</summary>
     public CronPolicy? Cron { get; set; }
 
     public ValueWithPosition<string>? ContainerName { get; set; }
 
     public List<GenericResource> GenericResources { get; } = [];
 
-    /// <summary>From <c>x-gantry.affinity</c> and <c>anti_affinity</c>, in file order.</summary>
+    /// <summary>The entries from <c>x-gantry.affinity</c> and <c>anti_affinity</c>, in file order.</summary>
     public List<AffinityDeclaration> Affinities { get; } = [];
 
     /// <summary>The value of <c>x-gantry.prefer</c>.</summary>
@@ -94,10 +96,10 @@ internal sealed class ServiceDeclaration(string name, YamlValue value, DeclaredS
 
     public List<(ServiceLink Link, SourcePosition At)> Links { get; } = [];
 
-    /// <summary>Services with which it shares <c>network_mode</c>, <c>ipc</c> or <c>pid</c>.</summary>
+    /// <summary>Services with which this service shares <c>network_mode</c>, <c>ipc</c> or <c>pid</c>.</summary>
     public List<(string Service, SourcePosition At)> SharesWith { get; } = [];
 
-    /// <summary>From <c>volumes_from</c>.</summary>
+    /// <summary>The value of <c>volumes_from</c>.</summary>
     public List<(string Service, bool ReadOnly, SourcePosition At)> VolumesFrom { get; } = [];
 
     public List<(Dependency Dependency, SourcePosition At)> DependsOn { get; } = [];
@@ -111,7 +113,7 @@ internal sealed class ServiceDeclaration(string name, YamlValue value, DeclaredS
 
     public SortedDictionary<string, string> FileEnvironment { get; } = new(StringComparer.Ordinal);
 
-    /// <summary>From <c>label_file</c>; <c>labels</c> take precedence.</summary>
+    /// <summary>The labels from <c>label_file</c>; <c>labels</c> take precedence.</summary>
     public SortedDictionary<string, string> FileLabels { get; } = new(StringComparer.Ordinal);
 
     /// <summary>Limits written as service keys (<c>mem_limit</c>), to compare with <c>deploy.resources</c>.</summary>

@@ -10,7 +10,7 @@ internal static class ServiceLinkMapper
 {
     private const string ContainerPrefix = "container:";
 
-    /// <summary><c>SERVICE[:ALIAS]</c></summary>
+    /// <summary>Parses <c>SERVICE[:ALIAS]</c>.</summary>
     public static void Read(ServiceDeclaration service, YamlValue value)
     {
         foreach (var item in value.ReadItems())
@@ -29,7 +29,7 @@ internal static class ServiceLinkMapper
         }
     }
 
-    /// <summary><c>SERVICE[:ro|rw]</c></summary>
+    /// <summary>Parses <c>SERVICE[:ro|rw]</c>.</summary>
     public static void ReadVolumesFrom(ServiceDeclaration service, YamlValue value)
     {
         foreach (var item in value.ReadItems())

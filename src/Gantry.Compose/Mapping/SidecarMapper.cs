@@ -13,13 +13,18 @@ internal sealed class SidecarMapper(
     IReadOnlyDictionary<string, ServiceDeclaration> active
 )
 {
-    /// <summary>Null if it shares no namespace, or the other service has no number of replicas.</summary>
+    /// <summary>
+    /// Returns the replica count of the service whose namespace is shared. Null if no namespace is shared or that
+    /// service has no replica count.
+    /// </summary>
     public int? GetHostReplicas() =>
         declaration.Container.Namespaces?.OfService is { } name && active.TryGetValue(name, out var host)
             ? GetReplicas(host)?.Value
             : null;
 
-    /// <summary>Its own, or shareable if another service uses its IPC namespace.</summary>
+    /// <summary>
+    /// Returns the service's namespaces. The IPC namespace is made shareable if another service uses it.
+    /// </summary>
     public LinuxNamespaces? BuildNamespaces() =>
         declaration.Container.Namespaces?.Ipc is null && declaration.Scope.IpcHosts.Contains(declaration.Name)
             ? (declaration.Container.Namespaces ?? new LinuxNamespaces()) with

@@ -28,7 +28,7 @@ internal static class SwarmTemplateValidator
     }
 
     /// <summary>Rejects templates in names that must be the same for all tasks.</summary>
-    /// <returns>True if it contains a template; the problem is then logged.</returns>
+    /// <returns>True if the text contains a template; the problem is then logged.</returns>
     public static bool RejectTemplate(string text, YamlValue value)
     {
         var isTemplate =

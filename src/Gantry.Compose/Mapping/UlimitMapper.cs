@@ -3,7 +3,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary><c>ulimits</c> in long form.</summary>
+/// <summary>Maps <c>ulimits</c> in long form.</summary>
 internal static class UlimitMapper
 {
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<Ulimit>> Table = new(

@@ -5,7 +5,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
 
-/// <summary><c>update_config</c> and <c>rollback_config</c>.</summary>
+/// <summary>Maps <c>update_config</c> and <c>rollback_config</c>.</summary>
 internal static class UpdatePolicyMapper
 {
     private static readonly Dictionary<string, UpdateFailureAction> Actions = new()

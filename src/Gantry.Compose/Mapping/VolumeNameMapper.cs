@@ -9,7 +9,7 @@ namespace Gantry.Compose.Mapping;
 /// </summary>
 internal static class VolumeNameMapper
 {
-    /// <returns>Null if it is missing or invalid; the problem is then logged.</returns>
+    /// <returns>Null if the name is missing or invalid; the problem is then logged.</returns>
     public static string? Read(YamlValue value)
     {
         if (value.ReadOptionalString() is not { } name)

@@ -29,7 +29,8 @@ internal sealed class ComposeProjectMerger
     }
 
     /// <returns>
-    /// In long forms, with paths relative to the project folder; null if it grew too large, which is reported.
+    /// The document in the long syntax, with paths relative to the project folder; null if it grew too large, which is
+    /// reported.
     /// </returns>
     public YamlNode.Mapping? Read(IReadOnlyList<YamlNode.Mapping> documents, ComposeReadSettings scope)
     {

@@ -25,7 +25,7 @@ internal sealed class IncludeStage(
     private readonly Dictionary<string, IReadOnlyList<YamlNode.Mapping>> _texts = new(StringComparer.Ordinal);
 
     /// <summary>Returns the document with everything that it includes, and without <c>include</c>.</summary>
-    /// <param name="document">In long forms, with paths relative to the project folder.</param>
+    /// <param name="document">The document in the long syntax, with paths relative to the project folder.</param>
     /// <param name="scope">The settings with which the document is read.</param>
     public YamlNode.Mapping Apply(YamlNode.Mapping document, ComposeReadSettings scope)
     {

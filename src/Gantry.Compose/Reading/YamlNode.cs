@@ -32,7 +32,7 @@ internal abstract record YamlNode
 
     public static Scalar CreateNull(SourcePosition position) => new(position, "", ScalarKind.Null);
 
-    /// <param name="Text">As written, without quotes.</param>
+    /// <param name="Text">The text as written, without quotes.</param>
     internal sealed record Scalar(SourcePosition Position, string Text, ScalarKind Kind) : YamlNode(Position);
 
     internal sealed record Sequence(SourcePosition Position, IReadOnlyList<YamlNode> Items) : YamlNode(Position);

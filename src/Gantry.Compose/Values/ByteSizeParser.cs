@@ -7,7 +7,7 @@ internal static class ByteSizeParser
 {
     private const string Prefixes = "kmgtp";
 
-    /// <returns>Null if it is not a size, is negative, or exceeds a long.</returns>
+    /// <returns>Null if the text is not a size, is negative, or exceeds a long.</returns>
     public static long? Parse(string text)
     {
         var digits = 0;

@@ -22,7 +22,7 @@ internal static class DurationParser
 
     private static readonly double MaxSeconds = TimeSpan.FromDays(3650).TotalSeconds;
 
-    /// <returns>Null if it is not a duration, is negative, or exceeds ten years.</returns>
+    /// <returns>Null if the text is not a duration, is negative, or exceeds ten years.</returns>
     public static TimeSpan? Parse(string text)
     {
         if (text == "0")

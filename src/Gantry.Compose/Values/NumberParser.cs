@@ -37,7 +37,7 @@ internal static class NumberParser
     /// <summary>Writes permission bits in the form that <see cref="TryMode"/> reads: <c>0440</c>.</summary>
     public static string FormatMode(int mode) => Convert.ToString(mode, 8).PadLeft(4, '0');
 
-    /// <returns>Null if it is not a number of CPUs.</returns>
+    /// <returns>Null if the text is not a number of CPUs.</returns>
     public static long? ParseCpuNanos(string text) =>
         decimal.TryParse(
             text,

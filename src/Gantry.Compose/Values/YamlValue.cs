@@ -4,7 +4,7 @@ using Gantry.Compose.Reading;
 namespace Gantry.Compose.Values;
 
 /// <summary>A YAML node with its path, for messages, and the log for its problems.</summary>
-/// <param name="Path">As shown in messages: <c>services.web.ports[0]</c>.</param>
+/// <param name="Path">The key path as shown in messages: <c>services.web.ports[0]</c>.</param>
 internal readonly record struct YamlValue(YamlNode Node, string Path, ComposeProblemCollector Log)
 {
     public SourcePosition Position => Node.Position;
@@ -232,7 +232,7 @@ internal readonly record struct YamlValue(YamlNode Node, string Path, ComposePro
     }
 
     /// <summary>Reads one of several words, in lower case as in the specification.</summary>
-    /// <param name="advice">Hint for a text that is similar to none of them.</param>
+    /// <param name="advice">A hint to show if the text resembles none of the choices.</param>
     public bool TryChoice<T>(
         IReadOnlyDictionary<string, T> choices,
         [MaybeNullWhen(false)] out T chosen,

@@ -7,7 +7,7 @@ namespace Gantry.Compose.Mapping.Traefik;
 /// <param name="sources">The labels in which a middleware is looked for, in this order.</param>
 internal sealed class TraefikMiddlewareReader(IReadOnlyList<TraefikLabels> sources)
 {
-    /// <summary>Ends chains that contain each other.</summary>
+    /// <summary>A limit that stops recursion when middleware chains include each other.</summary>
     private const int MaxMiddlewares = 100;
 
     private int _count;

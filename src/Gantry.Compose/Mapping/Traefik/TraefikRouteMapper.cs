@@ -42,7 +42,8 @@ internal sealed class TraefikRouteMapper(
         return services.ConvertAll(service => service with { Ingress = [.. service.Ingress, .. routes[service.Name]] });
     }
 
-    // Then the labels are meant for that Traefik, with entry points and middlewares that only it knows.
+    // If the stack runs Traefik itself, the labels are meant for that Traefik, with entry points and middlewares that
+    // only it knows.
     private static bool IsTraefik(ServiceSpec service) =>
         ImageReferenceParser.GetRepository(service.Container.Image).Split('/')[^1] is "traefik"
         || (service.Build is not null && service.Name is "traefik")
@@ -51,7 +52,7 @@ internal sealed class TraefikRouteMapper(
         )
             is true;
 
-    /// <param name="claims">The hosts and paths for which it was chosen.</param>
+    /// <param name="claims">The hosts and paths for which the router was chosen.</param>
     private void WarnOfRouter(TraefikRouter router, List<string> claims, bool serviceHasRoutes)
     {
         var subject = $"the Traefik router {Quote(router.Name)}";
@@ -71,7 +72,7 @@ internal sealed class TraefikRouteMapper(
 
     private void WarnOfUnread(string service, TraefikLabels labels)
     {
-        // They choose how Traefik reaches a container, which the ingress knows.
+        // These labels choose how Traefik reaches a container, which the ingress knows.
         labels.Skip("docker", "swarm");
         foreach (var label in labels.FindUnread())
             Warn(service, $"Gantry does not support the Traefik label {Quote(label)} and ignores it.");

@@ -9,7 +9,7 @@ namespace Gantry.Compose.Mapping.Traefik;
 /// </summary>
 internal static class TraefikRouteSelector
 {
-    /// <summary>No request of a closed route reaches a port, but every route has one.</summary>
+    /// <summary>Every route needs a port, although a closed route never forwards requests to it.</summary>
     private static readonly IngressRoute DenyAllRoute = new(80) { Deny = ["0.0.0.0/0", "::/0"] };
 
     /// <param name="declared">The stack's own routes, which take precedence.</param>
@@ -64,7 +64,7 @@ internal static class TraefikRouteSelector
 
     /// <param name="same">The matches of one host and path.</param>
     /// <param name="guards">
-    /// Those of the whole host that restrict access: with a higher priority, they also get longer paths.
+    /// The matches for the whole host that restrict access: with a higher priority, they also get longer paths.
     /// </param>
     private static Match Choose(List<Match> same, List<Match> guards)
     {

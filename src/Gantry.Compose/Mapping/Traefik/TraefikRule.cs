@@ -6,8 +6,8 @@ namespace Gantry.Compose.Mapping.Traefik;
 /// <summary>
 /// One host and path that a Traefik rule such as <c>Host(`a.test`) &amp;&amp; PathPrefix(`/api`)</c> matches.
 /// </summary>
-/// <param name="Host">Null: every host.</param>
-/// <param name="Path">A prefix. Null: every path.</param>
+/// <param name="Host">The host, or null for every host.</param>
+/// <param name="Path">The path prefix, or null for every path.</param>
 /// <param name="IsExact">False if the rule has further conditions, and matches only some of these requests.</param>
 internal sealed partial record TraefikRule(string? Host, string? Path, bool IsExact)
 {
