@@ -10,15 +10,15 @@ namespace Gantry.Ingress.Forwarding;
 
 /// <summary>
 /// Writes a line for each request in the combined log format, which most tools read, followed by the service, the
-/// milliseconds and what has failed. A disk that is too slow loses lines and does not delay answers.
+/// milliseconds and what has failed. If the disk is too slow, lines are dropped so that responses are not delayed.
 /// </summary>
-/// <param name="path">When it is full, it becomes <c>PATH.1</c>.</param>
+/// <param name="path">The log file. When it is full, it is renamed to <c>PATH.1</c>.</param>
 internal sealed class AccessLog(string path, TimeProvider time)
 {
     private const long MaxFileBytes = 32 << 20;
     private const int MaxPendingLines = 100_000;
 
-    /// <summary>Lines of this time are written together.</summary>
+    /// <summary>Lines logged within this interval are written together.</summary>
     private static readonly TimeSpan FlushInterval = TimeSpan.FromMilliseconds(100);
 
     private static readonly SearchValues<char> UnsafeCharacters = SearchValues.Create([
@@ -67,7 +67,7 @@ internal sealed class AccessLog(string path, TimeProvider time)
             }
             catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
             {
-                // The disk is full or the node is gone. Requests are answered all the same.
+                // The disk is full or the node is gone. Requests are still served.
                 await Task.Delay(TimeSpan.FromSeconds(1), time, ct)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
@@ -93,7 +93,7 @@ internal sealed class AccessLog(string path, TimeProvider time)
         await file.WriteAsync(Encoding.UTF8.GetBytes(text.ToString()));
     }
 
-    // A client must not be able to write lines of its own.
+    // Prevent clients from injecting log lines.
     private static string Sanitize(string text) =>
         text.Length == 0 ? "-"
         : text.AsSpan().ContainsAny(UnsafeCharacters)

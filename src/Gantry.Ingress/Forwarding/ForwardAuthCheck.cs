@@ -20,7 +20,7 @@ internal sealed class ForwardAuthCheck(TimeProvider time)
     );
 
     /// <param name="pass">Answers the request if it is allowed.</param>
-    /// <returns>Null if the client has got a response.</returns>
+    /// <returns>Null if the client has received a response.</returns>
     public async Task<DirectResponse?> RunAsync(
         HttpContext http,
         ServiceRoute route,
@@ -80,7 +80,7 @@ internal sealed class ForwardAuthCheck(TimeProvider time)
         );
     }
 
-    /// <returns>False if the client has got the server's response instead.</returns>
+    /// <returns>False if the client has received the server's response instead.</returns>
     private async Task<bool> AuthorizeAsync(
         HttpContext http,
         ForwardAuthPolicy policy,

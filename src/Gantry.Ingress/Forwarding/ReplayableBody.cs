@@ -3,7 +3,7 @@ using Gantry.Model.Wire;
 namespace Gantry.Ingress.Forwarding;
 
 /// <summary>Passes a request body on as it arrives, and keeps a copy for another attempt.</summary>
-/// <param name="length">Of the whole body, in bytes.</param>
+/// <param name="length">The total length of the body, in bytes.</param>
 internal sealed class ReplayableBody(Stream body, int length) : UnseekableStream
 {
     private readonly byte[] _copy = new byte[length];

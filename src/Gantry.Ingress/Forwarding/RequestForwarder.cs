@@ -16,7 +16,7 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
     private const int MaxBufferedBodyBytes = 64 << 10;
 
     /// <summary>
-    /// WebSockets and event streams may be silent for long. Dead connections end by TCP's keep-alive.
+    /// WebSockets and event streams may be idle for a long time. TCP keep-alive closes dead connections.
     /// </summary>
     private static readonly TimeSpan IdleTimeout = TimeSpan.FromHours(24);
 
@@ -144,7 +144,7 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
             .Equals("application/grpc", StringComparison.OrdinalIgnoreCase);
 
     /// <summary>A request is retried only if it is idempotent and its body is small enough to buffer.</summary>
-    /// <returns>False if it must not be repeated.</returns>
+    /// <returns>False if the request must not be repeated.</returns>
     private static bool TryMakeRepeatable(HttpRequest request)
     {
         if (!RetryableMethods.Contains(request.Method))
@@ -165,7 +165,7 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
         /// <summary>The task did not begin its answer in time.</summary>
         Late,
 
-        /// <summary>The client did not send all of the request, or too much.</summary>
+        /// <summary>The client did not send all of the request, or sent too much.</summary>
         Incomplete,
         Other,
     }

@@ -122,7 +122,7 @@ internal sealed class RequestHandler(
                 : forwarder.SendAsync(http, route);
     }
 
-    /// <summary>Waits while the service is paused, up to a bound.</summary>
+    /// <summary>Waits while the service is paused, up to a time limit.</summary>
     private async ValueTask<ServiceRoute?> FindAsync(string host, string path, CancellationToken ct)
     {
         var since = time.GetTimestamp();

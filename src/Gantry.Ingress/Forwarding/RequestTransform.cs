@@ -11,9 +11,7 @@ namespace Gantry.Ingress.Forwarding;
 /// <summary>
 /// Passes a request to a task, and its response to the client, with no other changes than the route asks for.
 /// </summary>
-/// <param name="timeoutCts">
-/// Cancelled when the task has not begun its answer in time; null: it may take as long as it wants.
-/// </param>
+/// <param name="timeoutCts">Cancelled if the task does not start its response in time. Null means no timeout.</param>
 internal sealed class RequestTransform(ServiceRoute route, Destination destination, CancellationTokenSource? timeoutCts)
     : HttpTransformer
 {
@@ -41,7 +39,7 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
             in VerbatimUriOptions
         );
 
-        // YARP drops it (findings/yarp-drops-upgrade-insecure-requests.sh).
+        // YARP drops Upgrade-Insecure-Requests (findings/yarp-drops-upgrade-insecure-requests.sh).
         var headers = httpContext.Request.Headers;
         if (headers.UpgradeInsecureRequests.Count > 0)
             SetHeader(proxyRequest, HeaderNames.UpgradeInsecureRequests, headers.UpgradeInsecureRequests);

@@ -8,11 +8,11 @@ internal sealed class ServiceRequestCounters
 {
     private readonly ConcurrentDictionary<string, Counter> _services = new(StringComparer.Ordinal);
 
-    /// <summary>Ordered by name.</summary>
+    /// <summary>The totals, ordered by name.</summary>
     public IReadOnlyList<ServiceIngressTraffic> Totals =>
         [.. _services.OrderBy(s => s.Key, StringComparer.Ordinal).Select(s => s.Value.GetTotals(s.Key))];
 
-    /// <param name="service">Full name, or <c>-</c> for requests without a route.</param>
+    /// <param name="service">The service's full name, or <c>-</c> for requests without a route.</param>
     public void Count(string service, int status, TimeSpan elapsed) =>
         _services.GetOrAdd(service, static _ => new Counter()).Add(isFailure: status >= 500, elapsed);
 

@@ -9,7 +9,7 @@ namespace Gantry.Ingress.Forwarding;
 /// <summary>
 /// The proxies in front of the ingress that are trusted to report the client's address and use of TLS.
 /// </summary>
-/// <param name="ranges">CIDR.</param>
+/// <param name="ranges">The trusted address ranges, in CIDR notation.</param>
 internal sealed class TrustedProxies(IEnumerable<string> ranges)
 {
     private const string OriginalFor = "X-Original-For";

@@ -146,7 +146,7 @@ public sealed partial class IngressServer(
         builder.Services.AddSingleton<IConnectionListenerFactory, InheritedSocketListenerFactory>().AddSingleton(time);
         configure(builder);
 
-        // Connections decide when it ends, see RunAsync.
+        // Open connections determine when the server stops; see RunAsync.
         builder.Services.Configure<HostOptions>(host => host.ShutdownTimeout = Timeout.InfiniteTimeSpan);
         return builder.Build();
     }
@@ -211,6 +211,6 @@ public sealed partial class IngressServer(
 }
 
 /// <summary>The file descriptors of the inherited listening sockets.</summary>
-/// <param name="Http">Null: none.</param>
-/// <param name="Https">Null: none.</param>
+/// <param name="Http">The descriptor of the HTTP socket, or null if there is none.</param>
+/// <param name="Https">The descriptor of the HTTPS socket, or null if there is none.</param>
 public sealed record IngressSocketDescriptors(ulong? Http, ulong? Https);

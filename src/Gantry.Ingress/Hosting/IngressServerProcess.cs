@@ -9,7 +9,7 @@ internal sealed class IngressServerProcess : IDisposable
     /// <summary>The line that the process prints when it is ready to serve requests.</summary>
     public const string Ready = "ready";
 
-    /// <summary>How long it may take to start. A debug build compiles itself meanwhile.</summary>
+    /// <summary>How long the process may take to start. A debug build compiles itself meanwhile.</summary>
     private static readonly TimeSpan ReadyTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>How long open connections may continue after its successor has taken over.</summary>
@@ -95,7 +95,7 @@ internal sealed class IngressServerProcess : IDisposable
 
     public void Kill() => _process.Kill();
 
-    /// <summary>Whether it has ended. Then nothing of it is left.</summary>
+    /// <summary>Whether the process has exited and been cleaned up.</summary>
     public bool IsGone()
     {
         if (!_process.HasExited)

@@ -10,7 +10,7 @@ namespace Gantry.Ingress.Hosting;
 /// replacement accepts them, with or without a worker. On SIGHUP, starts the new binary and then drains the old
 /// process.
 /// </summary>
-/// <param name="owner">The data folder of the node: when it is gone, so is the node, and the ingress ends.</param>
+/// <param name="owner">The node's data folder. If it disappears, the node was removed and the ingress exits.</param>
 public sealed partial class IngressServerSupervisor(
     IngressRuntimeFolder folder,
     string owner,
@@ -29,7 +29,7 @@ public sealed partial class IngressServerSupervisor(
     /// </summary>
     private static readonly TimeSpan MinStableUptime = TimeSpan.FromSeconds(1);
 
-    /// <summary>Short enough that its replacement still answers within a second.</summary>
+    /// <summary>The restart delay is short enough that the new process still responds within a second.</summary>
     private static readonly TimeSpan EarlyExitDelay = TimeSpan.FromMilliseconds(250);
 
     private readonly List<Listener> _listeners =
@@ -82,7 +82,7 @@ public sealed partial class IngressServerSupervisor(
 
     public void Dispose() => _wake.Dispose();
 
-    /// <returns>Whether the addresses on which it listens have changed.</returns>
+    /// <returns>Whether the listening addresses have changed.</returns>
     private bool Listen()
     {
         var yielded = File.Exists(folder.Yielded) ? File.ReadAllLines(folder.Yielded) : [];
@@ -131,7 +131,7 @@ public sealed partial class IngressServerSupervisor(
 
         try
         {
-            // Private keys are in there.
+            // The folder contains private keys.
             Directory.Delete(folder.Path, recursive: true);
         }
         catch (IOException)

@@ -11,7 +11,7 @@ internal sealed record Listener(IPEndPoint Address, string Option)
 {
     public Socket? Socket { get; private set; }
 
-    /// <returns>False if it was closed already.</returns>
+    /// <returns>False if the socket was already closed.</returns>
     public bool TryClose()
     {
         if (Socket is not { } open)

@@ -28,10 +28,10 @@ internal static partial class NativeMethods
     }
 
     /// <summary>
-    /// Allows this process, and those that it starts, as many open files as the machine permits. A shell gives 1,024,
-    /// and native programs of .NET stay with that, unlike others.
+    /// Raises the open file limit of this process and its children to the maximum. A shell sets it to 1,024, and native
+    /// .NET programs do not raise it themselves.
     /// </summary>
-    /// <returns>How many that are. Connections count too.</returns>
+    /// <returns>The resulting limit on open files, which includes connections.</returns>
     public static long RaiseOpenFiles()
     {
         if (GetLimit(OpenFiles, out var limit) != 0)
@@ -44,7 +44,7 @@ internal static partial class NativeMethods
     /// Keeps the memory of this process, which has secrets and keys in clear, out of swap. Only where that is needed:
     /// the kernel cannot take locked pages of the program's file back either.
     /// </summary>
-    /// <returns>False if it may be swapped: locking needs CAP_IPC_LOCK.</returns>
+    /// <returns>False if the memory may be swapped: locking needs CAP_IPC_LOCK.</returns>
     public static bool TryLockMemory()
     {
         if (!File.Exists("/proc/swaps") || !File.ReadLines("/proc/swaps").Skip(1).Any())
@@ -54,9 +54,7 @@ internal static partial class NativeMethods
         return (File.Exists(limit) && File.ReadAllText(limit).Trim() == "0") || LockAll(AllPagesOnUse) == 0;
     }
 
-    /// <summary>
-    /// Writes what goes to standard output and error to a file from now on, and reads nothing any more.
-    /// </summary>
+    /// <summary>Redirects standard output and error to a file, and detaches standard input.</summary>
     public static void RedirectStandardStreams(string logFile)
     {
         using var log = new FileStream(
@@ -75,7 +73,7 @@ internal static partial class NativeMethods
         _ = Duplicate((int)log.SafeFileHandle.DangerousGetHandle(), 2);
     }
 
-    /// <summary>Whether programs started from now on get this descriptor too.</summary>
+    /// <summary>Sets whether programs started from now on get this descriptor too.</summary>
     public static void SetInherited(nint descriptor, bool isInherited) =>
         _ = ControlDescriptor((int)descriptor, SetDescriptorFlags, isInherited ? 0 : CloseOnExec);
 

@@ -10,7 +10,9 @@ namespace Gantry.Ingress.Hosting;
 /// </summary>
 internal sealed class PublicListenerOptions
 {
-    /// <summary>Kestrel also limits the number of headers. This many bytes of the size limit allow one.</summary>
+    /// <summary>
+    /// Kestrel also limits the number of headers. One header is allowed per this many bytes of the size limit.
+    /// </summary>
     private const int BytesPerHeader = 128;
 
     private readonly List<KestrelServerLimits> _servers = [];

@@ -24,7 +24,7 @@ internal sealed class TlsAlpnChallengeCertificate(AcmeChallenge challenge)
 
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(1);
 
-    // Each configuration makes new ones, and most are never asked for.
+    // Created lazily: each configuration has new certificates, and most are never requested.
     private readonly Lazy<SslStreamCertificateContext> _certificate = new(() =>
         SslStreamCertificateContext.Create(CreateCertificate(challenge), null, offline: true)
     );
@@ -48,7 +48,7 @@ internal sealed class TlsAlpnChallengeCertificate(AcmeChallenge challenge)
         }
         catch (Exception ex) when (ex is OperationCanceledException or IOException)
         {
-            // The handshake will find out too, and ends the connection.
+            // The handshake will hit the same error and close the connection.
         }
     }
 

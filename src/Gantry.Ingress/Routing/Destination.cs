@@ -17,7 +17,8 @@ internal sealed class Destination : IDisposable
     private const int MaxResponseHeaderKibibytes = 10 << 10;
 
     /// <summary>
-    /// Long enough for one lost packet. Connections to a removed container time out instead of being refused.
+    /// The timeout is long enough for one lost packet. Connections to a removed container time out instead of being
+    /// refused.
     /// </summary>
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);
 
@@ -28,7 +29,7 @@ internal sealed class Destination : IDisposable
     private readonly CancellationTokenSource _endedCts;
     private long _failedAt;
 
-    // One for being in the configuration, and one for each request.
+    // One reference for being in the configuration, and one for each request.
     private int _uses = 1;
 
     public Destination(string address, int port, TimeProvider time)
@@ -43,7 +44,7 @@ internal sealed class Destination : IDisposable
         Client = new HttpMessageInvoker(new UnbufferedUploadHandler(handler));
     }
 
-    /// <summary><c>http://10.128.0.2:8080/</c></summary>
+    /// <summary>The URL prefix, for example <c>http://10.128.0.2:8080/</c>.</summary>
     public string Prefix { get; }
 
     /// <summary>Identifies the destination in cookies without revealing its address.</summary>
@@ -51,7 +52,7 @@ internal sealed class Destination : IDisposable
 
     public HttpMessageInvoker Client { get; }
 
-    /// <summary>Cancelled when requests that still run after it left the configuration must end.</summary>
+    /// <summary>Cancelled when requests that still run after the destination left the configuration must end.</summary>
     public CancellationToken Ended { get; }
 
     public int Requests => Volatile.Read(ref _uses) - 1;
@@ -83,7 +84,7 @@ internal sealed class Destination : IDisposable
             Volatile.Write(ref _failedAt, 0);
     }
 
-    /// <returns>False if it left the configuration and has closed its connections.</returns>
+    /// <returns>False if the destination left the configuration and has closed its connections.</returns>
     public bool TryBegin()
     {
         for (var uses = Volatile.Read(ref _uses); uses > 0; )
@@ -104,7 +105,7 @@ internal sealed class Destination : IDisposable
     }
 
     /// <summary>Marks the destination as removed from the configuration.</summary>
-    /// <param name="bound">How long its requests may continue.</param>
+    /// <param name="bound">How long active requests may continue.</param>
     public void Retire(TimeSpan bound)
     {
         _endedCts.CancelAfter(bound);
@@ -124,7 +125,7 @@ internal sealed class Destination : IDisposable
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
-            // A node that lost power never ends a stream.
+            // Keep-alive is needed because a node that loses power never closes its connections.
             socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 15);
             socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 5);

@@ -63,6 +63,6 @@ internal sealed class DestinationHealthCheck : IDisposable
 
 /// <summary>The request that the ingress sends to check a task's health.</summary>
 /// <param name="Host">
-/// A host of the route, since programs refuse names that they do not know. Null: the task's address.
+/// A host of the route, since programs refuse names that they do not know. Null uses the task's address.
 /// </param>
 internal sealed record HealthCheckRequest(IngressHealthCheck Check, string? Host, bool IsH2c);

@@ -94,7 +94,7 @@ internal sealed class HtpasswdFile(string text)
         }
     }
 
-#pragma warning disable CA5350, CA5351 // The formats of files that exist.
+#pragma warning disable CA5350, CA5351 // Existing htpasswd files use these formats.
     private static string HashSha1(string password) =>
         "{SHA}" + Convert.ToBase64String(SHA1.HashData(Encoding.UTF8.GetBytes(password)));
 
@@ -124,7 +124,7 @@ internal sealed class HtpasswdFile(string text)
     }
 #pragma warning restore CA5350, CA5351
 
-    // Three bytes at a time in an order of their own, six bits a letter, the lowest first.
+    // Encodes three bytes at a time in the format's own order, six bits per character, lowest bits first.
     private static string Encode(byte[] hash)
     {
         const string Letters = "./0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz";

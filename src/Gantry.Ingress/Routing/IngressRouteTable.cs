@@ -16,7 +16,7 @@ internal sealed class IngressRouteTable
     private readonly Dictionary<string, PathPrefixRoute[]> _wildcards;
     private readonly PathPrefixRoute[] _everyHost;
 
-    /// <param name="routes">If two of them are for the same host and path, the first one counts.</param>
+    /// <param name="routes">The routes. If two have the same host and path, the first one wins.</param>
     public IngressRouteTable(IReadOnlyList<ServiceRoute> routes)
     {
         var byHost = routes
@@ -32,8 +32,8 @@ internal sealed class IngressRouteTable
             .ToDictionary(h => h.Key[Wildcard.Length..], h => h.Value, StringComparer.Ordinal);
     }
 
-    /// <param name="host">As sent by the client, without port.</param>
-    /// <returns>Null if no service answers there.</returns>
+    /// <param name="host">The host as sent by the client, without the port.</param>
+    /// <returns>Null if no route matches.</returns>
     public ServiceRoute? Find(string host, string path)
     {
         var name = IngressHostNameNormalizer.Normalize(host);
@@ -70,7 +70,7 @@ internal sealed class IngressRouteTable
             select new PathPrefixRoute(prefix, IsOpenEnded: path == $"{prefix}*", route with { Prefix = prefix }),
         ];
 
-    /// <param name="Prefix">Without a slash at the end: empty for every path.</param>
+    /// <param name="Prefix">The prefix without a trailing slash. An empty prefix matches every path.</param>
     /// <param name="IsOpenEnded">The prefix may end within a segment.</param>
     private sealed record PathPrefixRoute(string Prefix, bool IsOpenEnded, ServiceRoute Route)
     {

@@ -11,7 +11,7 @@ namespace Gantry.Ingress.Routing;
 /// The path and query of a request as the client wrote them. <see cref="HttpRequest.Path"/> is decoded, which cannot be
 /// undone.
 /// </summary>
-/// <param name="Query">Empty, or beginning with a question mark.</param>
+/// <param name="Query">The query including its question mark, or an empty string.</param>
 internal readonly record struct RequestTarget(string Path, string Query)
 {
     /// <summary>Patterns come from deployers, but paths are untrusted input.</summary>
@@ -22,7 +22,7 @@ internal readonly record struct RequestTarget(string Path, string Query)
         .. Enumerable.Range('!', '~' - ' ').Select(c => (char)c).Except("\\#?"),
     ]);
 
-    /// <summary>Whether servers can differ in which resource the path names.</summary>
+    /// <summary>Whether servers may disagree about which resource the path names.</summary>
     public bool IsAmbiguous =>
         Path.AsSpan().ContainsAny(@"%;\")
         || Path.Contains("//", StringComparison.Ordinal)

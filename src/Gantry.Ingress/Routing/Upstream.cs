@@ -14,7 +14,7 @@ internal sealed class Upstream(string service, IReadOnlyList<Destination> destin
 
     public bool IsEmpty => Checks is null ? destinations.Count == 0 : !Checks.Any(c => c.IsHealthy);
 
-    /// <summary>One for each destination. Null: the route has no health check.</summary>
+    /// <summary>One health check per destination, or null if the route has none.</summary>
     public IReadOnlyList<DestinationHealthCheck>? Checks { get; init; }
 
     private IReadOnlyList<Destination> Healthy =>
@@ -26,9 +26,9 @@ internal sealed class Upstream(string service, IReadOnlyList<Destination> destin
     public bool IsPaused { get; init; }
 
     /// <param name="client">The client's address; null if it is unknown.</param>
-    /// <param name="preferred">The <see cref="Destination.Id"/> that answered this client before; null: none.</param>
+    /// <param name="preferred">The <see cref="Destination.Id"/> that answered this client before, or null.</param>
     /// <param name="tried">Destinations that failed for this request.</param>
-    /// <returns>Null if there is none left.</returns>
+    /// <returns>Null if no destination is left.</returns>
     public Destination? Choose(IPAddress? client, string? preferred, IReadOnlyCollection<Destination> tried)
     {
         var candidates = tried.Count == 0 ? Healthy : [.. Healthy.Except(tried)];
