@@ -17,7 +17,7 @@ internal sealed class DataKeyCipher
 
     private volatile KeyRing? _ring;
 
-    /// <param name="dataKeys">32 bytes each. The first one encrypts.</param>
+    /// <param name="dataKeys">The data keys, 32 bytes each. The first one encrypts.</param>
     /// <param name="save">Makes a changed list of keys durable.</param>
     public DataKeyCipher(IReadOnlyList<byte[]> dataKeys, Action<IReadOnlyList<byte[]>> save) =>
         _ring = new KeyRing(dataKeys, save);
@@ -43,7 +43,7 @@ internal sealed class DataKeyCipher
 
     public static DataKeyCipher CreateLocked() => new();
 
-    /// <summary>Unlocks it with the keys of another one.</summary>
+    /// <summary>Unlocks this cipher with the keys of another cipher.</summary>
     public void Unlock(DataKeyCipher opened) => _ring = opened.Ring;
 
     /// <summary>Keeps the keys in another place from now on.</summary>
@@ -71,12 +71,15 @@ internal sealed class DataKeyCipher
     }
 
     /// <summary>
-    /// Equal for equal values, and useless for guessing them without the key. Changes with the data key.
+    /// Computes a fingerprint that is equal for equal values and useless for guessing them without the key. Changes
+    /// with the data key.
     /// </summary>
     public string ComputeFingerprint(ReadOnlySpan<byte> plaintext) =>
         Convert.ToHexStringLower(HMACSHA256.HashData(Keys[0], plaintext));
 
-    /// <exception cref="CryptographicException">Encrypted with another key, or modified since.</exception>
+    /// <exception cref="CryptographicException">
+    /// The value was encrypted with another key or has been modified.
+    /// </exception>
     public byte[] Open(ReadOnlySpan<byte> ciphertext)
     {
         if (ciphertext.Length < HeaderLength || ciphertext[0] != Version)
@@ -94,13 +97,13 @@ internal sealed class DataKeyCipher
 
     public bool CanOpen(ReadOnlySpan<byte> ciphertext) => IsOpenedBy(ciphertext, Keys);
 
-    /// <summary>Whether the newest key encrypted it.</summary>
+    /// <summary>Whether the newest key encrypted the value.</summary>
     public bool IsCurrent(ReadOnlySpan<byte> ciphertext) => IsOpenedBy(ciphertext, [Keys[0]]);
 
     /// <summary>Encrypts with a new key from now on. The previous ones still open what they encrypted.</summary>
     public void AddKey()
     {
-        // Durable before anything is encrypted with it.
+        // Save the key before anything is encrypted with it.
         var ring = Ring with { Keys = [RandomNumberGenerator.GetBytes(KeyLength), .. Keys] };
         ring.Save(ring.Keys);
         _ring = ring;

@@ -4,9 +4,9 @@ using System.Net.Sockets;
 namespace Gantry.Manager.Crypto;
 
 /// <summary>
-/// Allows ten failed logins per minute from an address, or from an IPv6 network of 64 bits, all of which one machine
-/// may have. While a user has had ten from anywhere, each address gets one: many addresses gain little, and nobody can
-/// lock the user out.
+/// Allows ten failed logins per minute from an address or an IPv6 /64 network, which a single machine may own. Once a
+/// user has ten failures from any source, each address gets one attempt. An attacker gains little from many addresses
+/// and cannot lock the user out.
 /// </summary>
 internal sealed class LoginRateLimiter(TimeProvider time)
 {
@@ -21,8 +21,8 @@ internal sealed class LoginRateLimiter(TimeProvider time)
     private readonly Dictionary<int, Attempts> _ofUsers = [];
 
     /// <summary>Counts an attempt before it is checked, so that concurrent attempts cannot exceed the limit.</summary>
-    /// <param name="client">Null: a local one.</param>
-    /// <returns>How long to wait instead; null if it may be tried now.</returns>
+    /// <param name="client">The client's address, or null for a local client.</param>
+    /// <returns>How long the client must wait, or null if it may try to log in now.</returns>
     public TimeSpan? Begin(IPAddress? client, string user)
     {
         var (address, name, now) = (GetSourceKey(client), user.GetHashCode(StringComparison.Ordinal), time.GetUtcNow());

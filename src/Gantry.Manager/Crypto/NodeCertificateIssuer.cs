@@ -12,7 +12,7 @@ internal sealed class NodeCertificateIssuer(
     TimeProvider time
 )
 {
-    /// <returns>Null when it is not a signing request, or was not signed with its own key.</returns>
+    /// <returns>Null when the text is not a signing request, or was not signed with its own key.</returns>
     public static string? ComputeKeyHash(string pem) =>
         TryRead(pem) is { } key ? NodeAuthenticator.ComputeKeyHash(key) : null;
 

@@ -26,7 +26,7 @@ internal static class PasswordHasher
         return Write(salt, Rfc2898DeriveBytes.Pbkdf2(password, salt, Rounds, HashAlgorithmName.SHA256, HashBytes));
     }
 
-    /// <param name="hash">Null: there is no such user, or they have no password.</param>
+    /// <param name="hash">The stored hash, or null if the user does not exist or has no password.</param>
     public static bool Matches(string password, string? hash)
     {
         var parts = (hash ?? DummyHash).Split(':');

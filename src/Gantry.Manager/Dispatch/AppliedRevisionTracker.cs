@@ -1,13 +1,13 @@
 namespace Gantry.Manager.Dispatch;
 
-/// <summary>Which revisions' state a node has applied, from the versions that it acknowledges.</summary>
+/// <summary>Tracks which revisions' state a node has applied, from the versions that it acknowledges.</summary>
 internal sealed class AppliedRevisionTracker
 {
     private readonly Lock _lock = new();
     private readonly Queue<(long Version, long Revision)> _sent = [];
     private long _revision = -1;
 
-    /// <summary>It has applied everything that was sent.</summary>
+    /// <summary>Whether the node has applied everything that was sent.</summary>
     public bool IsUpToDate
     {
         get

@@ -9,7 +9,8 @@ namespace Gantry.Manager.Dispatch;
 /// <see cref="DnsUpdateThrottle"/> allows it.
 /// </summary>
 /// <param name="isEverywhere">
-/// Whether all connected nodes have applied the state of a revision, given by its number. Null: there are no others.
+/// Whether all connected nodes have applied the state of a revision, given by its number. Null means that there are no
+/// others.
 /// </param>
 internal sealed class AssignmentUpdateBuilder(
     NodeId node,
@@ -45,7 +46,7 @@ internal sealed class AssignmentUpdateBuilder(
     /// <summary>Whether the node is waiting for other nodes to stop routing to one of its tasks.</summary>
     public bool IsAnnouncing { get; private set; }
 
-    /// <summary>The node has applied all messages up to a version.</summary>
+    /// <summary>Records that the node has applied all messages up to a version.</summary>
     /// <returns>False if the version was already acknowledged.</returns>
     public bool Acknowledge(long version) => _applied.Acknowledge(version);
 
@@ -60,7 +61,9 @@ internal sealed class AssignmentUpdateBuilder(
             && _applied.IsUpToDate
         );
 
-    /// <returns>Everything the first time, later only the changes. Null: nothing changed for this node.</returns>
+    /// <returns>
+    /// All assignments on the first call, then only the changes. Null if nothing changed for this node.
+    /// </returns>
     /// <exception cref="WorkerConnectionException">The node was removed.</exception>
     public Assignments? BuildNext(ClusterWideAssignments shared, CancellationToken ct)
     {

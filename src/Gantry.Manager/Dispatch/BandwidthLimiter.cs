@@ -3,7 +3,7 @@ using Gantry.Model.Wire;
 namespace Gantry.Manager.Dispatch;
 
 /// <summary>Paces the reads of any number of streams, so that together they stay below a rate.</summary>
-/// <param name="mbits">The rate in Mbit/s, asked at every read; zero: no limit.</param>
+/// <param name="mbits">Returns the rate in Mbit/s, or zero for no limit. Called for every read.</param>
 internal sealed class BandwidthLimiter(Func<int> mbits, TimeProvider time)
 {
     /// <summary>

@@ -4,10 +4,10 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.Manager.Dispatch;
 
-/// <summary>Which connected nodes have an image. Pure.</summary>
+/// <summary>Finds which connected nodes have an image. Pure.</summary>
 internal static class ImageSourceNodeFinder
 {
-    /// <param name="isOnlyIfLocal">None if any copy comes from a registry.</param>
+    /// <param name="isOnlyIfLocal">If true, no nodes are returned when any copy comes from a registry.</param>
     public static IReadOnlyList<NodeId> Find(Snapshot state, string image, bool isOnlyIfLocal)
     {
         var found = state

@@ -72,7 +72,7 @@ internal sealed record NodeAssignments(
         };
     }
 
-    /// <returns>Null if its revision no longer exists.</returns>
+    /// <returns>Null if the task's revision no longer exists.</returns>
     public static AssignedTask? CreateTask(Snapshot state, ServiceTask task)
     {
         if (state.FindRevision(task.ServiceId, task.Revision) is not { } revision)
@@ -194,7 +194,7 @@ internal sealed record NodeAssignments(
         NodeAssignments? lastSent
     ) => (lastSent?.Networks ?? []).ToDictionary(n => n.Spec.Name, n => n.Services, StringComparer.Ordinal);
 
-    /// <summary>Everything, for the first message of a session.</summary>
+    /// <summary>Returns all assignments, for the first message of a session.</summary>
     public Assignments ToFullUpdate(long term, long version) =>
         new(term, version, IsFull: true, [.. Tasks.Values], [])
         {

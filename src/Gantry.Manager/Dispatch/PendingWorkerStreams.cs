@@ -9,7 +9,7 @@ internal sealed class PendingWorkerStreams
 {
     private readonly ConcurrentDictionary<string, PendingStream> _expected = new();
 
-    /// <param name="node">The only node that may open it.</param>
+    /// <param name="node">The only node that may open the stream.</param>
     public Task<Stream> Expect(NodeId node, string id)
     {
         var opened = new TaskCompletionSource<Stream>(TaskCreationOptions.RunContinuationsAsynchronously);

@@ -9,7 +9,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Dispatch;
 
-/// <summary>Starts queued volume moves, and ends those that cannot go on.</summary>
+/// <summary>Starts queued volume moves, and ends those that cannot continue.</summary>
 /// <remarks>
 /// An interrupted move is never resumed, because the workers lose the transfer state when their streams close. Aborting
 /// is safe at any step: until the last transaction, the source remains the volume's home and is only read.

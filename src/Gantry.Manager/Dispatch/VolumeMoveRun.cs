@@ -32,7 +32,7 @@ internal sealed class VolumeMoveRun(
     private long _copiedBytes;
     private long _reportedAt;
 
-    /// <summary>Returns when the move has ended in the store, either way.</summary>
+    /// <summary>Returns when the move has ended in the store, whether it succeeded or failed.</summary>
     public async Task RunAsync(CancellationToken ct)
     {
         try

@@ -18,14 +18,16 @@ internal sealed class WorkerInstance(WorkerHello hello)
 
     public string Address => hello.Address;
 
-    /// <summary>Of the worker link, at most.</summary>
+    /// <summary>The highest version of the worker link that the process supports.</summary>
     public int Version => hello.MaxVersion;
 
     /// <summary>Whether this is certainly another process, not the same one reconnecting.</summary>
     public bool IsAnother(WorkerHello other) =>
         other.Process != hello.Process && other.Process is not null && hello.Process is not null;
 
-    /// <returns>False when it is already recorded, or when so many are that another one adds no information.</returns>
+    /// <returns>
+    /// False if the copy is already recorded, or if enough copies are recorded that another adds no information.
+    /// </returns>
     public bool IsNewCopy(WorkerHello copy)
     {
         lock (_copies)

@@ -198,7 +198,9 @@ internal sealed class WorkerSessions(
                 IsRefused = true,
             };
 
-    /// <exception cref="WorkerConnectionException">Neither a task nor the ingress of the node uses it.</exception>
+    /// <exception cref="WorkerConnectionException">
+    /// Neither a task nor the ingress of the node uses the secret.
+    /// </exception>
     public Task<SecretValue?> GetSecretAsync(
         NodeId node,
         SecretKind kind,

@@ -9,7 +9,7 @@ namespace Gantry.Manager.Operations;
 /// <param name="Name">The name shown in events and deployments.</param>
 internal sealed record Caller(string Name, AccessLevel Access)
 {
-    /// <summary>The caller's access to individual stacks beyond <see cref="Access"/>. Empty: nothing more.</summary>
+    /// <summary>The caller's access to individual stacks beyond <see cref="Access"/>. Empty if there is none.</summary>
     public IReadOnlyDictionary<string, AccessLevel> Stacks { get; init; } =
         ReadOnlyDictionary<string, AccessLevel>.Empty;
 
@@ -37,13 +37,13 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// <summary>Whether the request came with a cookie, which browsers also send for other pages.</summary>
     public bool IsBrowser { get; init; }
 
-    /// <summary>Which node, if the caller is one.</summary>
+    /// <summary>The calling node, if the caller is a node.</summary>
     public NodeId? Node { get; init; }
 
     /// <summary>Fingerprint of the CA that issued the node's certificate, if the caller is a node.</summary>
     public string? Authority { get; init; }
 
-    /// <param name="stack">Null: in the whole cluster.</param>
+    /// <param name="stack">The stack, or null for the whole cluster.</param>
     public AccessLevel GetAccessLevel(string? stack) =>
         Stack is not null && stack != Stack ? AccessLevel.Self
         : stack is not null && Stacks.TryGetValue(stack, out var more) && more > Access ? more
@@ -57,7 +57,7 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// behalf: no image is resolved for services that they may not run.
     /// </summary>
     /// <param name="privileges">The result of <see cref="StackHostPrivilegeDetector"/>.</param>
-    /// <returns>Null when they may, or when no special access is needed.</returns>
+    /// <returns>Null if the caller has permission or no special access is needed.</returns>
     public StackChangeOutcome.Forbidden? CheckHostAccess(IEnumerable<Privilege> privileges) =>
         GetDeniedPrivileges(privileges) is { Count: > 0 } denied
             ? new StackChangeOutcome.Forbidden(
@@ -81,7 +81,7 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// Checks whether a caller with a stack-scoped role may deploy a stack that uses resources of other stacks.
     /// </summary>
     /// <param name="foreign">The result of <see cref="CrossStackReferenceFinder"/>.</param>
-    /// <returns>Null when they may.</returns>
+    /// <returns>Null if the caller has permission.</returns>
     public StackChangeOutcome.Forbidden? CheckCrossStackAccess(IEnumerable<Privilege> foreign) =>
         Stack is not null && GetDeniedPrivileges(foreign) is { Count: > 0 } denied
             ? new StackChangeOutcome.Forbidden(
@@ -92,7 +92,7 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// <summary>
     /// Checks whether the caller may give an image a name on the nodes: all stacks that use the name would run it.
     /// </summary>
-    /// <returns>Why not, for display; null when they may.</returns>
+    /// <returns>The reason for refusal, or null if the caller has permission.</returns>
     public string? CheckImageName(string image) =>
         GetDeniedPrivileges([
             Privilege.Create(
@@ -107,7 +107,7 @@ internal sealed record Caller(string Name, AccessLevel Access)
     private List<Privilege> GetDeniedPrivileges(IEnumerable<Privilege> privileges) =>
         Access < AccessLevel.Operate ? [.. privileges.Where(p => !p.IsAllowedBy(AllowRules))] : [];
 
-    // To be pasted into an administrator's shell, and the values are the caller's: they are quoted.
+    // Quote the values: they come from the caller, and an administrator will paste the hint into a shell.
     private string FormatRuleHint(List<Privilege> denied) =>
         $"An administrator can allow it with: gantry user update {Name} {string.Join(' ', denied.Select(p => $"--allow-add '{p.Rule.Replace("'", "'\\''", StringComparison.Ordinal)}'").Distinct())}";
 }

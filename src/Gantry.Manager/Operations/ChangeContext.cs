@@ -7,11 +7,11 @@ using Gantry.Model.Services;
 namespace Gantry.Manager.Operations;
 
 /// <summary>All external input of a change, so that a dry run and the real change have the same result.</summary>
-/// <param name="Actor">Who asked for it, as shown in events and deployments.</param>
+/// <param name="Actor">Who requested the change, as shown in events and deployments.</param>
 internal sealed record ChangeContext(Transaction Tx, Actor Actor, DateTimeOffset Now, IdGenerator Ids)
 {
     /// <summary>Records a requested change as a deployment; the reconcile loop then tracks its progress.</summary>
-    /// <param name="service">Null: the whole stack.</param>
+    /// <param name="service">The service, or null for the whole stack.</param>
     public Deployment Begin(
         DeploymentTrigger kind,
         string stack,
@@ -47,7 +47,7 @@ internal sealed record ChangeContext(Transaction Tx, Actor Actor, DateTimeOffset
     }
 
     /// <summary>Reports that there is nothing to change; an earlier change may still be in progress.</summary>
-    /// <param name="service">Null: the whole stack.</param>
+    /// <param name="service">The service, or null for the whole stack.</param>
     public StackChangeOutcome.Unchanged ReportUnchanged(string stack, string? service, string reason)
     {
         var newest = FindLatestDeployment(stack, service);

@@ -5,10 +5,10 @@ namespace Gantry.Manager.Operations;
 /// <summary>
 /// Precondition on the version of the cluster settings that the caller last read: <c>If-Match</c> with their ETag.
 /// </summary>
-/// <param name="Seen">Null when none was given.</param>
+/// <param name="Seen">The ETag that the client sent, or null if it sent none.</param>
 internal readonly record struct ClusterEtagPrecondition(ClusterRevision? Seen)
 {
-    /// <returns>How it differs, for display; null when the precondition is met.</returns>
+    /// <returns>A message that describes the mismatch, or null if the precondition is met.</returns>
     public string? Check(Snapshot state) =>
         Seen is null || Seen == state.GetModifiedRevision(StoredObjectKey.Settings)
             ? null

@@ -13,7 +13,9 @@ internal sealed class ControlOperationExecutor(StateStore store, IdGenerator ids
 
     public Snapshot State => store.Current;
 
-    /// <param name="apply">Pure: may run several times, on the real transaction and on copies.</param>
+    /// <param name="apply">
+    /// Applies the change. It must be pure, because it may run several times, on the real transaction and on copies.
+    /// </param>
     public async ValueTask<StackChangeReport> RunAsync(
         Func<ChangeContext, StackChangeOutcome> apply,
         Actor actor,

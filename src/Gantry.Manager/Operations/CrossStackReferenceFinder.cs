@@ -11,7 +11,7 @@ namespace Gantry.Manager.Operations;
 /// </summary>
 internal static class CrossStackReferenceFinder
 {
-    /// <returns>One for each such field.</returns>
+    /// <returns>One entry for each such field.</returns>
     public static IEnumerable<Privilege> Find(Snapshot state, StackSpec stack) =>
         [
             .. stack
@@ -55,7 +55,7 @@ internal static class CrossStackReferenceFinder
             || n.MadeVolumes?.Any(m => VolumeNameTemplate.Matches(volume, m.Name) && !IsLeftBy(stack, m)) == true
         );
 
-    // The name alone is ambiguous: shop_backup_data may be of shop or of shop_backup. It counts only for volumes
+    // The name alone is ambiguous: shop_backup_data may belong to shop or to shop_backup. It counts only for volumes
     // without the label.
     private static bool IsLeftBy(string stack, VolumeSpec actual) =>
         actual.Stack is { } owner ? owner == stack : actual.Name.StartsWith($"{stack}_", StringComparison.Ordinal);

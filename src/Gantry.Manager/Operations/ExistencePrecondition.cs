@@ -6,7 +6,7 @@ namespace Gantry.Manager.Operations;
 internal readonly record struct ExistencePrecondition(bool MustExist = false, bool MustBeNew = false)
 {
     /// <param name="kind">The command for this kind of object, for example <c>user</c>.</param>
-    /// <param name="stored">Null if there is none.</param>
+    /// <param name="stored">The stored object, or null if there is none.</param>
     /// <returns>The refusal; null if the precondition is met.</returns>
     public ObjectChangeOutcome<T>? Check<T>(string kind, string name, T? stored)
         where T : class

@@ -8,7 +8,9 @@ internal abstract record ObjectChangeOutcome<T>
 {
     private ObjectChangeOutcome() { }
 
-    /// <param name="Item">Its current state, or what was removed; for a dry run, the state that it would have.</param>
+    /// <param name="Item">
+    /// The object's current state, or what was removed; for a dry run, the state that it would have.
+    /// </param>
     public sealed record Succeeded(T Item) : ObjectChangeOutcome<T>;
 
     public sealed record NotFound(string Reason) : ObjectChangeOutcome<T>;

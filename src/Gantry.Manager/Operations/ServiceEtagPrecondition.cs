@@ -6,12 +6,12 @@ namespace Gantry.Manager.Operations;
 /// <summary>
 /// Precondition on the version of a service that the caller last read: <c>If-Match</c> with its ETag.
 /// </summary>
-/// <param name="Seen">Null when none was given.</param>
+/// <param name="Seen">The ETag that the client sent, or null if it sent none.</param>
 internal sealed record ServiceEtagPrecondition(ClusterRevision? Seen)
 {
     public static readonly ServiceEtagPrecondition None = new((ClusterRevision?)null);
 
-    /// <returns>How it differs, for display; null when the precondition is met.</returns>
+    /// <returns>A message that describes the mismatch, or null if the precondition is met.</returns>
     public string? Check(Snapshot state, Service service)
     {
         var current = state.GetModifiedRevision(StoredObjectKey.FromId(service.Id));

@@ -7,7 +7,7 @@ internal abstract record StackChangeOutcome
 {
     private StackChangeOutcome() { }
 
-    /// <summary>True: nothing may be committed.</summary>
+    /// <summary>Whether the change was refused, so that nothing may be committed.</summary>
     public bool IsRefusal => this is not (DeploymentStarted or Unchanged);
 
     /// <summary>User settings that the change discards, and requests that have no effect; one sentence each.</summary>
@@ -47,6 +47,6 @@ internal abstract record StackChangeOutcome
     /// <summary>The change is possible, but this caller may not make it.</summary>
     public sealed record Forbidden(string Reason) : StackChangeOutcome;
 
-    /// <param name="Problems">Formatted, with file, line and column.</param>
+    /// <param name="Problems">The formatted problems, with file, line and column.</param>
     public sealed record InvalidCompose(IReadOnlyList<string> Problems) : StackChangeOutcome;
 }

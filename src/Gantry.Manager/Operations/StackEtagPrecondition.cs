@@ -13,7 +13,7 @@ internal sealed record StackEtagPrecondition(string? Seen = null, bool MustExist
 {
     public static readonly StackEtagPrecondition None = new();
 
-    /// <returns>How it differs, for display; null when the precondition is met.</returns>
+    /// <returns>A message that describes the mismatch, or null if the precondition is met.</returns>
     public string? Check(string name, Stack? stack)
     {
         if (MustBeNew && stack is not null)

@@ -18,7 +18,7 @@ internal static class StackHostPrivilegeDetector
 {
     private const string RootRule = "user=root";
 
-    /// <returns>One for each field that asks for such access.</returns>
+    /// <returns>One entry for each field that requests access to the host.</returns>
     public static IEnumerable<Privilege> Detect(Snapshot state, StackSpec stack) =>
         [
             .. stack.Services.SelectMany(s => InspectContainer(state, s.Name, s.Container)),
@@ -142,7 +142,7 @@ internal static class StackHostPrivilegeDetector
     /// Returns the privileges that workers may grant the stack's containers after an authorized deploy: those it
     /// requests, and those of earlier revisions, which a rollback may restore.
     /// </summary>
-    /// <returns>Each as its <see cref="Privilege.Description"/>.</returns>
+    /// <returns>The <see cref="Privilege.Description"/> of each granted privilege.</returns>
     public static IReadOnlyList<string> GetGrantedPrivileges(Snapshot state, StackSpec stack)
     {
         var earlier = state

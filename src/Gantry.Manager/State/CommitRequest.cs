@@ -23,7 +23,7 @@ internal sealed class CommitRequest
 
     public Transaction Transaction { get; }
 
-    /// <summary>Why it was refused; null when it was accepted.</summary>
+    /// <summary>Why the commit was refused; null when it was accepted.</summary>
     public StoreConflictException? Conflict { get; }
 
     /// <summary>The state after this commit.</summary>

@@ -7,7 +7,7 @@ namespace Gantry.Manager.State;
 /// </summary>
 internal static class ConflictingPortDetector
 {
-    /// <returns>User-facing text, without a full stop; null when there is no conflict.</returns>
+    /// <returns>A description of the conflict, without a full stop; null when there is no conflict.</returns>
     public static string? DescribeConflict(Snapshot state, Service service)
     {
         if (service.Spec.Ports.Count == 0 || service.IsStopped || service.IsRemoved)

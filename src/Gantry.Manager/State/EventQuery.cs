@@ -6,7 +6,7 @@ namespace Gantry.Manager.State;
 /// Selects which events to read, oldest first. <see cref="Limit"/> counts from the oldest event, or from the newest
 /// with <see cref="Newest"/>.
 /// </summary>
-/// <param name="After">Events of later revisions only.</param>
+/// <param name="After">Selects only events after this revision.</param>
 internal sealed record EventQuery(ClusterRevision After, int Limit)
 {
     public DateTimeOffset? Since { get; init; }

@@ -8,7 +8,9 @@ internal interface IStateBackend : IAsyncDisposable
 {
     CommitSizeLimits Limits { get; }
 
-    /// <exception cref="StoreOpenException">Damaged, newer, foreign or in use; nothing was changed.</exception>
+    /// <exception cref="StoreOpenException">
+    /// The store is damaged, newer, foreign or in use; nothing was changed.
+    /// </exception>
     Task<StoredState> LoadAsync(CancellationToken ct);
 
     /// <summary>Saves all of the batch or nothing; durable when the task completes.</summary>

@@ -73,13 +73,15 @@ internal static class JobRunQueries
         };
 
     /// <summary>
-    /// Whether a deploy or a change of the service was made after the run had failed or was cancelled: it wants another
-    /// one.
+    /// Whether a deploy or a change of the service was made after the run had failed or was cancelled, which calls for
+    /// another run.
     /// </summary>
     public static bool IsToBeRepeated(Service service, JobRun run) =>
         run.State is JobRunState.Failed or JobRunState.Cancelled && run.FinishedAt < service.UpdatedAt;
 
-    /// <summary>Whether it is the job of a <c>gantry run</c> that has ended, and is only kept for its output.</summary>
+    /// <summary>
+    /// Whether the service is the job of a <c>gantry run</c> that has ended, and is only kept for its output.
+    /// </summary>
     public static bool IsFinishedCommand(Snapshot state, Service service) =>
         service.OneOffOf is not null && FindLatestRun(state, service) is { HasFinished: true };
 

@@ -19,7 +19,7 @@ internal static class NodeLossTracker
     private const int MaxDoublings = 5;
     private static readonly TimeSpan MaxProbation = FirstProbation * (1 << MaxDoublings);
 
-    /// <summary>Heartbeats are missing, but the node does not count as down yet.</summary>
+    /// <summary>Whether heartbeats are missing, but the node does not count as down yet.</summary>
     public static bool IsSilent(Node node) => node.State == NodeState.Suspected || node.Problem == HeldBack;
 
     /// <returns>The task's node, if it is not reporting on the task; null when the task has ended.</returns>

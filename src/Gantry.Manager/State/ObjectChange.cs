@@ -14,8 +14,8 @@ internal abstract record ObjectChange
 
     public StoredObjectKind Kind => Key.Kind;
 
-    /// <param name="old">Null when it was created.</param>
-    /// <param name="new">Null when it was removed.</param>
+    /// <param name="old">The previous value, or null if the object was created.</param>
+    /// <param name="new">The new value, or null if the object was removed.</param>
     internal static ObjectChange Create(object? old, object? @new) =>
         ObjectTypeRegistry
             .GetDescriptor(
@@ -23,8 +23,8 @@ internal abstract record ObjectChange
             )
             .CreateChange(old, @new);
 
-    /// <param name="Old">Null when it was created.</param>
-    /// <param name="New">Null when it was removed.</param>
+    /// <param name="Old">The previous value, or null if the object was created.</param>
+    /// <param name="New">The new value, or null if the object was removed.</param>
     internal sealed record Of<T>(StoredObjectKey Key, T? Old, T? New) : ObjectChange(Key)
         where T : class
     {

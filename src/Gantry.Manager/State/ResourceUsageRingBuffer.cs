@@ -2,8 +2,8 @@ using Gantry.Model.Api;
 
 namespace Gantry.Manager.State;
 
-/// <summary>The means of the newest steps, each of one length.</summary>
-/// <param name="reach">How far back it reaches: a multiple of the step.</param>
+/// <summary>Stores the mean usage for the most recent time steps, all of equal length.</summary>
+/// <param name="reach">The time span that the buffer covers; a multiple of the step.</param>
 internal sealed class ResourceUsageRingBuffer(TimeSpan step, TimeSpan reach)
 {
     private const int Measures = 6;
@@ -46,7 +46,7 @@ internal sealed class ResourceUsageRingBuffer(TimeSpan step, TimeSpan reach)
         return new ResourceUsageHistory((int)step.TotalSeconds, points);
     }
 
-    /// <returns>One for each step, also for those without data.</returns>
+    /// <returns>One value for each step, including steps without data.</returns>
     public IReadOnlyList<double?> ReadCpu(DateTimeOffset now, TimeSpan last) =>
         [.. EnumerateSteps(now, last).Select(number => GetPoint(number)?.CpuCores)];
 

@@ -11,7 +11,7 @@ internal sealed class ResourceUsageSeries
     /// <summary>How often a sample is added.</summary>
     public static readonly TimeSpan SampleInterval = TimeSpan.FromSeconds(10);
 
-    /// <summary>How far back it reaches.</summary>
+    /// <summary>The time span that the series covers.</summary>
     public static readonly TimeSpan MaxWindow = TimeSpan.FromHours(24);
 
     /// <summary>The series of an object without samples. Never modified.</summary>
@@ -30,7 +30,7 @@ internal sealed class ResourceUsageSeries
             ring.Add(now, sample);
     }
 
-    /// <param name="last">How far to go back; more than <see cref="MaxWindow"/> gives no more.</param>
+    /// <param name="last">The time span to read, capped at <see cref="MaxWindow"/>.</param>
     public ResourceUsageHistory Read(DateTimeOffset now, TimeSpan last) =>
         (_rings.FirstOrDefault(r => r.Reach >= last) ?? _rings[^1]).Read(now, last);
 

@@ -5,8 +5,8 @@ using Gantry.Model.Nodes;
 namespace Gantry.Manager.State;
 
 /// <summary>
-/// Usage over time of the cluster, its nodes and its services. In memory only: it begins anew with each manager, and
-/// Prometheus is the place for more.
+/// Usage over time of the cluster, its nodes and its services. In memory only: the history is lost when the manager
+/// restarts. Use Prometheus for longer retention.
 /// </summary>
 internal sealed class ResourceUsageSeriesStore
 {
@@ -59,7 +59,7 @@ internal sealed class ResourceUsageSeriesStore
         }
     }
 
-    /// <param name="last">How far back, at most <see cref="ResourceUsageSeries.MaxWindow"/>.</param>
+    /// <param name="last">The time span to read, at most <see cref="ResourceUsageSeries.MaxWindow"/>.</param>
     public ResourceUsageHistory GetClusterHistory(TimeSpan last)
     {
         lock (_lock)
@@ -113,7 +113,7 @@ internal sealed class ResourceUsageSeriesStore
 }
 
 /// <summary>Usage at one moment, or the sum or mean of several.</summary>
-/// <param name="Received">Bytes per second, like the following.</param>
+/// <param name="Received">The receive rate in bytes per second. The following rates use the same unit.</param>
 internal readonly record struct ResourceUsageSample(
     double CpuCores,
     double MemoryBytes,

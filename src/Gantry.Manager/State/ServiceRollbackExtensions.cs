@@ -13,7 +13,7 @@ internal static class ServiceRollbackExtensions
     {
         /// <summary>
         /// The revision from before the current update, or else the last one other than the current one, that had a
-        /// task that worked. Null: there is none.
+        /// task that worked. Null if there is none.
         /// </summary>
         public ServiceRevision? FindLastWorkingRevision(Service service)
         {
@@ -45,8 +45,10 @@ internal static class ServiceRollbackExtensions
         /// <summary>
         /// Tasks of the revision that still run are left alone. A number of replicas set by a user is kept.
         /// </summary>
-        /// <param name="reason">Why, for display.</param>
-        /// <param name="isRequested">A user asked for it: no deployment has failed.</param>
+        /// <param name="reason">The reason for the rollback, for display.</param>
+        /// <param name="isRequested">
+        /// True if a user requested the rollback, rather than a failed deployment causing it.
+        /// </param>
         public Service RollBack(
             Service service,
             ServiceRevision to,

@@ -72,7 +72,7 @@ internal sealed class Snapshot
 
     public IEnumerable<Credential> Credentials => Tables.Credentials.Values;
 
-    /// <summary>Oldest first.</summary>
+    /// <summary>The event seals, oldest first.</summary>
     public IEnumerable<EventSeal> EventSeals => Tables.EventSeals.Values;
 
     /// <summary>The objects of all kinds that have an encrypted value.</summary>
@@ -142,7 +142,7 @@ internal sealed class Snapshot
 
     public Deployment? Find(DeploymentId id) => Tables.Deployments.Find(id.Value);
 
-    /// <summary>Oldest first.</summary>
+    /// <summary>Returns the deployments, oldest first.</summary>
     public IEnumerable<Deployment> GetDeployments(string stack) => Tables.DeploymentsByStack.GetGroup(stack);
 
     /// <summary>Returns all objects of a kind that is identified by its name, ordered by name.</summary>
@@ -168,7 +168,7 @@ internal sealed class Snapshot
     public StoredSecretVersion? FindSecret(SecretKind kind, string name, int version) =>
         Tables.Secrets.Find(StoredObjectKey.GetSecretOwner(kind, name), version);
 
-    /// <summary>Oldest first.</summary>
+    /// <summary>Returns the versions, oldest first.</summary>
     public IEnumerable<StoredSecretVersion> GetSecretVersions(SecretKind kind, string name) =>
         Tables.Secrets.GetByOwner(StoredObjectKey.GetSecretOwner(kind, name));
 
@@ -176,7 +176,7 @@ internal sealed class Snapshot
 
     public JoinToken? Find(JoinTokenId id) => Tables.JoinTokens.Find(id.Value);
 
-    /// <returns>Another object than the claimant that holds one of these; null when all are free.</returns>
+    /// <returns>An object other than the claimant that holds one of these; null when all are free.</returns>
     public ResourceClaimHolder? FindClaim(StoredObjectKey claimant, IReadOnlyList<ExclusiveResourceClaim> claims) =>
         Tables.Claims.FindOther(claimant, claims);
 

@@ -54,7 +54,9 @@ internal sealed partial class StateStore : IAsyncDisposable
     /// <summary>
     /// Opens the store and takes ownership of the backend: it is disposed with the store, or when opening fails.
     /// </summary>
-    /// <exception cref="StoreOpenException">Damaged, newer, foreign or in use; nothing was changed.</exception>
+    /// <exception cref="StoreOpenException">
+    /// The store is damaged, newer, foreign or in use; nothing was changed.
+    /// </exception>
     public static Task<StateStore> OpenAsync(
         IStateBackend backend,
         TimeProvider time,
@@ -99,9 +101,11 @@ internal sealed partial class StateStore : IAsyncDisposable
     /// <summary>Commits the transaction. Durable and visible when it returns. Cancelled means not committed.</summary>
     /// <returns>The state right after this commit; the current state for an empty transaction.</returns>
     /// <exception cref="StoreConflictException">
-    /// Something that it wrote or expected has changed since its base.
+    /// Something that the transaction wrote or expected has changed since its base.
     /// </exception>
-    /// <exception cref="StoreUnavailableException">It could not be made durable; nothing of it is visible.</exception>
+    /// <exception cref="StoreUnavailableException">
+    /// The transaction could not be saved; none of its changes are visible.
+    /// </exception>
     public async ValueTask<Snapshot> CommitAsync(Transaction tx, CancellationToken ct)
     {
         tx.Seal();
@@ -119,7 +123,9 @@ internal sealed partial class StateStore : IAsyncDisposable
     /// the same object meanwhile, so it must only read and write the transaction; an exception aborts it.
     /// </summary>
     /// <returns>The result of the change, when it and everything that it has read are durable.</returns>
-    /// <exception cref="StoreUnavailableException">It could not be made durable; nothing of it is visible.</exception>
+    /// <exception cref="StoreUnavailableException">
+    /// The transaction could not be saved; none of its changes are visible.
+    /// </exception>
     public async ValueTask<T> UpdateAsync<T>(Func<Transaction, T> change, CancellationToken ct)
     {
         for (var attempt = 1; ; attempt++)

@@ -42,7 +42,7 @@ internal sealed class Transaction
     /// </summary>
     public ServiceTask? Find(TaskId id) => _builder.Current.Tasks.Find(id.Value);
 
-    /// <summary>As <see cref="Find(TaskId)"/>.</summary>
+    /// <summary>Like <see cref="Find(TaskId)"/>, for a revision.</summary>
     public ServiceRevision? FindRevision(ServiceId id, int number) =>
         _builder.Current.ServiceRevisions.Find(id.Value, number);
 
@@ -57,7 +57,7 @@ internal sealed class Transaction
     /// </summary>
     public bool IsFull => Room <= 0 || _bytes >= _limits.Bytes * 3 / 4;
 
-    /// <summary>How many more operations fit until it is full.</summary>
+    /// <summary>How many more operations fit before the transaction is full.</summary>
     public int Room => (_limits.Operations * 3 / 4) - Operations;
 
     /// <summary>
@@ -135,7 +135,7 @@ internal sealed class Transaction
     }
 
     /// <summary>Makes the commit fail if the object exists.</summary>
-    /// <exception cref="StoreConflictException">It exists already.</exception>
+    /// <exception cref="StoreConflictException">The object already exists.</exception>
     public void ExpectAbsent(StoredObjectKey key)
     {
         if (Base.Read(key).Value is not null)
@@ -212,7 +212,7 @@ internal sealed class Transaction
 
 /// <summary>One object as a commit leaves it.</summary>
 /// <param name="Old">The value in the transaction's base; null when there was none.</param>
-/// <param name="Value">Null when removed.</param>
+/// <param name="Value">The new value, or null if the object was removed.</param>
 /// <param name="Guard">The revision number that must have last written the object; 0 when it must not exist.</param>
 /// <param name="Bytes">The record as JSON; null when removed, or when the backend stores objects directly.</param>
 internal sealed record StoreWrite(StoredObjectKey Key, object? Old, object? Value, long Guard, byte[]? Bytes);

@@ -28,7 +28,7 @@ internal static class ApiProblemFactory
     public static ApiProblemException CreateForbidden(string detail) => Create(403, "Not allowed", "forbidden", detail);
 
     /// <param name="rejection">The result of a <see cref="Caller"/> permission check.</param>
-    /// <exception cref="ApiProblemException">It is not null.</exception>
+    /// <exception cref="ApiProblemException">The permission check failed.</exception>
     public static void ThrowIfForbidden(StackChangeOutcome.Forbidden? rejection)
     {
         if (rejection is not null)

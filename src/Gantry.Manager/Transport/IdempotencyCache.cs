@@ -141,7 +141,7 @@ internal sealed class IdempotencyCache(TimeProvider time)
         /// <summary>Null when the client disconnected before anything was changed.</summary>
         public TaskCompletionSource<ApiResponse?> Answer => response;
 
-        /// <summary>0 until there is a response.</summary>
+        /// <summary>The size of the entry; 0 until there is a response.</summary>
         public int Bytes { get; set; }
     }
 }

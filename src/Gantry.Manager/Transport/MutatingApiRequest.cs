@@ -29,7 +29,7 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
 
     public bool IsDryRun => Http.GetQueryFlag("dryRun");
 
-    /// <summary>RFC 7240.</summary>
+    /// <summary>Whether the client prefers a minimal response (RFC 7240).</summary>
     public bool WantsMinimum =>
         Http.Request.Headers["Prefer"].Any(p => p?.Contains("return=minimal", StringComparison.Ordinal) == true);
 

@@ -5,7 +5,7 @@ using Gantry.Model.Wire;
 namespace Gantry.Manager.Transport;
 
 /// <summary>The responses of the nodes to one query.</summary>
-/// <param name="All">Ordered by the name of the node.</param>
+/// <param name="All">The results, ordered by node name.</param>
 /// <param name="Missing">Names of nodes that did not answer.</param>
 internal sealed record NodeQueryResults<T>(IReadOnlyList<(Node Node, T Answer)> All, IReadOnlyList<string> Missing)
     where T : class

@@ -53,7 +53,7 @@ internal static class RequestParser
                 );
         }
 
-        /// <returns>Null if it is not set.</returns>
+        /// <returns>Null if the parameter is not set.</returns>
         public TimeSpan? GetQueryDuration(string name, TimeSpan min, TimeSpan max)
         {
             if (http.GetQueryText(name) is not { } text)
@@ -148,7 +148,7 @@ internal static class RequestParser
         }
     }
 
-    /// <returns>Null when its content is valid, or when it is not JSON at all.</returns>
+    /// <returns>Null if the body is valid or is not JSON at all.</returns>
     private static string? FindBodyError(ReadOnlyMemory<byte> body, JsonTypeInfo type)
     {
         try

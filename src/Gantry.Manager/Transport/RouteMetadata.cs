@@ -12,7 +12,9 @@ internal sealed record RouteMetadata(AccessLevel Access, string Summary)
     /// <summary>Request headers: name and meaning.</summary>
     public IReadOnlyList<(string Name, string Meaning)> Headers { get; init; } = [];
 
-    /// <summary>Error statuses that it may return in addition to those of every route: 400, 401, 403 and 500.</summary>
+    /// <summary>
+    /// Error statuses that the route may return in addition to those of every route: 400, 401, 403 and 500.
+    /// </summary>
     public IReadOnlyList<int> Problems { get; init; } = [];
 
     /// <summary>
@@ -21,7 +23,7 @@ internal sealed record RouteMetadata(AccessLevel Access, string Summary)
     /// </summary>
     public StackScopedRoleAccess ForStacks { get; init; }
 
-    /// <summary>Whether it can respond with server-sent events on request.</summary>
+    /// <summary>Whether the route can respond with server-sent events on request.</summary>
     public bool CanWatch { get; init; }
 
     /// <summary>Used only between workers and managers: omitted from the OpenAPI document.</summary>
@@ -30,10 +32,10 @@ internal sealed record RouteMetadata(AccessLevel Access, string Summary)
     /// <summary>Whether this route's change must not run concurrently with any other change.</summary>
     public bool IsExclusive { get; init; }
 
-    /// <summary>Null: no body.</summary>
+    /// <summary>The type of the request body, or null if there is no body.</summary>
     public Type? Request { get; init; }
 
-    /// <summary>Null: not JSON.</summary>
+    /// <summary>The type of the response, or null if it is not JSON.</summary>
     public Type? Response { get; init; }
 
     /// <summary>Content type of a successful response.</summary>

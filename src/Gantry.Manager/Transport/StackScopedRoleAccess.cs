@@ -3,12 +3,12 @@ namespace Gantry.Manager.Transport;
 /// <summary>The access that callers with stack-scoped roles have to a route that covers several stacks.</summary>
 internal enum StackScopedRoleAccess
 {
-    /// <summary>Nothing: it is about the whole cluster.</summary>
+    /// <summary>No access: the route concerns the whole cluster.</summary>
     None,
 
-    /// <summary>They get an answer that contains only their stacks.</summary>
+    /// <summary>The response contains only the caller's stacks.</summary>
     Filtered,
 
-    /// <summary>The same as others, if they have the role in any stack: it is needed for a deploy.</summary>
+    /// <summary>The required role in any stack grants access, because deploys need the route.</summary>
     Any,
 }

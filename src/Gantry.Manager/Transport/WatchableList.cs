@@ -24,7 +24,7 @@ internal sealed record WatchableList<T>(
     /// </summary>
     public Func<Snapshot, T, Caller, T?>? PartFor { get; init; }
 
-    /// <exception cref="ApiProblemException">The caller may see nothing of it.</exception>
+    /// <exception cref="ApiProblemException">The caller has no access to the list.</exception>
     public WatchableList<T> FilterForCaller(Caller caller)
     {
         if (caller.Access >= AccessLevel.Read && (caller.Stack is null || PartFor is null))

@@ -19,7 +19,7 @@ internal sealed class WriteConcurrencyLimiter : IDisposable
         }
     );
 
-    /// <returns>Dispose it when the change is done.</returns>
+    /// <returns>A handle to dispose when the change is done.</returns>
     public ValueTask<RateLimitLease> BeginAsync(bool isExclusive, CancellationToken ct) =>
         _limiter.AcquireAsync(isExclusive ? MaxConcurrentWrites : 1, ct);
 

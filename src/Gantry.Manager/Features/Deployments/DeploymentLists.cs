@@ -9,8 +9,8 @@ namespace Gantry.Manager.Features.Deployments;
 /// <summary>Defines the watchable lists for deployments, and the changes that affect them.</summary>
 internal static class DeploymentLists
 {
-    /// <param name="stack">Null: all.</param>
-    /// <param name="isBrief">Without <see cref="Deployment.Tasks"/>.</param>
+    /// <param name="stack">The stack to list, or null for all stacks.</param>
+    /// <param name="isBrief">Whether to omit <see cref="Deployment.Tasks"/>.</param>
     public static WatchableList<Deployment> Create(string? stack, bool isBrief) =>
         new(
             state =>

@@ -35,7 +35,7 @@ internal sealed class EventLogTamperingCollector(long epoch)
         _last = row;
     }
 
-    /// <summary>Events are missing here. Several times in a row is the same as once.</summary>
+    /// <summary>Records that events are missing here. Consecutive calls count as one.</summary>
     public void AddMissing()
     {
         if (!ContinuesLastProblem(EventLogTamperingKind.Missing))

@@ -20,8 +20,10 @@ internal static class EventSealChain
             : EventSealSigner.MaxMarks;
 
     /// <summary>Seals more events: in the newest seal, or in a new one after it.</summary>
-    /// <param name="rows">What was stored after <paramref name="last"/>, at least one and as many as fit.</param>
-    /// <param name="until">The revision number up to which these are all.</param>
+    /// <param name="rows">
+    /// The rows stored after <paramref name="last"/>: at least one, and at most as many as fit in a seal.
+    /// </param>
+    /// <param name="until">The revision number up to which the rows are complete.</param>
     public static EventSeal Seal(
         EventSeal? last,
         IReadOnlyList<EventBatchRow> rows,
@@ -46,7 +48,7 @@ internal static class EventSealChain
     /// <summary>
     /// Returns how many of the oldest seals expire: those beyond 100,000 newer events, and those older than 14 days.
     /// </summary>
-    /// <param name="seals">All, oldest first.</param>
+    /// <param name="seals">All seals, oldest first.</param>
     public static int CountExpired(IReadOnlyList<EventSeal> seals, DateTimeOffset now, EventSealSigner signer)
     {
         long newer = 0;

@@ -12,7 +12,9 @@ namespace Gantry.Manager.Features.Events;
 /// a seal. A checkpoint beside the key records the newest sealed event, so that removal of the newest events and their
 /// seals is detected.
 /// </summary>
-/// <remarks>It is not the data key, because rotating that one would make all seals worthless.</remarks>
+/// <remarks>
+/// The signing key is separate from the data key, so that seals stay valid when the data key is rotated.
+/// </remarks>
 internal sealed class EventSealSigner
 {
     /// <summary>
@@ -150,8 +152,8 @@ internal sealed class EventSealSigner
 /// <param name="At">Time of the newest sealed event.</param>
 internal sealed record EventSealCheckpoint(long Revision, DateTimeOffset At)
 {
-    /// <returns>Null for null.</returns>
-    /// <exception cref="FormatException">Not what <see cref="ToString"/> returns.</exception>
+    /// <returns>Null if the text is null.</returns>
+    /// <exception cref="FormatException">The text is not in the format that <see cref="ToString"/> returns.</exception>
     public static EventSealCheckpoint? Parse(string? text)
     {
         if (text is null)

@@ -16,7 +16,7 @@ internal sealed class EventSealer(StateStore store, EventSealSigner signer, Time
     /// </summary>
     private static readonly TimeSpan SealInterval = TimeSpan.FromSeconds(5);
 
-    /// <summary>How late old events are removed when nothing else happens.</summary>
+    /// <summary>The longest delay before old events are removed in an idle cluster.</summary>
     private static readonly TimeSpan MaxInterval = TimeSpan.FromMinutes(10);
 
     private readonly TimeProvider _time = time;
@@ -94,7 +94,7 @@ internal sealed class EventSealer(StateStore store, EventSealSigner signer, Time
     }
 
     /// <param name="removed">The revision number up to which events are removed.</param>
-    /// <returns>The same, afterwards.</returns>
+    /// <returns>The revision number up to which events are removed after this call.</returns>
     private async Task<long> RemoveExpiredAsync(long removed, CancellationToken ct)
     {
         // Seals first: after a crash in between there are events without a seal, which the next run removes, but never

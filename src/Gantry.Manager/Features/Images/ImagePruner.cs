@@ -13,7 +13,7 @@ internal sealed class ImagePruner(ControlApiDependencies api)
     /// <summary>Prunes, and records an event for each node that removed an image.</summary>
     public async Task<ImagePruneResponse> PruneAsync(Actor actor, bool isDryRun, CancellationToken ct)
     {
-        // A client that disconnects must not leave removed images without their event.
+        // Ignore cancellation, so that removals are recorded even if the client disconnects.
         var results = await NodeQueryResults<IReadOnlyList<PrunedImage>>.ReadAsync(
             api,
             id => new WorkerStreamRequest(id, WorkerStreamType.PruneImages) { IsDryRun = isDryRun },

@@ -64,7 +64,7 @@ internal sealed class ImageUploadRelay(ControlApiDependencies api)
             "No node is ready to receive the image. Run 'gantry node ls' to see why."
         );
 
-    // Other nodes find it only then, and a deploy may follow at once.
+    // Other nodes can find the image only after it is listed, and a deploy may follow immediately.
     private async Task WaitUntilListedAsync(NodeId node, string image, string id, CancellationToken ct)
     {
         using var timeoutCts = new CancellationTokenSource(ListingTimeout, api.Time);

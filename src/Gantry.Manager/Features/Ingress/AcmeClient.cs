@@ -102,7 +102,7 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
         await WaitForStatusAsync(address, "valid", ct, isProof: true);
     }
 
-    /// <summary>Waits until an order or authorization has a state.</summary>
+    /// <summary>Waits until an order or authorization reaches the given status.</summary>
     private async Task<JsonNode> WaitForStatusAsync(
         string address,
         string expected,
@@ -148,7 +148,7 @@ internal sealed class AcmeClient(HttpClient http, Uri directory, ECDsa key, Time
         return (ParseJson(text) ?? new JsonObject(), response.Headers.Location?.ToString());
     }
 
-    /// <param name="payload">Null: only reads (POST-as-GET).</param>
+    /// <param name="payload">The request payload, or null for a read (POST-as-GET).</param>
     private async Task<HttpResponseMessage> SendAsync(string address, JsonObject? payload, CancellationToken ct)
     {
         for (var attempt = 1; ; attempt++)

@@ -2,7 +2,9 @@ namespace Gantry.Manager.Features.Ingress;
 
 /// <summary>The ACME server that issues certificates for <c>tls: auto</c>.</summary>
 /// <param name="Email">The contact address for notices from the server; null if there is none.</param>
-/// <param name="Roots">PEM of the CAs that the server's own certificate may have; null: those of this machine.</param>
+/// <param name="Roots">
+/// The CAs trusted to issue the ACME server's own certificate, in PEM format. Null uses this machine's roots.
+/// </param>
 internal sealed record AcmeSettings(Uri Directory, string? Email = null, string? Roots = null)
 {
     public static readonly Uri LetsEncrypt = new("https://acme-v02.api.letsencrypt.org/directory");

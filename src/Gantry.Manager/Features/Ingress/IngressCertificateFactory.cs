@@ -13,7 +13,7 @@ internal static class IngressCertificateFactory
     private static readonly TimeSpan AuthorityLifetime = TimeSpan.FromDays(3650);
     private static readonly TimeSpan Lifetime = TimeSpan.FromDays(90);
 
-    /// <summary>A CA for the cluster's own certificates.</summary>
+    /// <summary>Creates a CA for the cluster's own certificates.</summary>
     public static StoredIngressCertificate CreateAuthority(DataKeyCipher cipher, DateTimeOffset now)
     {
         using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -39,7 +39,7 @@ internal static class IngressCertificateFactory
         );
     }
 
-    /// <summary>A certificate signed by that CA, for the next version of one that may exist.</summary>
+    /// <summary>Creates a certificate signed by the CA, for the next version of one that may exist.</summary>
     public static StoredIngressCertificate Sign(
         StoredIngressCertificate before,
         string host,
@@ -77,23 +77,23 @@ internal static class IngressCertificateFactory
         };
     }
 
-    /// <summary>A request for a certificate with one name.</summary>
+    /// <summary>Creates a request for a certificate with one name.</summary>
     public static CertificateRequest CreateRequest(string host, ECDsa keyPair)
     {
         var names = new SubjectAlternativeNameBuilder();
         names.AddDnsName(host);
 
-        // The name stands in the extension: a common name may have 64 letters at most.
+        // The name goes in the extension, because a common name is limited to 64 characters.
         var request = new CertificateRequest(new X500DistinguishedName(""), keyPair, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(names.Build(critical: true));
         return request;
     }
 
     /// <returns>The next version, with these files.</returns>
-    /// <param name="chain">The certificate first, PEM.</param>
-    /// <param name="key">Unencrypted, PEM.</param>
-    /// <exception cref="CryptographicException">They are not PEM, or do not belong together.</exception>
-    /// <exception cref="ArgumentException">As above.</exception>
+    /// <param name="chain">The chain in PEM format, with the leaf certificate first.</param>
+    /// <param name="key">The unencrypted private key, in PEM format.</param>
+    /// <exception cref="CryptographicException">The chain or key is not valid PEM, or they do not match.</exception>
+    /// <exception cref="ArgumentException">The chain or key is not valid PEM, or they do not match.</exception>
     public static StoredIngressCertificate Read(
         StoredIngressCertificate before,
         string chain,

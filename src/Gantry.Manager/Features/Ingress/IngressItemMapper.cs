@@ -8,7 +8,7 @@ namespace Gantry.Manager.Features.Ingress;
 /// <summary>Converts routes and certificates to their API representation. Pure.</summary>
 internal static class IngressItemMapper
 {
-    /// <summary>Ordered by route.</summary>
+    /// <summary>Lists the routes in sorted order.</summary>
     public static IEnumerable<IngressRouteItem> ListRoutes(Snapshot state) =>
         state
             .Services.Where(s => !s.IsRemoved)
@@ -28,7 +28,7 @@ internal static class IngressItemMapper
             Stack = service.Stack,
         };
 
-    /// <summary>Without the keys of accounts, which are no certificates.</summary>
+    /// <summary>Lists the certificates, excluding account keys.</summary>
     public static IEnumerable<IngressCertificateItem> ListCertificates(Snapshot state) =>
         state.Certificates.Where(c => c.Source != IngressCertificateSource.AcmeAccount).Select(ToItem);
 

@@ -6,7 +6,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Manager.Features.Ingress;
 
-/// <summary>Holds requests from outside to a service, or answers them again. Safe to repeat.</summary>
+/// <summary>Pauses or resumes external requests to a service. Safe to repeat.</summary>
 internal sealed class PauseServiceIngressOperation(StateStore store, TimeProvider time)
 {
     public ValueTask<ObjectChangeOutcome<Service>> RunAsync(

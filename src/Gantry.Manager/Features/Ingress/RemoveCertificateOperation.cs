@@ -27,7 +27,7 @@ internal sealed class RemoveCertificateOperation(StateStore store, TimeProvider 
             );
         tx.Remove(existing);
 
-        // A new CA follows at once, and signs them again.
+        // A new CA is created immediately and signs these certificates again.
         foreach (
             var signed in tx
                 .State.Certificates.Where(c =>

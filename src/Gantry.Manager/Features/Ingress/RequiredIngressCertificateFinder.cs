@@ -4,11 +4,11 @@ using Gantry.Model.Ingress;
 
 namespace Gantry.Manager.Features.Ingress;
 
-/// <summary>Which certificates the routes of a snapshot need. Pure.</summary>
+/// <summary>Finds which certificates the routes of a snapshot need. Pure.</summary>
 internal static class RequiredIngressCertificateFinder
 {
     /// <returns>
-    /// Those that are missing or have a third of their life left, unless an attempt failed a short time ago.
+    /// The certificates that are missing or have a third of their lifetime left, unless an attempt failed recently.
     /// </returns>
     public static IReadOnlyList<RequiredIngressCertificate> FindDue(Snapshot state, DateTimeOffset now) =>
         [

@@ -11,7 +11,7 @@ namespace Gantry.Manager.Features.Jobs;
 /// <summary>Defines the watchable lists for jobs, and the changes that affect them.</summary>
 internal static class JobLists
 {
-    /// <param name="stack">Null: all.</param>
+    /// <param name="stack">The stack to list, or null for all stacks.</param>
     public static WatchableList<JobItem> Create(string? stack, bool isScheduled, TimeProvider time) =>
         new(
             state =>

@@ -20,7 +20,7 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
     ) => store.UpdateAsync(tx => Run(new ChangeContext(tx, actor, time.GetUtcNow(), ids), id, condition), dryRun, ct);
 
     /// <summary>Cancels one run, or all that have not finished.</summary>
-    /// <param name="number">Null: all.</param>
+    /// <param name="number">The run to cancel, or null for all runs.</param>
     public ValueTask<ObjectChangeOutcome<Service>> CancelAsync(
         ServiceId id,
         int? number,

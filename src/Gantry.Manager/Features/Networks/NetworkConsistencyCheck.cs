@@ -78,7 +78,7 @@ internal static class NetworkConsistencyCheck
             .Select(c => c.Address)
             .ToHashSet();
 
-        // Of a node that did not respond, the manager's record is all that is known.
+        // For a node that did not respond, the manager's record is all that is known.
         var silent = reachable.Except(nodes.Select(n => n.Node)).Select(state.FindNode).OfType<Node>();
         running.UnionWith(
             silent

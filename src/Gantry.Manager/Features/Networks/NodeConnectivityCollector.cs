@@ -10,7 +10,7 @@ internal sealed class NodeConnectivityCollector(ControlApiDependencies api)
 {
     private const int MaxResponseBytes = 1 << 24;
 
-    /// <param name="service">Full name; null: all services.</param>
+    /// <param name="service">The service's full name, or null for all services.</param>
     public async Task<ClusterNetworkStatus> ReadAsync(string? service, CancellationToken ct)
     {
         var results = await NodeQueryResults<NodeNetworkStatus>.ReadAsync(

@@ -91,7 +91,7 @@ internal sealed partial class DeniedNodeRequestRecorder(
         }
         catch (StoreUnavailableException)
         {
-            // The log has it.
+            // The denial is already in the log.
         }
     }
 

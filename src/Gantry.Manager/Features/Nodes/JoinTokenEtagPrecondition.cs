@@ -4,11 +4,11 @@ using Gantry.Model.Ids;
 namespace Gantry.Manager.Features.Nodes;
 
 /// <summary>Precondition on the version of a join token that the caller last read: <c>If-Match</c>.</summary>
-/// <param name="Seen">Null when none was given.</param>
+/// <param name="Seen">The ETag that the client sent, or null if it sent none.</param>
 internal readonly record struct JoinTokenEtagPrecondition(ClusterRevision? Seen)
 {
     /// <param name="id">Null when the token is about to be created.</param>
-    /// <returns>How it differs, for display; null when the precondition is met.</returns>
+    /// <returns>A message that describes the mismatch, or null if the precondition is met.</returns>
     public string? Check(Snapshot state, JoinTokenId? id)
     {
         if (Seen is not { } seenRevision)

@@ -6,7 +6,7 @@ using Gantry.Model.Nodes;
 namespace Gantry.Manager.Features.Nodes;
 
 /// <summary>Precondition on the version of a node that the caller last read: <c>If-Match</c> with its ETag.</summary>
-/// <param name="Seen">Null when none was given.</param>
+/// <param name="Seen">The ETag that the client sent, or null if it sent none.</param>
 internal sealed record NodeEtagPrecondition(string? Seen)
 {
     public static readonly NodeEtagPrecondition None = new((string?)null);
@@ -28,7 +28,7 @@ internal sealed record NodeEtagPrecondition(string? Seen)
         )[..TagLength];
     }
 
-    /// <returns>How it differs, for display; null when the precondition is met.</returns>
+    /// <returns>A message that describes the mismatch, or null if the precondition is met.</returns>
     public string? Check(Node node) =>
         Seen is null || Seen == GetETag(node)
             ? null

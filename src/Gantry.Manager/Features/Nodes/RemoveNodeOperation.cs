@@ -14,7 +14,7 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
 {
     private const int MaxVolumesShown = 5;
 
-    /// <param name="force">Remove it even if something would be lost.</param>
+    /// <param name="force">Removes the node even if something would be lost.</param>
     /// <param name="dryRun">Only returns the node that would be removed.</param>
     public ValueTask<ObjectChangeOutcome<Node>> RunAsync(
         NodeId id,

@@ -7,11 +7,11 @@ namespace Gantry.Manager.Features.Registries;
 /// Precondition on the version of a registry login that the caller last read: <c>If-Match</c> and <c>If-None-Match:
 /// *</c>.
 /// </summary>
-/// <param name="Seen">Null when none was given.</param>
+/// <param name="Seen">The ETag that the client sent, or null if it sent none.</param>
 /// <param name="MustBeNew">The registry must not have a login yet.</param>
 internal sealed record RegistryLoginEtagPrecondition(ClusterRevision? Seen, bool MustBeNew)
 {
-    /// <returns>How it differs, for display; null when the precondition is met.</returns>
+    /// <returns>A message that describes the mismatch, or null if the precondition is met.</returns>
     public string? Check(Snapshot state, string host)
     {
         var current = state.GetModifiedRevision(StoredObjectKey.FromName<StoredRegistryLogin>(host));

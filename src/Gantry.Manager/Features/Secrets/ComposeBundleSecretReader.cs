@@ -70,7 +70,7 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher)
         }
     }
 
-    /// <returns>User-facing text; null when the value is small enough.</returns>
+    /// <returns>An error message; null when the value is small enough.</returns>
     public static string? ValidateSize(SecretKind kind, string name, byte[] value) =>
         (kind == SecretKind.Config ? MaxConfigBytes : MaxSecretBytes) is var limit && value.Length > limit
             ? $"The {SecretKindNames.Format(kind)} {name} has {value.Length} bytes; the limit is {limit}. Put large files into an image or a volume."

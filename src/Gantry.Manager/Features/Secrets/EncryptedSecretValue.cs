@@ -2,7 +2,7 @@ using Gantry.Model.Secrets;
 
 namespace Gantry.Manager.Features.Secrets;
 
-/// <summary>A value for a secret or config that a deploy brings along, encrypted.</summary>
+/// <summary>An encrypted secret or config value that is sent with a deploy.</summary>
 internal sealed record EncryptedSecretValue(SecretKind Kind, string Name, byte[] Sealed, string Fingerprint)
 {
     public IReadOnlyDictionary<string, string>? Labels { get; init; }

@@ -17,7 +17,9 @@ internal sealed class RollBackSecretOperation(
     TimeProvider time
 )
 {
-    /// <param name="version">Null: the last version with another value than the current one.</param>
+    /// <param name="version">
+    /// The version to restore. Null selects the latest version whose value differs from the current one.
+    /// </param>
     /// <param name="dryRun">Only returns the version that would be stored.</param>
     public ValueTask<ObjectChangeOutcome<StoredSecretVersion>> RunAsync(
         SecretKind kind,

@@ -71,7 +71,7 @@ internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher cip
     /// <returns>True when there is more to do.</returns>
     private bool Renew(Transaction tx)
     {
-        // What no key can decrypt is reported by the health check, and must not keep the old keys in use.
+        // Values that no key can decrypt are reported by the health check, and must not keep the old keys in use.
         foreach (
             var stored in tx.Base.EncryptedObjects.Where(o =>
                 !cipher.IsCurrent(o.Ciphertext) && cipher.CanOpen(o.Ciphertext)

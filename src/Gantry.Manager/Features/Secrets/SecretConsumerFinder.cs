@@ -7,7 +7,7 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Features.Secrets;
 
-/// <summary>Which services and tasks use a secret or config. Pure.</summary>
+/// <summary>Finds which services and tasks use a secret or config. Pure.</summary>
 internal static class SecretConsumerFinder
 {
     public static IEnumerable<Service> FindServices(Snapshot state, SecretKind kind, string name) =>
@@ -16,7 +16,7 @@ internal static class SecretConsumerFinder
             .OrderBy(s => s.FullName, StringComparer.Ordinal);
 
     /// <returns>
-    /// The services that use it or still have a task with it; for each task that has not ended, its version.
+    /// The services that use the secret or still have a task with it; for each task that has not ended, its version.
     /// </returns>
     public static IEnumerable<(Service Service, ServiceTask? Task, int Version)> FindUses(
         Snapshot state,

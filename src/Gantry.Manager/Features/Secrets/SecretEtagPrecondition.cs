@@ -7,12 +7,12 @@ namespace Gantry.Manager.Features.Secrets;
 /// Precondition on the newest version of a secret or config: <c>If-Match</c> with its number, and
 /// <c>If-None-Match: *</c>.
 /// </summary>
-/// <param name="Seen">Null when none was given.</param>
-/// <param name="MustBeNew">It must not exist yet.</param>
+/// <param name="Seen">The ETag that the client sent, or null if it sent none.</param>
+/// <param name="MustBeNew">The secret or config must not exist yet.</param>
 internal sealed record SecretEtagPrecondition(string? Seen, bool MustBeNew)
 {
-    /// <param name="newest">Null when it does not exist.</param>
-    /// <returns>How it differs, for display; null when the precondition is met.</returns>
+    /// <param name="newest">The newest version, or null if there is none.</param>
+    /// <returns>A message that describes the mismatch, or null if the precondition is met.</returns>
     public string? Check(SecretKind kind, string name, StoredSecretVersion? newest)
     {
         if (MustBeNew && newest is not null)

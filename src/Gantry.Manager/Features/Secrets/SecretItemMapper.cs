@@ -12,7 +12,7 @@ namespace Gantry.Manager.Features.Secrets;
 /// <summary>Converts the versions of secrets and configs, and their uses, to their API representation. Pure.</summary>
 internal static class SecretItemMapper
 {
-    /// <returns>Newest first.</returns>
+    /// <returns>The versions, newest first.</returns>
     public static IEnumerable<SecretVersionItem> ListVersions(Snapshot state, SecretKind kind, string name)
     {
         var users = SecretConsumerFinder.FindUses(state, kind, name).ToLookup(u => u.Version, u => u.Service.FullName);

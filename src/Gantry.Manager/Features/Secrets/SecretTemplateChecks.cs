@@ -26,7 +26,7 @@ internal static class SecretTemplateChecks
         {
             foreach (var mount in service.Container.GetGrants(kind).Where(g => g.TemplateLabels is not null))
             {
-                // One that does not exist is reported by SecretVersions.
+                // A missing secret is reported by SecretVersionSelector.
                 var value = pendingValues.FirstOrDefault(d => d.Kind == kind && d.Name == mount.Source)?.Sealed
                     ?? state.FindSecret(kind, mount.Source)?.Sealed;
                 foreach (
@@ -43,7 +43,7 @@ internal static class SecretTemplateChecks
     }
 
     /// <summary>Checks a new value for the services that use it as a template.</summary>
-    /// <returns>User-facing text; null when there is nothing wrong.</returns>
+    /// <returns>An error message; null when there is nothing wrong.</returns>
     public static string? Validate(Snapshot state, DataKeyCipher cipher, EncryptedSecretValue encrypted)
     {
         var problems = SecretConsumerFinder

@@ -78,7 +78,9 @@ internal static class SecretVersionSelector
         }
     }
 
-    /// <summary>Whether a service gets it, or its ingress: a build may use secrets that no container needs.</summary>
+    /// <summary>
+    /// Whether a service or its ingress uses the secret: a build may use secrets that no container needs.
+    /// </summary>
     public static bool IsUsed(StackSpec stack, SecretKind kind, string name) =>
         stack.Services.Any(s =>
             s.Container.GetGrants(kind).Any(g => g.Source == name)
@@ -95,7 +97,7 @@ internal static class SecretVersionSelector
             var newest = context.Tx.State.FindSecret(encrypted.Kind, encrypted.Name);
             if (newest?.Fingerprint == encrypted.Fingerprint)
             {
-                // Labels alone make no new version: nothing needs to be replaced for them.
+                // Changing only labels creates no new version, because no task needs to be replaced.
                 if (
                     encrypted.Labels is not { } labels
                     || labels

@@ -8,10 +8,10 @@ namespace Gantry.Manager.Features.Services;
 /// <summary>
 /// How many tasks a service should have, and how many it has. A slot that several tasks hold counts once.
 /// </summary>
-/// <param name="Wanted">Without completed slots.</param>
-/// <param name="Running">Without lost tasks: another one is to run in their slot.</param>
+/// <param name="Wanted">The desired replica count, excluding completed slots.</param>
+/// <param name="Running">The number of running tasks, excluding lost tasks, which are to be replaced.</param>
 /// <param name="Completed">Slots whose task finished successfully.</param>
-/// <param name="CrashLooping">Tasks that restart again and again.</param>
+/// <param name="CrashLooping">Tasks that restart repeatedly.</param>
 internal readonly record struct ReplicaCounts(int Wanted, int Running, int InService, int Completed, int CrashLooping)
 {
     public static ReplicaCounts FromService(Snapshot state, Service service)

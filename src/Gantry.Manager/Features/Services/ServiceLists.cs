@@ -12,7 +12,7 @@ namespace Gantry.Manager.Features.Services;
 /// <summary>Defines the watchable lists for services, and the changes that affect them.</summary>
 internal static class ServiceLists
 {
-    /// <param name="stack">Null: all.</param>
+    /// <param name="stack">The stack to list, or null for all stacks.</param>
     public static WatchableList<ServiceItem> Create(string? stack) =>
         new(
             state =>

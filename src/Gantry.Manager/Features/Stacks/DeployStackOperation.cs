@@ -470,7 +470,7 @@ internal abstract record ComposeReadOutcome
     private ComposeReadOutcome() { }
 
     /// <param name="Notices">Reported like warnings, but never a reason to refuse.</param>
-    /// <param name="Variables">Those of the bundle and of its env file.</param>
+    /// <param name="Variables">The variables of the bundle and of its env file.</param>
     /// <param name="NamedFiles">The paths of files that the compose files name, other than for secrets.</param>
     public sealed record ParsedCompose(
         StackSpec Stack,
@@ -480,6 +480,6 @@ internal abstract record ComposeReadOutcome
         IReadOnlyCollection<string> NamedFiles
     ) : ComposeReadOutcome;
 
-    /// <param name="Problems">Formatted, with file, line and column.</param>
+    /// <param name="Problems">The formatted problems, with file, line and column.</param>
     public sealed record Invalid(IReadOnlyList<string> Problems) : ComposeReadOutcome;
 }

@@ -9,7 +9,7 @@ using Gantry.Model.Stacks;
 namespace Gantry.Manager.Features.Stacks;
 
 /// <summary>A deploy whose files are parsed and encrypted, ready to be committed.</summary>
-/// <param name="Bundle">Compressed and encrypted: variables may hold secrets.</param>
+/// <param name="Bundle">The bundle, compressed and then encrypted because variables may hold secrets.</param>
 /// <param name="Logins">Logins of the registries that the client knows, encrypted.</param>
 /// <param name="Message">The user's message for the deployment; null when there is none.</param>
 internal sealed record PreparedStackDeployment(
@@ -35,7 +35,7 @@ internal sealed record PreparedStackDeployment(
     /// <summary>Ids of the images that the client built, by service.</summary>
     public IReadOnlyDictionary<string, string> BuiltImages { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 
-    /// <summary>The values of its secrets and configs.</summary>
+    /// <summary>The values of the stack's secrets and configs.</summary>
     public IReadOnlyList<EncryptedSecretValue> Secrets { get; init; } = [];
 
     /// <inheritdoc cref="Bundle.LocalImages"/>

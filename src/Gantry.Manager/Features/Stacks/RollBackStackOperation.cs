@@ -18,7 +18,7 @@ internal sealed class RollBackStackOperation(ControlOperationExecutor executor, 
     /// <param name="revision">
     /// The revision to restore. Null selects the last working revision before the current one.
     /// </param>
-    /// <param name="runsJobs">Run its <c>pre_deploy</c> commands and other one-time jobs again.</param>
+    /// <param name="runsJobs">Runs the revision's <c>pre_deploy</c> commands and other one-time jobs again.</param>
     public async ValueTask<StackChangeReport> RunAsync(
         string name,
         int? revision,
@@ -157,7 +157,7 @@ internal sealed class RollBackStackOperation(ControlOperationExecutor executor, 
             .Where(number => number < stack.Revision && state.FindStackRevision(stack.Name, number.Value) is not null)
             .Max();
 
-    // Ten versions of each are kept, as of revisions, but others may have changed them more often.
+    // Ten versions of each secret are kept, as for revisions, but a secret may have changed more often than the stack.
     private static IEnumerable<string> FindMissingSecrets(Snapshot state, StackSpec spec) =>
         from service in spec.Services
         from kind in new[] { Model.Secrets.SecretKind.Secret, Model.Secrets.SecretKind.Config }

@@ -255,6 +255,6 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
 
 /// <summary>A port that this server listens on itself.</summary>
 /// <param name="Protocol"><c>tcp</c> or <c>udp</c>.</param>
-/// <param name="HostIp">Null is every address.</param>
-/// <param name="Use">User-facing text, for example <c>the control API</c>.</param>
+/// <param name="HostIp">The host address, or null for all addresses.</param>
+/// <param name="Use">What the port is used for, for example <c>the control API</c>.</param>
 internal sealed record ServerListeningPort(int Port, string Protocol, string? HostIp, string Use);

@@ -47,7 +47,7 @@ internal static class StackEngineCompatibilityCheck
         ),
     ];
 
-    // Without it, a container is merely reported as healthy later.
+    // Without this setting, a container is merely reported as healthy later.
     private static readonly VersionNumber SinceStartInterval = VersionNumber.Create(1, 44);
 
     /// <returns>One sentence for each such feature that a service uses.</returns>

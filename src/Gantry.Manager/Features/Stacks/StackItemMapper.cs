@@ -48,7 +48,7 @@ internal static class StackItemMapper
         );
     }
 
-    /// <summary>Newest first.</summary>
+    /// <summary>Lists the revisions, newest first.</summary>
     public static IEnumerable<StackRevisionItem> ListRevisions(Snapshot state, string stack)
     {
         var current = state.FindStack(stack)?.Revision;

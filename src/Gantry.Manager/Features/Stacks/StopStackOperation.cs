@@ -7,7 +7,7 @@ namespace Gantry.Manager.Features.Stacks;
 /// <summary>Stops all tasks of a stack but keeps everything else, or starts them again.</summary>
 internal sealed class StopStackOperation(ControlOperationExecutor executor)
 {
-    /// <param name="stop">False starts it again.</param>
+    /// <param name="stop">True stops the stack; false starts it again.</param>
     public ValueTask<StackChangeReport> RunAsync(
         string name,
         bool stop,

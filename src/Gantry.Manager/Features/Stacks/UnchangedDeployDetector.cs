@@ -6,8 +6,8 @@ using Gantry.Model.Wire;
 namespace Gantry.Manager.Features.Stacks;
 
 /// <summary>
-/// Whether a deploy would change nothing: the files are the same, and nothing has changed since they were deployed.
-/// Pure.
+/// Determines whether a deploy would change nothing: the files are the same, and nothing has changed since they were
+/// deployed. Pure.
 /// </summary>
 internal static class UnchangedDeployDetector
 {

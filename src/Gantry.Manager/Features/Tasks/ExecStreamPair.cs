@@ -12,7 +12,7 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
     private const int MaxMessageBytes = 1 << 20;
     private const int ChunkBytes = 16 << 10;
 
-    /// <summary>Returns when the client has disconnected, or has sent something that is not of the protocol.</summary>
+    /// <summary>Returns when the client has disconnected, or has sent data that violates the protocol.</summary>
     /// <param name="starting">
     /// Awaited before the worker learns of the command. Returns why it must not run, or null.
     /// </param>
@@ -49,7 +49,7 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
         }
         catch (Exception ex) when (ex is WebSocketException or JsonException)
         {
-            // The client disconnected without closing the WebSocket, or is no client of ours.
+            // The client disconnected without closing the WebSocket, or is not a Gantry client.
         }
     }
 

@@ -66,7 +66,7 @@ internal sealed class ExplanationBuilder(ControlApiDependencies api)
                 || (ex is OperationCanceledException && !ct.IsCancellationRequested)
             )
         {
-            // The explanation is useful without them.
+            // The explanation is useful without the log lines.
         }
 
         return explanation with

@@ -4,7 +4,7 @@ using Gantry.Model.Wire;
 namespace Gantry.Manager.Features.Tasks;
 
 /// <summary>How far the output of one task was read, so that a new stream continues there.</summary>
-/// <param name="tail">How many of the last lines to read as long as none was read.</param>
+/// <param name="tail">The number of most recent lines to request until the first line has been read.</param>
 internal sealed class LogPosition(int? tail = null)
 {
     private DateTimeOffset? _newest;
@@ -13,7 +13,9 @@ internal sealed class LogPosition(int? tail = null)
     private int _repeated;
     private string? _problem;
 
-    /// <summary>Timestamp of when its worker last answered; null until it does while the output is followed.</summary>
+    /// <summary>
+    /// Timestamp of when the task's worker last answered; null until it does while the output is followed.
+    /// </summary>
     public long? ReadableAt { get; set; }
 
     /// <summary>

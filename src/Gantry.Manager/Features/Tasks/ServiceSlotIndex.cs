@@ -41,12 +41,12 @@ internal sealed class ServiceSlotIndex
         return slots;
     }
 
-    /// <summary>Whether lists of current tasks contain it.</summary>
+    /// <summary>Whether lists of current tasks contain the task.</summary>
     public bool IsPresent(ServiceTask task) => _present.Contains(task.Id);
 
-    /// <summary>Whether the service still has its slot.</summary>
+    /// <summary>Whether the service still has the task's slot.</summary>
     public bool HasSlot(ServiceTask task) => _slots.Contains(TaskSlotQueries.GetSlot(task));
 
-    /// <summary>All tasks that the slot of this one had.</summary>
+    /// <summary>Returns all tasks that have occupied this task's slot.</summary>
     public IEnumerable<TaskId> GetSlotHistory(ServiceTask task) => _tasks[TaskSlotQueries.GetSlot(task)];
 }

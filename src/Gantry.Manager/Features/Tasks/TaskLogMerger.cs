@@ -24,7 +24,7 @@ internal sealed class TaskLogMerger(
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(10);
 
     /// <summary>
-    /// A worker restarts faster than this, and nothing is missing then: only longer interruptions are reported.
+    /// Only interruptions longer than this are reported. A worker restarts within this time without losing output.
     /// </summary>
     private static readonly TimeSpan WorkerRestartTimeout = TimeSpan.FromSeconds(10);
 
@@ -163,7 +163,7 @@ internal sealed class TaskLogMerger(
         }
     }
 
-    /// <summary>Reads until the stream ends: with the task, or because its worker restarts.</summary>
+    /// <summary>Reads until the stream ends, because the task ends or its worker restarts.</summary>
     /// <returns>Whether there was new output.</returns>
     private async Task<bool> ReadOnAsync(
         ServiceTask task,

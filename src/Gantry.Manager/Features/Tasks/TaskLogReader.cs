@@ -17,8 +17,8 @@ internal sealed class TaskLogReader(StateStore store, WorkerStreamOpener streams
     public static bool HasOutput(ServiceTask task) =>
         task is { NodeId: not null, State: >= TaskState.Starting, Observed.IsContainerGone: false };
 
-    /// <exception cref="WorkerConnectionException">Its worker cannot be reached.</exception>
-    /// <exception cref="IOException">The connection to its worker was interrupted within a line.</exception>
+    /// <exception cref="WorkerConnectionException">The task's worker cannot be reached.</exception>
+    /// <exception cref="IOException">The connection to the task's worker was interrupted within a line.</exception>
     public async IAsyncEnumerable<LogLine> ReadAsync(
         ServiceTask task,
         TaskLogOptions options,

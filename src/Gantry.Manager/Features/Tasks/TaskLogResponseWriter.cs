@@ -78,7 +78,7 @@ internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
         );
     }
 
-    /// <param name="run">Null: of all runs, or of a service that is no job.</param>
+    /// <param name="run">The job run. Null selects all runs, and is also used for services that are not jobs.</param>
     private static List<ServiceTask>? FindTasks(Snapshot state, ServiceId id, int? run) =>
         state.Find(id) is null ? null : [.. state.GetTasks(id).Where(t => run is null || t.Run == run)];
 

@@ -19,7 +19,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
     private static readonly TimeSpan SessionLifetime = TimeSpan.FromDays(7);
     private static readonly TimeSpan LastUsedPrecision = TimeSpan.FromMinutes(5);
 
-    /// <summary>Between the clocks of the signer and this server.</summary>
+    /// <summary>The maximum difference between the clocks of the signer and this server.</summary>
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(5);
 
     private readonly RequestReplayGuard _replayGuard = new(2 * MaxClockSkew);
@@ -31,7 +31,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
     /// </summary>
     public string? FirstUserCode => store.Current.Users.Any() ? null : _firstUserCode;
 
-    /// <returns>Null when the text is not, or no longer, that of a credential.</returns>
+    /// <returns>Null if the text does not match a valid credential.</returns>
     public Caller? Authenticate(EncodedCredential encoded) =>
         store.Current.Find(encoded.Id) is { } credential
         && credential.Kind == encoded.Kind
@@ -39,8 +39,8 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             ? UserAccessResolver.Resolve(store.Current, credential, time.GetUtcNow())
             : null;
 
-    /// <param name="path">With the query, as it was sent.</param>
-    /// <returns>Null when the signature is not that of a valid access key, or was used before.</returns>
+    /// <param name="path">The path and query, exactly as sent.</param>
+    /// <returns>Null when the signature does not match a valid access key, or was used before.</returns>
     public Caller? Authenticate(RequestSignature signature, string method, string path)
     {
         var now = time.GetUtcNow();
@@ -57,7 +57,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
     }
 
     /// <param name="signature">HMAC-SHA-256 of the body with the text of the access key, hexadecimal.</param>
-    /// <returns>Null when the signature is not that of a valid access key.</returns>
+    /// <returns>Null when the signature does not match a valid access key.</returns>
     public Caller? Authenticate(CredentialId key, string signature, ReadOnlySpan<byte> body)
     {
         if (store.Current.Find(key) is not { Kind: CredentialKind.AccessKey } credential)

@@ -15,8 +15,8 @@ internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
     private const int MaxPathLength = 200;
 
     /// <summary>
-    /// Between the first event and the next one. Doubles with each that follows, to about a dozen events for the first
-    /// day.
+    /// The time between the first event and the next. It doubles after each event, which gives about a dozen events on
+    /// the first day.
     /// </summary>
     private static readonly TimeSpan InitialInterval = TimeSpan.FromMinutes(1);
 
@@ -63,7 +63,7 @@ internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
         _ = CountAsync(key);
     }
 
-    /// <summary>Runs until there was no attempt for a whole pause.</summary>
+    /// <summary>Runs until a whole interval passes without an attempt.</summary>
     private async Task CountAsync((string User, string Route) key)
     {
         for (var pause = InitialInterval; ; pause = pause * 2 < MaxInterval ? pause * 2 : MaxInterval)
@@ -109,7 +109,7 @@ internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
         }
         catch (Exception ex) when (ex is StoreUnavailableException or ObjectDisposedException)
         {
-            // The request was refused all the same.
+            // The request is still refused.
         }
     }
 }

@@ -28,7 +28,7 @@ internal sealed class RequestAuthenticator(
             : AuthenticateNode(http);
     }
 
-    /// <returns>Null when the token or cookie is not, or no longer, valid.</returns>
+    /// <returns>Null if the token or cookie is invalid or has expired.</returns>
     public Caller? AuthenticateUser(HttpContext http)
     {
         var header = http.Request.Headers.Authorization.ToString();

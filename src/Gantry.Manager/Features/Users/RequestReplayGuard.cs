@@ -8,7 +8,7 @@ internal sealed class RequestReplayGuard(TimeSpan window)
     private readonly HashSet<string> _seen = new(StringComparer.Ordinal);
     private readonly Queue<(string Nonce, DateTimeOffset At)> _order = new();
 
-    /// <returns>False if it was used before.</returns>
+    /// <returns>False if the signature was used before.</returns>
     public bool Add(string nonce, DateTimeOffset now)
     {
         lock (_lock)

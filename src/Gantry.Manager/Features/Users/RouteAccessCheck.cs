@@ -11,7 +11,7 @@ namespace Gantry.Manager.Features.Users;
 
 /// <summary>Decides whether a request may reach its route. No other code does.</summary>
 /// <param name="onRejected">
-/// Called with the node that tried to access something of another: first the kind of object, then the object itself.
+/// Called with the node that tried to access another node's object: first the kind of object, then the object itself.
 /// </param>
 internal sealed class RouteAccessCheck(
     Func<HttpContext, Caller?> authenticate,
@@ -21,7 +21,7 @@ internal sealed class RouteAccessCheck(
     Action<NodeId, string, string> onRejected
 )
 {
-    /// <summary>How soon an open stream ends after its user lost the right to it.</summary>
+    /// <summary>How soon an open stream ends after its user loses access.</summary>
     private static readonly TimeSpan RecheckInterval = TimeSpan.FromSeconds(2);
 
     /// <summary>Logins and join requests are short, and anybody can send them.</summary>
@@ -188,7 +188,7 @@ internal sealed class RouteAccessCheck(
     /// Finds the stack that a request refers to. The object name in the path is replaced by its ID, so that the handler
     /// cannot resolve the name to a different object later.
     /// </summary>
-    /// <returns>Null if it is about more than one stack.</returns>
+    /// <returns>Null if the request concerns more than one stack.</returns>
     /// <exception cref="ApiProblemException">There is nothing of that name that the caller may see.</exception>
     private string? FindStack(HttpContext http, RouteMetadata metadata, Caller caller)
     {

@@ -12,9 +12,9 @@ namespace Gantry.Manager.Features.Volumes;
 internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener streams, TimeProvider time)
 {
     /// <param name="dryRun">Only checks whether services use the volume.</param>
-    /// <returns>The names of the nodes from which it was, or would be, removed.</returns>
+    /// <returns>The names of the nodes from which the volume was, or would be, removed.</returns>
     /// <exception cref="WorkerConnectionException">
-    /// A node cannot be reached. The volume is gone from those before it.
+    /// A node cannot be reached. The volume has already been removed from the preceding nodes.
     /// </exception>
     public async Task<ObjectChangeOutcome<IReadOnlyList<string>>> RunAsync(
         string volume,

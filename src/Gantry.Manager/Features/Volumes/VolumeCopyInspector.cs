@@ -22,8 +22,8 @@ internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener s
     private static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(20);
 
     /// <summary>
-    /// Returns when the store knows which ready nodes have these volumes. Of nodes that do not answer, the last report
-    /// counts.
+    /// Returns when the store knows which ready nodes have these volumes. For nodes that do not respond, the last
+    /// report is used.
     /// </summary>
     /// <param name="names">Names or name templates.</param>
     public Task RefreshAsync(IReadOnlyList<string> names, CancellationToken ct) =>

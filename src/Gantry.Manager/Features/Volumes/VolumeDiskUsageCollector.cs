@@ -5,10 +5,10 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Volumes;
 
-/// <summary>Asks all nodes for the use of their volumes.</summary>
+/// <summary>Asks all nodes for the disk usage of their volumes.</summary>
 internal sealed class VolumeDiskUsageCollector(ControlApiDependencies api)
 {
-    // A hundred bytes each: enough for ten thousand volumes.
+    // A hundred bytes per volume: enough for ten thousand volumes.
     private const int MaxResponseBytes = 1 << 20;
 
     public async Task<VolumeDiskUsageResponse> ReadAsync(bool isMeasured, CancellationToken ct)

@@ -16,7 +16,7 @@ namespace Gantry.Manager.Features.Volumes;
 internal static class VolumeHomeOperations
 {
     /// <summary>Queues a move, which <c>VolumeMoveLoop</c> carries out. Safe to repeat.</summary>
-    /// <param name="from">Null: the only home.</param>
+    /// <param name="from">The source node, or null for the volume's only home.</param>
     public static string? Move(ChangeContext context, string name, Node? from, Node to)
     {
         var state = context.Tx.State;
@@ -83,7 +83,7 @@ internal static class VolumeHomeOperations
     }
 
     /// <summary>Gives up data that is lost or in doubt, so that tasks start with an empty volume.</summary>
-    /// <param name="node">Null: all homes that are lost.</param>
+    /// <param name="node">The home node to reset, or null for all lost homes.</param>
     public static string? Reset(ChangeContext context, string name, Node? node)
     {
         var state = context.Tx.State;

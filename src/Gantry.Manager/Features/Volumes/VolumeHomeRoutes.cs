@@ -124,7 +124,7 @@ internal sealed class VolumeHomeRoutes(
             )
         );
 
-        // Clients follow the restart in the list of tasks, and must not find it unchanged.
+        // Clients follow the restart in the task list, so the list must already show it.
         await volumeCopies.WaitForStopRequestsAsync(name, request.Aborted);
         return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(item, ApiJsonContext.Default.VolumeItem));
     }

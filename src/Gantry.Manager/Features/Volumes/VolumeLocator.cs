@@ -12,7 +12,9 @@ namespace Gantry.Manager.Features.Volumes;
 /// </summary>
 internal static class VolumeLocator
 {
-    /// <summary>The nodes that have a volume of this name, also one that no stack declares, by name.</summary>
+    /// <summary>
+    /// Returns the nodes that have a volume of this name, even if no stack declares it, sorted by name.
+    /// </summary>
     public static IReadOnlyList<Node> FindHolders(Snapshot state, string volume)
     {
         var known = state.FindVolume(volume)?.Nodes ?? [];
@@ -92,7 +94,7 @@ internal static class VolumeLocator
         return (isElsewhere ? volume.MarkStale(node.Id) : volume).GetNodeSpec(node.Id);
     }
 
-    /// <param name="node">Null: on any node.</param>
+    /// <param name="node">The node to check, or null for all nodes.</param>
     private static List<Service> FindUsers(Snapshot state, string volume, Node? node) =>
         [
             .. from service in state.Services

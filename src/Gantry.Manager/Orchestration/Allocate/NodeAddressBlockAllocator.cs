@@ -51,8 +51,8 @@ internal static class NodeAddressBlockAllocator
     }
 
     /// <returns>
-    /// The network with IPv6 addresses for the tasks of these nodes, as far as there are any; the same object if it had
-    /// them.
+    /// The network with IPv6 addresses for the tasks of these nodes, as far as addresses are available; the same object
+    /// if it had them.
     /// </returns>
     public static Network AssignIpv6(Snapshot state, Network network, IEnumerable<NodeId> nodes)
     {

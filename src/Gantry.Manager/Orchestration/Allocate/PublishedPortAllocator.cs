@@ -18,7 +18,7 @@ internal static class PublishedPortAllocator
     /// hash of the service and its port, so that a service gets the same port in every cluster where it is free.
     /// </summary>
     /// <param name="service">The service's full name.</param>
-    /// <param name="port">Its published port is 0.</param>
+    /// <param name="port">A port whose published port is 0.</param>
     /// <param name="taken">Every published port in the cluster, including chosen ones and ports of mode host.</param>
     public static PortAllocation Choose(string service, PublishedPort port, IReadOnlyList<PortClaim> taken)
     {
@@ -97,7 +97,7 @@ internal abstract record PortAllocation
 
     internal sealed record AllocatedPort(int Published) : PortAllocation;
 
-    /// <param name="Reason">User-facing text.</param>
+    /// <param name="Reason">The error message.</param>
     internal sealed record Exhausted(string Reason) : PortAllocation;
 }
 

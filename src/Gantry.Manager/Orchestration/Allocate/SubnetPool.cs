@@ -54,11 +54,15 @@ internal sealed class SubnetPool
     }
 
     /// <summary>
-    /// Without the last part, if there are four or more: <see cref="NodeSubnetCalculator.GetVirtualRange"/>.
+    /// The maximum number of nodes: one per part of the pool. With four or more parts, the last is reserved; see
+    /// <see cref="NodeSubnetCalculator.GetVirtualRange"/>.
     /// </summary>
     public int MostNodes => Parts >= 4 ? Parts - 1 : Parts;
 
-    /// <summary>One less than would fit: the last is the node's own, for its address in the mesh.</summary>
+    /// <summary>
+    /// The number of subnets per node. This is one less than would fit: the last is the node's own, for its address in
+    /// the mesh.
+    /// </summary>
     public int SubnetsPerNode => (1 << (_networkPrefix - _nodePrefix)) - 1;
 
     /// <param name="nodeIndex"><c>Node.Index</c>.</param>
@@ -118,7 +122,7 @@ internal sealed class SubnetPool
         && range.Last <= part.Last;
 
     /// <summary>Whether a subnet that a file asks for may be used on a node.</summary>
-    /// <returns>Why not, for display; null when it may.</returns>
+    /// <returns>The reason for refusal, or null if the subnet is allowed.</returns>
     public string? ValidateSubnet(string subnet, IReadOnlyList<string> taken)
     {
         if (!Ipv4Range.TryParseExact(subnet, out var range))
@@ -133,7 +137,7 @@ internal sealed class SubnetPool
     }
 
     /// <summary>Whether a range can be used as the cluster's address pool.</summary>
-    /// <returns>Why not, for display; null when it can.</returns>
+    /// <returns>The reason for refusal, or null if the pool is usable.</returns>
     public static string? ValidatePool(string pool, IEnumerable<Node> nodes)
     {
         if (!Ipv4Range.TryParseExact(pool, out var range))
@@ -175,16 +179,18 @@ internal abstract record SubnetAllocation
 {
     private SubnetAllocation() { }
 
-    /// <param name="Subnet">CIDR, as <c>Network.Subnets</c> stores it.</param>
+    /// <param name="Subnet">The subnet in CIDR notation, as <c>Network.Subnets</c> stores it.</param>
     internal sealed record AllocatedSubnet(string Subnet) : SubnetAllocation;
 
-    /// <param name="Reason">User-facing text: what is full and what to do.</param>
+    /// <param name="Reason">A message that says what is full and what to do.</param>
     internal sealed record Exhausted(string Reason) : SubnetAllocation;
 }
 
 /// <summary>How much of a node's range is allocated.</summary>
 /// <param name="Range">The node's part of the pool, CIDR.</param>
-/// <param name="Blocked">Overlapped by foreign ranges, and therefore never allocated.</param>
+/// <param name="Blocked">
+/// The number of subnets that are overlapped by foreign ranges, and therefore never allocated.
+/// </param>
 internal sealed record NodeAddressRangeUtilization(string Range, int Used, int Blocked, int Total)
 {
     public int Free => Total - Used - Blocked;

@@ -38,7 +38,7 @@ internal sealed class MeshNodes
                     .ToDictionary(n => n.Name, n => (n, GetSubnets(n, before)), StringComparer.Ordinal);
     }
 
-    /// <summary>The same object as before if unchanged.</summary>
+    /// <summary>The mesh. It is the same object as before if unchanged.</summary>
     public AssignedMesh Mesh { get; }
 
     /// <param name="before">The result for an earlier snapshot: unchanged parts are reused.</param>

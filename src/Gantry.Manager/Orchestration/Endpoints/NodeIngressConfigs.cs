@@ -37,8 +37,8 @@ internal sealed class NodeIngressConfigs
     }
 
     /// <summary>
-    /// The same object as long as no node's ingress has anything new to answer. Nodes report their load every few
-    /// seconds.
+    /// A change token that stays the same object until any node's ingress configuration changes. Nodes report their
+    /// load every few seconds.
     /// </summary>
     public object Mark { get; }
 

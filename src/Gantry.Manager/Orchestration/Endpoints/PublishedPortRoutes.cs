@@ -27,7 +27,7 @@ internal sealed class PublishedPortRoutes
         Mark = isSame ? before!.Mark : new object();
     }
 
-    /// <summary>The same object as long as no node's routes have changed.</summary>
+    /// <summary>A change token that stays the same object until any node's routes change.</summary>
     public object Mark { get; }
 
     /// <param name="before">The result for an earlier snapshot: unchanged parts are reused.</param>

@@ -104,7 +104,7 @@ internal sealed class ServiceEndpoints
 }
 
 /// <summary>The address of one container that serves a service.</summary>
-/// <param name="IsShared">Other nodes can reach it.</param>
+/// <param name="IsShared">Whether other nodes can reach the endpoint.</param>
 internal sealed record ServiceEndpoint(NodeId Node, string Address, bool IsShared)
 {
     /// <summary>

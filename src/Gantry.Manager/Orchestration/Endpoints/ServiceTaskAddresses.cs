@@ -31,7 +31,7 @@ internal sealed class ServiceTaskAddresses
     }
 
     /// <param name="publishedNodes">Names of the nodes whose addresses are published.</param>
-    /// <param name="before">Unchanged parts are reused from it.</param>
+    /// <param name="before">The previous result, whose unchanged parts are reused.</param>
     public static ServiceTaskAddresses Build(
         Snapshot state,
         ServiceId service,
@@ -139,11 +139,11 @@ internal sealed class ServiceTaskAddresses
             )
             : "";
 
-    /// <summary>Ordered by slot, or by node for a global service.</summary>
+    /// <summary>Returns the addresses, ordered by slot, or by node for a global service.</summary>
     public IReadOnlyList<ReplicaAddress> GetAddresses(string network) =>
         _networks.GetValueOrDefault((network, AddressKind.Ipv4)) ?? None;
 
-    /// <returns>Null if they have none.</returns>
+    /// <returns>Null if there are no IPv6 addresses.</returns>
     public IReadOnlyList<ReplicaAddress>? GetIpv6Addresses(string network) =>
         _networks.GetValueOrDefault((network, AddressKind.Ipv6));
 

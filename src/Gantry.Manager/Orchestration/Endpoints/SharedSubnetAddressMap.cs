@@ -74,7 +74,9 @@ internal sealed class SharedSubnetAddressMap
     public static SharedSubnetAddressMap Build(Snapshot state, SharedSubnetAddressMap? before = null) =>
         new(state, before);
 
-    /// <returns>CIDR; no two nodes have the same addresses. The same object as before if unchanged.</returns>
+    /// <returns>
+    /// The ranges in CIDR notation; no two nodes have the same addresses. The same object as before if unchanged.
+    /// </returns>
     public IReadOnlyList<string> GetRanges(NodeId node) => _nodes.GetValueOrDefault((node, false)) ?? None;
 
     /// <inheritdoc cref="GetRanges"/>

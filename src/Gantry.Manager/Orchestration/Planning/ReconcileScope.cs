@@ -74,7 +74,7 @@ internal sealed record ReconcileScope(
                     stacks.Add(deployment.Latest.Stack);
                     break;
                 case ObjectChange.Of<Volume> volume:
-                    // Any service may share it.
+                    // Any service may share the volume.
                     isEverything |= !IsProgressOfMove(volume);
                     break;
                 case ObjectChange.Of<Node> { Old: { } before, New: { } after } when HasStayed(before, after):

@@ -11,7 +11,8 @@ namespace Gantry.Manager.Orchestration.Planning;
 internal static class StackChangePlanner
 {
     /// <param name="limits">
-    /// Those of the store: rounds end where the real ones would, but for services that need many of them.
+    /// The store's commit limits, so that planned rounds end where real ones would, except for services that need many
+    /// rounds.
     /// </param>
     /// <param name="change">Makes the change and returns the name of the stack to show; null when it refuses.</param>
     public static StackChangePlan? Plan(

@@ -38,7 +38,7 @@ internal sealed class VolumeMovePlan
     /// <summary>The volume and all volumes that a task mounts together with it, sorted by name.</summary>
     public List<Volume> Volumes { get; }
 
-    /// <summary>The slots that mount them on the source.</summary>
+    /// <summary>The slots that mount the volumes on the source node.</summary>
     public List<VolumeUse> Uses { get; } = [];
 
     /// <returns>Why the volumes cannot move to any node, in one or two sentences; null if they can.</returns>
@@ -51,7 +51,7 @@ internal sealed class VolumeMovePlan
         return Volumes.Select(FindProblem).FirstOrDefault(problem => problem is not null);
     }
 
-    /// <returns>Why this node cannot take them, in one or two sentences; null if it can.</returns>
+    /// <returns>Why this node cannot take the volumes, in one or two sentences; null if it can.</returns>
     public string? FindProblem(Node target)
     {
         if (Volumes.Find(v => v.FindHome(target.Id) is not null) is { } present)
@@ -71,9 +71,7 @@ internal sealed class VolumeMovePlan
             .FirstOrDefault();
     }
 
-    /// <returns>
-    /// Of the nodes that can take them, the one with the most free disk space; null if there is none.
-    /// </returns>
+    /// <returns>The eligible node with the most free disk space, or null if there is none.</returns>
     public Node? FindBestTarget() =>
         _state
             .Nodes.Where(node => FindProblem(node) is null)

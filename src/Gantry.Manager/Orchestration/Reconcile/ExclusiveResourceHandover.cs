@@ -63,7 +63,9 @@ internal static class ExclusiveResourceHandover
     public static bool IsHeldBy(Snapshot state, Service service, ServiceTask outdated) =>
         FindSpec(state, outdated) is { } held && IsHeldBy(state, service, held);
 
-    /// <summary>As above, for any task with these containers.</summary>
+    /// <summary>
+    /// Whether a task with these containers holds a resource that the newest file gives to another service or network.
+    /// </summary>
     public static bool IsHeldBy(Snapshot state, Service service, ContainerSpec held) =>
         state
             .GetServices(service.Stack)
@@ -80,7 +82,7 @@ internal static class ExclusiveResourceHandover
     /// <summary>
     /// Describes the resources that a change transfers from a service's running tasks to another service or network.
     /// </summary>
-    /// <returns>User-facing text, for example <c>port 8080/tcp moves from a to b</c>.</returns>
+    /// <returns>Descriptions of the handovers, for example <c>port 8080/tcp moves from a to b</c>.</returns>
     public static IEnumerable<string> DescribeHandovers(Snapshot before, Service old, Snapshot after)
     {
         var running = before.GetTasks(old.Id).Where(t => t is { HoldsResources: true, IsLost: false }).ToList();
@@ -128,7 +130,7 @@ internal static class ExclusiveResourceHandover
     private static ContainerSpec? FindSpec(Snapshot state, ServiceTask task) =>
         state.FindRevision(task.ServiceId, task.Revision)?.Container;
 
-    /// <returns>What both cannot have at the same time, for display.</returns>
+    /// <returns>A description of the resource that the two services cannot hold at the same time.</returns>
     private static string? FindConflict(Snapshot state, ContainerSpec? held, ContainerSpec desired)
     {
         if (held is null)

@@ -8,7 +8,7 @@ internal sealed class ReconcileSchedule
     private readonly Dictionary<ServiceId, DateTimeOffset> _services = [];
     private readonly Dictionary<string, DateTimeOffset> _stacks = new(StringComparer.Ordinal);
 
-    /// <summary>When the next entry is due. Null: none.</summary>
+    /// <summary>When the next entry is due, or null if there is none.</summary>
     public DateTimeOffset? Next { get; private set; }
 
     public void Schedule(ServiceId service, DateTimeOffset due) => Add(_services, service, due);

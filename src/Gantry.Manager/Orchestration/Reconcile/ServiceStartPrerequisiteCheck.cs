@@ -6,8 +6,8 @@ using Gantry.Model.Tasks;
 namespace Gantry.Manager.Orchestration.Reconcile;
 
 /// <summary>
-/// Whether a service has what it needs to start: its ports and addresses, and dependencies that have reached the
-/// required condition. Pure.
+/// Determines whether a service has what it needs to start: its ports and addresses, and dependencies that have reached
+/// the required condition. Pure.
 /// </summary>
 internal static class ServiceStartPrerequisiteCheck
 {

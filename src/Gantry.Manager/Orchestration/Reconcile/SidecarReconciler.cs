@@ -14,7 +14,7 @@ internal static class SidecarReconciler
 
     /// <summary>
     /// The running task of the same slot, or on the same node for global services. Null while there is none, and for a
-    /// service that is no sidecar.
+    /// service that is not a sidecar.
     /// </summary>
     /// <remarks>
     /// Reads the state only for sidecars: a snapshot after each new task made a service with many of them slow to

@@ -6,8 +6,8 @@ using Gantry.Model.Tasks;
 namespace Gantry.Manager.Orchestration.Reconcile;
 
 /// <summary>The tasks of one slot, oldest first.</summary>
-/// <param name="Slot">0 for a global service, where the node is the slot.</param>
-/// <param name="Node">Set for a global service alone.</param>
+/// <param name="Slot">The slot number; 0 for a global service, where the node is the slot.</param>
+/// <param name="Node">The node; set only for a global service.</param>
 internal sealed record SlotTasks(int Slot, NodeId? Node, IReadOnlyList<ServiceTask> Tasks)
 {
     /// <summary>The live task of the service's current revision.</summary>
@@ -96,7 +96,7 @@ internal sealed record SlotTasks(int Slot, NodeId? Node, IReadOnlyList<ServiceTa
             ]),
         };
 
-    /// <param name="tasks">In any order.</param>
+    /// <param name="tasks">The tasks, in any order.</param>
     public static SlotTasks OrderByAge(int slot, NodeId? node, List<ServiceTask> tasks) =>
         new(slot, node, OrderByAge(tasks));
 

@@ -6,9 +6,9 @@ using Gantry.Model.Tasks;
 namespace Gantry.Manager.Orchestration.Reconcile;
 
 /// <summary>
-/// Whether a replacement on another node goes into service before the old task is stopped. Safe if the service runs
-/// several tasks anyway, or the file allows it (<c>update_config.order: start-first</c>): a single task may be single
-/// for a reason.
+/// Determines whether a replacement on another node goes into service before the old task is stopped. Safe if the
+/// service runs several tasks anyway, or the file allows it (<c>update_config.order: start-first</c>): a single task
+/// may be single for a reason.
 /// </summary>
 internal static class StartFirstPolicy
 {
@@ -20,7 +20,7 @@ internal static class StartFirstPolicy
 
     /// <summary>
     /// Whether an update starts the new task of a slot beside the old one. A host port, a fixed address, or a volume
-    /// that no other replica writes to can only be held by one of them. If the file names no order, neither do they
+    /// that no other replica writes to can only be held by one of them. If the file names no order, they also do not
     /// share other data, a job, or the node of a global service.
     /// </summary>
     public static bool ShouldStartFirst(Service service) =>

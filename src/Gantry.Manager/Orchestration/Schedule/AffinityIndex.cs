@@ -120,7 +120,7 @@ internal sealed class AffinityIndex(Snapshot state, DateTimeOffset now)
 }
 
 /// <summary>Another service whose tasks make a node better or worse for the service that is being placed.</summary>
-/// <param name="Service">Its full name, for example <c>shop_db</c>.</param>
+/// <param name="Service">The service's full name, for example <c>shop_db</c>.</param>
 /// <param name="Present">The nodes that run its tasks, as of before this cycle.</param>
 internal sealed record ResolvedServiceAffinity(
     string Service,

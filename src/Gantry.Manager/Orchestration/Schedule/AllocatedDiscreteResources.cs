@@ -19,8 +19,8 @@ internal sealed class AllocatedDiscreteResources(Node node, IEnumerable<Discrete
     private readonly List<(TaskId Leaving, DiscreteResource Need, long Amount)> _given = [];
 
     /// <summary>
-    /// How many are free for a task that starts after <paramref name="replaced"/> have ended. Null when this node does
-    /// not count them.
+    /// Returns how many units are free for a task that starts after <paramref name="replaced"/> have ended. Null when
+    /// this node does not count them.
     /// </summary>
     public long? CountFree(DiscreteResource required, IReadOnlyList<PlacedTask> replaced)
     {

@@ -12,7 +12,7 @@ internal sealed record DiscreteResource(string Kind, long Count, bool IsGpu = fa
     private const string Gpu = "gpu";
     private const string GpuDriver = "nvidia";
 
-    /// <summary>User-facing text.</summary>
+    /// <summary>The display name.</summary>
     public string Name => IsGpu ? Gpu : $"generic resource {Kind}";
 
     /// <summary>
@@ -40,13 +40,13 @@ internal sealed record DiscreteResource(string Kind, long Count, bool IsGpu = fa
     /// <summary>Formats an amount: <c>2 GPUs</c>.</summary>
     public string FormatAmount(long count) => IsGpu ? $"{count} {(count == 1 ? "GPU" : "GPUs")}" : $"{count} of {Kind}";
 
-    /// <summary>Describes how to make a node provide that many.</summary>
+    /// <summary>Describes how to make a node provide this amount.</summary>
     public string ToAdd(long count) =>
         IsGpu
             ? $"add {FormatAmount(count)} with the NVIDIA driver"
             : $"add {FormatAmount(count)} to node-generic-resources in the Docker configuration";
 
-    /// <returns>Null when this node does not count them.</returns>
+    /// <returns>Null when this node does not count this resource.</returns>
     public long? GetCapacity(ReportedNodeProperties properties) =>
         IsGpu ? properties.Gpus : properties.GenericResources[Kind];
 

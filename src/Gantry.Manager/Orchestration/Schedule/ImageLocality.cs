@@ -4,7 +4,7 @@ using Gantry.Model.Services;
 
 namespace Gantry.Manager.Orchestration.Schedule;
 
-/// <summary>Which nodes have the image of a service, to break ties: the others must get it first. Pure.</summary>
+/// <summary>Finds which nodes have the image of a service, to break ties: the others must get it first. Pure.</summary>
 internal static class ImageLocality
 {
     public static IReadOnlyList<NodeId> FindNodesWithImage(Snapshot state, Service service)

@@ -112,7 +112,7 @@ internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
 internal readonly record struct FreedResources(ResourceAmount Amount, int Tasks, int LiveTasks);
 
 /// <summary>A port of a node that is in use.</summary>
-/// <param name="HostIp">Null is every address.</param>
+/// <param name="HostIp">The host address, or null for all addresses.</param>
 /// <param name="Holder">User-facing text: a task's name, or a description of the foreign process.</param>
 /// <param name="Task">
 /// Null for a port held by a foreign process: it counts as in use until the worker reports otherwise.

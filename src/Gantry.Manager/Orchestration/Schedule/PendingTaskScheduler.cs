@@ -71,7 +71,7 @@ internal sealed class PendingTaskScheduler
     }
 
     /// <summary>Where a waiting task would be placed now, or why every node rejects it. Changes nothing.</summary>
-    /// <returns>Null when its service or revision no longer exists.</returns>
+    /// <returns>Null when the task's service or revision no longer exists.</returns>
     public static PlacementDecision? Explain(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
         if (
@@ -94,7 +94,7 @@ internal sealed class PendingTaskScheduler
     }
 
     /// <summary>Rates every node for a task that is already assigned, as if it were placed again.</summary>
-    /// <returns>Null when its service or revision no longer exists.</returns>
+    /// <returns>Null when the task's service or revision no longer exists.</returns>
     public static NodeRanking? RankNodes(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
         if (
@@ -127,8 +127,8 @@ internal sealed class PendingTaskScheduler
 
     /// <summary>Explains why no node is eligible for a global service.</summary>
     /// <returns>
-    /// User-facing text. Null when it is not global or has a node, or when its own rules exclude every node: then it
-    /// has nothing to run.
+    /// A message that explains why no node is eligible. Null if the service is not global, has a node, or excludes
+    /// every node by its own rules and so has nothing to run.
     /// </returns>
     public static string? DescribeNoEligibleNode(Snapshot state, Service service)
     {

@@ -8,7 +8,9 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// <param name="Service">The service's full name.</param>
 internal sealed record PlacedTask(TaskId Id, string Service, NodeId Node, ComputeResources Reservation)
 {
-    /// <summary>Whether it counts among the service's tasks on the node; false once it was told to stop.</summary>
+    /// <summary>
+    /// Whether the task counts among the service's tasks on the node; false once it was told to stop.
+    /// </summary>
     public bool IsLive { get; init; } = true;
 
     public long DiskBytes { get; init; }
@@ -21,7 +23,7 @@ internal sealed record PlacedTask(TaskId Id, string Service, NodeId Node, Comput
     public string Name { get; init; } = Service;
 
     /// <exception cref="InvalidOperationException">The task has no node yet.</exception>
-    /// <param name="container">Null when its revision no longer exists.</param>
+    /// <param name="container">Null when the task's revision no longer exists.</param>
     public static PlacedTask From(ServiceTask task, ServiceSpec service, ContainerSpec? container) =>
         new(
             task.Id,

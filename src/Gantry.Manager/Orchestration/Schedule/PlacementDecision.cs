@@ -29,18 +29,18 @@ internal abstract record PlacementDecision
 }
 
 /// <summary>The scheduler's decisions for one placement request.</summary>
-/// <param name="Decisions">One per slot, in the request's order.</param>
+/// <param name="Decisions">One decision per slot, in the request's order.</param>
 /// <param name="RoundRobinCursor">
 /// Where the service's next request continues; unchanged unless the strategy is round robin.
 /// </param>
 internal sealed record PlacementResult(IReadOnlyList<PlacementDecision> Decisions, string? RoundRobinCursor);
 
 /// <summary>The smallest change that would let the task fit on some node.</summary>
-/// <param name="Text">For example <c>reserve at most 300 MiB of memory, then it fits on n1</c>.</param>
+/// <param name="Text">The suggestion, for example <c>reserve at most 300 MiB of memory, then it fits on n1</c>.</param>
 internal sealed record SuggestedPlacementFix(NodeId NodeId, string Node, string Text);
 
 /// <summary>How all nodes rate for one slot, whichever of them it is assigned to.</summary>
-/// <param name="Scores">Of nodes that fit, best first.</param>
+/// <param name="Scores">The scores of the nodes that fit, best first.</param>
 /// <param name="Refusals">Every filter that rejects one of the other nodes, sorted by name.</param>
 internal sealed record NodeRanking(
     IReadOnlyList<NodeScore> Scores,

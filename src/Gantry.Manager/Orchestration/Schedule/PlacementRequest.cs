@@ -18,7 +18,7 @@ internal sealed record PlacementRequest(
     /// <summary>The nodes where tasks of the service run or recently failed, before this cycle.</summary>
     public IReadOnlyList<TaskCountOnNode> Present { get; init; } = [];
 
-    /// <summary>0 reserves none.</summary>
+    /// <summary>The disk space to reserve; 0 reserves none.</summary>
     public long DiskBytes { get; init; }
 
     public IReadOnlyList<PublishedPort> HostPorts { get; init; } = [];
@@ -44,7 +44,7 @@ internal sealed record PlacementRequest(
     public IReadOnlyDictionary<NodeId, (string Reason, string Change)> VolumeRefusals { get; init; } =
         ReadOnlyDictionary<NodeId, (string, string)>.Empty;
 
-    /// <summary>The tasks mount a volume that has separate data on each node.</summary>
+    /// <summary>Whether the tasks mount a volume that has separate data on each node.</summary>
     public bool HasVolumePerNode { get; init; }
 
     /// <summary>

@@ -50,7 +50,7 @@ internal sealed class SpreadTree
 
     public IReadOnlyList<string> Properties { get; }
 
-    /// <summary>Total of all levels.</summary>
+    /// <summary>The number of branches on all levels.</summary>
     public int BranchCount { get; }
 
     public int LeafCount => _paths.Count;

@@ -8,7 +8,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// <summary>The tasks of the service being placed that a node runs.</summary>
 /// <param name="Tasks">Live tasks: meant to run, not ended.</param>
 /// <param name="RecentFailures">
-/// Of the revision being placed, in the last 5 minutes. A stalled pull weighs as much as several.
+/// The number of failures of the revision being placed in the last 5 minutes. A stalled pull counts as several.
 /// </param>
 internal sealed record TaskCountOnNode(NodeId Node, int Tasks, int RecentFailures = 0)
 {
@@ -19,7 +19,7 @@ internal sealed record TaskCountOnNode(NodeId Node, int Tasks, int RecentFailure
     /// </summary>
     private static readonly TimeSpan RejectionWindow = TimeSpan.FromMinutes(30);
 
-    /// <summary>Lists every node that has any.</summary>
+    /// <summary>Lists every node that has tasks or recent failures of the service.</summary>
     /// <param name="all">All tasks of the service.</param>
     public static IReadOnlyList<TaskCountOnNode> ListForService(
         Service service,

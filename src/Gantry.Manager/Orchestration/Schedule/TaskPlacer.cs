@@ -89,6 +89,6 @@ internal sealed class TaskPlacer(IReadOnlyList<SchedulerNode> nodes)
 }
 
 /// <summary>The nodes that a global service runs on.</summary>
-/// <param name="Nodes">Sorted by name.</param>
+/// <param name="Nodes">The eligible nodes, sorted by name.</param>
 /// <param name="Refusals">Every filter that rejects one of the other nodes, sorted by name.</param>
 internal sealed record EligibleNodes(IReadOnlyList<NodeId> Nodes, IReadOnlyList<PlacementRejection> Refusals);

@@ -14,6 +14,6 @@ internal static class TieBreaker
 
     public static ulong GetStartPosition(string service, int slot) => StableHash.Compute(service, "", slot);
 
-    /// <summary>Lower is better.</summary>
+    /// <summary>Returns the distance on the ring. Lower is better.</summary>
     public static ulong GetDistance(ulong start, ulong position) => unchecked(position - start);
 }

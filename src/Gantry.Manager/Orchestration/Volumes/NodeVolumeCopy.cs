@@ -7,7 +7,7 @@ namespace Gantry.Manager.Orchestration.Volumes;
 /// <param name="Marker">Null if Gantry has never used this copy.</param>
 internal sealed record NodeVolumeCopy(Node Node, VolumeCopy? Marker)
 {
-    /// <summary>Its node knows of no newer data.</summary>
+    /// <summary>Whether the copy's node knows of no newer data.</summary>
     public bool IsUsable => Marker is null or { State: VolumeCopyState.Current };
 
     public long Generation => Marker?.Generation ?? 0;
@@ -15,7 +15,7 @@ internal sealed record NodeVolumeCopy(Node Node, VolumeCopy? Marker)
     public IReadOnlyList<string> Slots => Marker?.Slots ?? [];
 
     /// <summary>
-    /// Whether it became a home later than the store knows, because the store was restored from a backup.
+    /// Whether the copy became a home later than the store knows, because the store was restored from a backup.
     /// </summary>
     public bool IsNewerThan(Volume volume) => IsUsable && Generation > volume.Generation;
 }

@@ -4,7 +4,7 @@ using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Orchestration.Volumes;
 
-/// <summary>Which tasks of a service write to the same volume or folder. Pure.</summary>
+/// <summary>Determines which tasks of a service write to the same volume or folder. Pure.</summary>
 internal static class StorageSharing
 {
     /// <returns>

@@ -11,8 +11,8 @@ namespace Gantry.Manager.Orchestration.Volumes;
 /// </summary>
 internal static class VolumeHomeDecision
 {
-    /// <param name="uses">The slots that mount it.</param>
-    /// <param name="holders">The live tasks that mount it and have a node, by slot.</param>
+    /// <param name="uses">The slots that mount the volume.</param>
+    /// <param name="holders">The live tasks that mount the volume and have a node, by slot.</param>
     /// <returns>The same object if nothing changes.</returns>
     public static Volume Decide(
         Snapshot state,

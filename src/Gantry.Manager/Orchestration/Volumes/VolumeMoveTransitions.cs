@@ -55,7 +55,7 @@ internal static class VolumeMoveTransitions
     /// <summary>
     /// Ends the move and leaves the home unchanged: tasks that were stopped for it start again there.
     /// </summary>
-    /// <param name="reason">One or more sentences.</param>
+    /// <param name="reason">The reason for the failure, in one or more sentences.</param>
     public static void Fail(Transaction tx, string moveId, string reason, DateTimeOffset now)
     {
         if (FindActive(tx, moveId) is not [{ Move: { } move }, ..] volumes)

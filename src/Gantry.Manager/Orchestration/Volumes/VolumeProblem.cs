@@ -7,7 +7,7 @@ using Gantry.Model.Volumes;
 namespace Gantry.Manager.Orchestration.Volumes;
 
 /// <summary>Why tasks must wait for a volume. Pure.</summary>
-/// <param name="Reason">One sentence.</param>
+/// <param name="Reason">The problem, in one sentence.</param>
 /// <param name="Fix">The action that fixes the problem; null if it resolves itself.</param>
 internal sealed record VolumeProblem(string Reason, string? Fix)
 {

@@ -46,8 +46,8 @@ internal static class VolumeQueries
             ];
 
         /// <summary>
-        /// Whether its data is tied to a node. For an external volume, the nodes report this because the file cannot
-        /// specify it.
+        /// Whether the volume's data is tied to a node. For an external volume, the nodes report this because the file
+        /// cannot specify it.
         /// </summary>
         public bool IsLocal(Volume volume) =>
             volume.Spec.IsLocal

@@ -3,7 +3,7 @@ using Gantry.Model.Services;
 namespace Gantry.Manager.Orchestration.Volumes;
 
 /// <summary>A path at which a service has data in a volume now, and gets other storage with a deploy.</summary>
-/// <param name="Service">Full name, after the deploy.</param>
+/// <param name="Service">The service's full name after the deploy.</param>
 /// <param name="Source">The name or name template of the present volume.</param>
 /// <param name="Volumes">The existing volumes that <paramref name="Source"/> stands for.</param>
 /// <param name="Replacement">The mount at this path after the deploy; null if there is none.</param>

@@ -5,16 +5,16 @@ using Gantry.Model.Volumes;
 namespace Gantry.Manager.Orchestration.Volumes;
 
 /// <summary>One slot of a service, and one volume that it mounts. Pure.</summary>
-/// <param name="Slot">0 for a global service.</param>
+/// <param name="Slot">The slot number; 0 for a global service.</param>
 /// <param name="IsOwn">The volume is named after the slot, so no other slot has it.</param>
 internal sealed record VolumeUse(Service Service, int Slot, Volume Volume, bool IsOwn)
 {
     public bool IsGlobal => Service.FileSpec.Mode.IsGlobal;
 
-    /// <summary>Each slot keeps to a node of its own, instead of all sharing one copy.</summary>
+    /// <summary>Whether each slot keeps to a node of its own, instead of all sharing one copy.</summary>
     public bool IsPerSlot => !IsOwn && SeparatesSlots(Service.Spec);
 
-    /// <summary>The volume has separate data on each node where the service runs.</summary>
+    /// <summary>Whether the volume has separate data on each node where the service runs.</summary>
     public bool IsPerNode => IsGlobal || (!IsOwn && NeedsVolumePerNode(Service.Spec));
 
     /// <summary>How many slots of the service may use one copy.</summary>
@@ -22,7 +22,7 @@ internal sealed record VolumeUse(Service Service, int Slot, Volume Volume, bool 
         IsPerSlot && Service.Spec.Placement.MaxReplicasPerNode is > 0 and var limit ? limit : int.MaxValue;
 
     /// <summary>
-    /// Its entry in <see cref="VolumeHome.Slots"/>. A one-off command uses the copy of its service's first slot.
+    /// The slot's entry in <see cref="VolumeHome.Slots"/>. A one-off command uses the copy of its service's first slot.
     /// </summary>
     public string Key => $"{KeyPrefix}{(IsPerSlot ? Slot : 1)}";
 

@@ -29,7 +29,7 @@ internal sealed class DatabaseFile : IDisposable
 
     public long LogBytes => new FileInfo(LogPath) is { Exists: true } log ? log.Length : 0;
 
-    /// <exception cref="StoreOpenException">Another process has it.</exception>
+    /// <exception cref="StoreOpenException">Another process has locked the file.</exception>
     public static DatabaseFile Acquire(string path)
     {
         if (System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(path)) is { } folder)

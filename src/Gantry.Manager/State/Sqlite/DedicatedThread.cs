@@ -36,10 +36,10 @@ internal sealed class DedicatedThread : IAsyncDisposable
     }
 
     /// <summary>
-    /// For work on this thread: runs the action once, when no more has come for two seconds. Replaces the one given
-    /// before.
+    /// Runs the action once, after this thread has been idle for two seconds. Replaces any earlier action. Call it only
+    /// from this thread.
     /// </summary>
-    /// <param name="action">Must not throw. Null: nothing is run.</param>
+    /// <param name="action">The action, or null to run nothing. It must not throw.</param>
     public void RunWhenIdle(Action? action) => _whenIdle = action;
 
     public async ValueTask DisposeAsync()

@@ -25,7 +25,7 @@ internal static class Schema
         "CREATE TABLE events (revision INTEGER PRIMARY KEY, at INTEGER NOT NULL, count INTEGER NOT NULL, checksum INTEGER NOT NULL, "
         + "value TEXT NOT NULL)";
 
-    /// <summary>In the order in which SQLite lists them.</summary>
+    /// <summary>The tables, in the order in which SQLite lists them.</summary>
     public static readonly IReadOnlyList<string> Tables = [Events, Meta, Objects];
 
     public static void Create(DatabaseConnection database)

@@ -12,7 +12,7 @@ internal sealed class SqliteBackgroundConnection(DatabaseFile file) : IDisposabl
 
     private DatabaseConnection Connection => _database ??= DatabaseConnection.Open(file.Path);
 
-    /// <returns>False when it failed; the rest is written later.</returns>
+    /// <returns>False when the checkpoint failed; the rest is written later.</returns>
     public bool Checkpoint()
     {
         try

@@ -48,7 +48,7 @@ internal sealed class Statement(DatabaseConnection database, sqlite3_stmt handle
 
     public long GetInt64(int column) => raw.sqlite3_column_int64(handle, column);
 
-    /// <summary>Valid until the next step.</summary>
+    /// <summary>Returns the column's bytes, which are valid until the next step.</summary>
     public ReadOnlySpan<byte> GetBytes(int column) => raw.sqlite3_column_blob(handle, column);
 
     public string GetString(int column) => Encoding.UTF8.GetString(GetBytes(column));

@@ -25,7 +25,7 @@ internal readonly struct IdTrie<TLeaf>
 
     public IdTrie<TLeaf> Without(RandomId id, InPlaceEditToken edit) => new(_root?.Without(id, 0, edit));
 
-    /// <summary>Ordered by id. The trie must not be modified under an edit meanwhile.</summary>
+    /// <summary>Enumerates the leaves, ordered by id. The trie must not be modified under an edit meanwhile.</summary>
     public IEnumerable<TLeaf> EnumerateLeaves() => _root is null ? [] : EnumerateLeaves(_root);
 
     private static IEnumerable<TLeaf> EnumerateLeaves(TrieNode root)

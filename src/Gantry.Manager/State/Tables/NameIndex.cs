@@ -26,7 +26,7 @@ internal sealed class NameIndex<TOrder, T>(
     public T? Find(string group, TOrder order) =>
         groups.TryGetValue(group, out var members) ? members.GetValueOrDefault(order) : null;
 
-    /// <param name="getGroup">Null: belongs to no group.</param>
+    /// <param name="getGroup">Returns an object's group, or null if it has none.</param>
     public NameIndex<TOrder, T> With(T? old, T? @new, Func<T, string?> getGroup, Func<T, TOrder> getOrder)
     {
         var changed = groups;

@@ -39,7 +39,7 @@ internal sealed class NodeTasks : TrieLeaf
     public static NodeTasks CreateEmpty(RandomId node, InPlaceEditToken edit) =>
         new(node, edit, new SharedArray(edit, SpareCapacity));
 
-    /// <summary>Ordered by id.</summary>
+    /// <summary>Returns the tasks, ordered by id.</summary>
     public IEnumerable<ServiceTask> GetAll() => _array.Tasks.Take(_count).OrderBy(t => t.Id);
 
     public NodeTasks With(ServiceTask task, InPlaceEditToken edit)
@@ -124,7 +124,8 @@ internal sealed class NodeTasks : TrieLeaf
         public ServiceTask[] Tasks { get; } = new ServiceTask[capacity];
 
         /// <returns>
-        /// False when it is full, or when another version has already appended here, even in a refused transaction.
+        /// False when the list is full, or when another version has already appended here, even in a refused
+        /// transaction.
         /// </returns>
         public bool TryAdd(ServiceTask task, int count)
         {

@@ -10,6 +10,6 @@ internal abstract class ObjectTable
     /// <returns>A null value where there is none.</returns>
     public abstract VersionedValue<object> Read(in StoredObjectKey key);
 
-    /// <param name="value">Null removes.</param>
+    /// <param name="value">The new value, or null to remove the object.</param>
     public abstract ObjectTable With(in StoredObjectKey key, object? value, long modifiedAt, InPlaceEditToken edit);
 }

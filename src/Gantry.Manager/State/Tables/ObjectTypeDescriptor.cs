@@ -6,7 +6,7 @@ using Gantry.Model.Wire;
 namespace Gantry.Manager.State.Tables;
 
 /// <summary>What the store needs to know about one kind of object.</summary>
-/// <param name="name">Used in messages, for example <c>join token</c>.</param>
+/// <param name="name">The name used in messages, for example <c>join token</c>.</param>
 internal abstract class ObjectTypeDescriptor(StoredObjectKind kind, string name)
 {
     public StoredObjectKind Kind => kind;
@@ -56,7 +56,7 @@ internal sealed class ObjectTypeDescriptor<T>(
 ) : ObjectTypeDescriptor(kind, name)
     where T : class
 {
-    /// <summary>Returns the unique claims of an object. Null: only its key is unique.</summary>
+    /// <summary>Returns the unique claims of an object. Null if only its key is unique.</summary>
     public Func<T, IReadOnlyList<ExclusiveResourceClaim>>? Unique { get; init; }
 
     private JsonTypeInfo<T> JsonType => field ??= (JsonTypeInfo<T>)JsonOptions.GetTypeInfo(typeof(T));
@@ -88,9 +88,9 @@ internal sealed class ObjectTypeDescriptor<T>(
 }
 
 /// <summary>A change to one row of a table.</summary>
-/// <param name="Table">Including the change.</param>
-/// <param name="Old">Null when there was none.</param>
-/// <param name="New">Null when removed.</param>
+/// <param name="Table">The table, including the change.</param>
+/// <param name="Old">The previous value, or null if there was none.</param>
+/// <param name="New">The new value, or null if the object was removed.</param>
 internal readonly record struct RowChange<T>(ObjectTable Table, T? Old, T? New, InPlaceEditToken Edit)
     where T : class
 {

@@ -22,7 +22,7 @@ namespace Gantry.Manager.State.Tables;
 /// <summary>All kinds of objects in the store, each with its key, its indexes and its unique claims.</summary>
 internal static class ObjectTypeRegistry
 {
-    /// <summary>In the order of their numbers.</summary>
+    /// <summary>All kinds, in the order of their numbers.</summary>
     public static readonly IReadOnlyList<ObjectTypeDescriptor> All =
     [
         new ObjectTypeDescriptor<ClusterSettings>(
@@ -215,7 +215,7 @@ internal static class ObjectTypeRegistry
     public static IEnumerable<ObjectTypeDescriptor> FindAll<T>() =>
         All.Where(kind => kind.Type.IsAssignableTo(typeof(T)));
 
-    /// <exception cref="StoreOpenException">A newer version wrote it.</exception>
+    /// <exception cref="StoreOpenException">A newer version wrote the record.</exception>
     public static ObjectTypeDescriptor GetDescriptor(StoredObjectKind kind) =>
         (uint)kind < (uint)ByKind.Length && ByKind[(int)kind] is { } entity
             ? entity

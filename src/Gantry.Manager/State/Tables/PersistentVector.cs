@@ -34,7 +34,7 @@ internal readonly struct PersistentVector<T>
         }
     }
 
-    /// <param name="value">Null removes.</param>
+    /// <param name="value">The new value, or null to remove the entry.</param>
     public PersistentVector<T> With(int number, T? value, InPlaceEditToken edit)
     {
         var (root, levelsBelow) = (_root ?? new Branch(edit), _levelsBelow);
@@ -48,7 +48,7 @@ internal readonly struct PersistentVector<T>
         return new PersistentVector<T>(With(root, levelsBelow, number, value, edit), levelsBelow);
     }
 
-    /// <summary>Ordered by number.</summary>
+    /// <summary>Returns the values, ordered by number.</summary>
     public IEnumerable<T> GetAll() => _root is null ? [] : Enumerate(_root, _levelsBelow);
 
     private static bool IsBeyond(int number, int levelsBelow) =>

@@ -16,7 +16,7 @@ internal sealed class ResourceClaimIndex
         _holders = holders;
 
     /// <returns>
-    /// Another object than <paramref name="claimant"/> that holds one of the claims; null when all are free.
+    /// An object other than <paramref name="claimant"/> that holds one of the claims; null when all are free.
     /// </returns>
     public ResourceClaimHolder? FindOther(StoredObjectKey claimant, IReadOnlyList<ExclusiveResourceClaim> claims)
     {

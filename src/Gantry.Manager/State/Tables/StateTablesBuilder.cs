@@ -20,7 +20,7 @@ internal sealed class StateTablesBuilder(StateTables tables)
     }
 
     /// <param name="old">The current value.</param>
-    /// <param name="value">Null removes.</param>
+    /// <param name="value">The new value, or null to remove the entry.</param>
     public void Set(in StoredObjectKey key, object? old, object? value, long modifiedAt)
     {
         if (old is null && value is null)

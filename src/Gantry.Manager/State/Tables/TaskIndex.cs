@@ -55,7 +55,7 @@ internal sealed class TaskIndex
     public int CountReservingTasks(NodeId id) => _nodes.Find(id.Value)?.Holding ?? 0;
 
     /// <param name="old">The indexed state; null when the task is new.</param>
-    /// <param name="task">Null when it was removed.</param>
+    /// <param name="task">The new state, or null if the task was removed.</param>
     public TaskIndex With(ServiceTask? old, ServiceTask? task, InPlaceEditToken edit)
     {
         var index = _owner == edit ? this : new TaskIndex(edit, _services, _nodes, _waiting);

@@ -32,7 +32,7 @@ internal sealed class TaskTable : ObjectTable
         _count = count;
     }
 
-    /// <summary>Ordered by id, as for all kinds of objects.</summary>
+    /// <summary>The rows, ordered by id, as for all kinds of objects.</summary>
     public override IEnumerable<VersionedValue<object>> Rows =>
         GetOrderedRows().Select(r => new VersionedValue<object>(r.Value, r.ModifiedAt));
 

@@ -21,7 +21,7 @@ internal static class TrieCollisionNode
         return position >= 0 ? GetLeaf(bucket, position) : null;
     }
 
-    /// <returns>Null when it is full.</returns>
+    /// <returns>Null when the bucket is full.</returns>
     public static object[]? With(object[] bucket, TrieLeaf leaf)
     {
         var position = FindPosition(bucket, leaf.Id);

@@ -5,7 +5,8 @@ namespace Gantry.Manager.State.Tables;
 
 /// <summary>
 /// One level of an <see cref="IdTrie{TLeaf}"/>: up to 32 branches, of which only those in use take space. A branch is a
-/// leaf if only one id has its prefix, a <see cref="TrieCollisionNode"/> if a few have, and a node if many have.
+/// leaf if only one id has its prefix, a bucket (an array, see <see cref="TrieCollisionNode"/>) if a few share it, and
+/// a child node if many do.
 /// </summary>
 internal sealed class TrieNode(InPlaceEditToken owner, uint used, object[] branches)
 {
@@ -96,7 +97,7 @@ internal sealed class TrieNode(InPlaceEditToken owner, uint used, object[] branc
         return node;
     }
 
-    // Ids are random: their top bits are evenly distributed, and this order of branches is the order of ids.
+    // Ids are random: their top bits are evenly distributed, and branching on them first keeps the ids sorted.
     private static uint GetBit(RandomId id, int level) =>
         level < LevelsInHighBits
             ? 1u << (int)((id.High >> (64 - (BitsPerLevel * (level + 1)))) & 31)

@@ -46,7 +46,7 @@ internal sealed partial class SchemaDescriptionTransformer : IOpenApiSchemaTrans
     private string? FindDescription(string kind, Type type, string member = "") =>
         _summaries.Value.GetValueOrDefault($"{kind}{type.FullName?.Split('[')[0].Replace('+', '.')}{member}");
 
-    // Names in JSON begin with a small letter.
+    // Names in JSON begin with a lowercase letter.
     private static Dictionary<string, string> Read()
     {
         using var packed = new GZipStream(

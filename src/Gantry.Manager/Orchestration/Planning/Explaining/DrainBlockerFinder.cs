@@ -13,7 +13,9 @@ internal static class DrainBlockerFinder
 {
     private const int MaxSlotsShown = 3;
 
-    /// <summary>First the tasks still on the node, then those that left it and cannot be placed; by name.</summary>
+    /// <summary>
+    /// Lists first the tasks still on the node, then those that left it and cannot be placed; by name.
+    /// </summary>
     public static IEnumerable<DrainBlockingTask> Find(Snapshot state, NodeId node)
     {
         var here = state.GetTasksOnNode(node).ToList();

@@ -121,7 +121,9 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
             }
         );
 
-    /// <summary>Every slot has one task in service, of the newest revision, and nothing else is in progress.</summary>
+    /// <summary>
+    /// Whether every slot has one task in service, of the newest revision, and nothing else is in progress.
+    /// </summary>
     private static bool IsWhole(Snapshot state, Service service)
     {
         var live = state.GetTasks(service.Id).Where(t => !t.IsOver).ToList();

@@ -5,8 +5,8 @@ using Gantry.Model.Services;
 namespace Gantry.Manager.Orchestration.Reconcile.Jobs;
 
 /// <summary>
-/// Creates the run of a schedule when it is due. Each run stores the time in the schedule that it belongs to, and later
-/// times alone are due: whatever happens to the server, a time has one run at most.
+/// Creates the run of a schedule when it is due. Each run stores the time in the schedule that it belongs to, and only
+/// later times are due, so each scheduled time has at most one run even if the server fails.
 /// </summary>
 internal static class CronRunReconciler
 {

@@ -5,7 +5,9 @@ using Gantry.Model.Services;
 
 namespace Gantry.Manager.Orchestration.Reconcile.Jobs;
 
-/// <summary>How far a deployment has come with a job: it succeeds once a run of the new revision has. Pure.</summary>
+/// <summary>
+/// Computes a deployment's progress for a job, which succeeds when a run of the new revision succeeds. Pure.
+/// </summary>
 internal static class JobDeploymentProgressCalculator
 {
     public static ServiceDeploymentProgress Calculate(ReconcileContext context, Service service)

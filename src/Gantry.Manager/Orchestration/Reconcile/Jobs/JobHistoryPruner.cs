@@ -49,8 +49,8 @@ internal static class JobHistoryPruner
             ? slot.OrderByDescending(t => t.CreatedAt).ThenByDescending(t => t.RestartCount).Skip(TasksPerSlot)
             : slot;
 
-    // Two more decide what happens next: without the last success a job would run again, and without the last time of
-    // its schedule a run could be started twice.
+    // Two more runs decide what happens next: without the last success a job would run again, and without the last time
+    // of its schedule a run could be started twice.
     private static HashSet<int> GetRetainedRuns(Service service, List<JobRun> runs)
     {
         var max = service.Spec.Cron?.History ?? JobPolicy.DefaultHistory;

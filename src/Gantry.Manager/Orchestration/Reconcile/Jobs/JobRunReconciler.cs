@@ -62,7 +62,7 @@ internal static class JobRunReconciler
             : next;
     }
 
-    /// <returns>Which earlier run it waits for, for display; null when it may start.</returns>
+    /// <returns>A description of the earlier run that blocks this one, or null if this run may start.</returns>
     private static string? DescribeBlockingRun(ReconcileContext context, Service service, JobRun run)
     {
         if (service.Spec.Cron is { Overlap: CronOverlapPolicy.Allow })

@@ -5,7 +5,7 @@ using Gantry.Model.Tasks;
 namespace Gantry.Manager.Orchestration.Reconcile.Jobs;
 
 /// <summary>One slot of a job run, with the outcome of its tasks. Pure.</summary>
-/// <param name="Tasks">Those of this run alone.</param>
+/// <param name="Tasks">The slot's tasks that belong to this run.</param>
 internal sealed record JobSlot(SlotTasks Tasks)
 {
     private ServiceTask? Last => Tasks.Newest;
@@ -14,7 +14,7 @@ internal sealed record JobSlot(SlotTasks Tasks)
 
     public bool HasCompleted => Tasks.Tasks.Any(t => t.HasCompleted);
 
-    /// <summary>Whether it needs another task, and nothing of the earlier ones is left.</summary>
+    /// <summary>Whether the slot needs another task, and nothing of the earlier ones is left.</summary>
     public bool IsVacant => !HasCompleted && Tasks.Tasks.All(t => t.IsOver);
 
     /// <summary>How many of its tasks have failed, including those whose records are gone.</summary>
@@ -43,13 +43,13 @@ internal sealed record JobSlot(SlotTasks Tasks)
         return [.. nodes.Select(node => new JobSlot(SlotTasks.OrderByAge(0, node, [.. byNode[node]])))];
     }
 
-    /// <returns>The task whose failure ends the run; null while the slot may go on.</returns>
+    /// <returns>The task whose failure ends the run; null while the slot may continue.</returns>
     public ServiceTask? FindFinalFailure(RestartPolicy policy)
     {
         if (!IsVacant || Last is not { } last || !HasFailed(last))
             return null;
 
-        // A rejected task never ran, so that the next one is still the first run.
+        // A rejected task never ran, so the next one is still the first run.
         var isOnlyRun = policy.Condition == RestartCondition.None && last.State != TaskState.Rejected;
         return isOnlyRun || last.RestartCount >= (policy.MaxAttempts ?? JobPolicy.DefaultRetries) ? last : null;
     }

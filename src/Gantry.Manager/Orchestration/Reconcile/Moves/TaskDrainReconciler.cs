@@ -111,7 +111,7 @@ internal static class TaskDrainReconciler
     private static ServiceTask? FindSuccessor(SlotTasks slot, ServiceTask task, TasksLeavingNode leaving) =>
         slot.Tasks.FirstOrDefault(t => t.Id != task.Id && t.IsLive && !leaving.Contains(t));
 
-    /// <summary>The replacement is not ready yet, and placing it has not failed.</summary>
+    /// <summary>Whether the replacement is not ready yet, and placing it has not failed.</summary>
     private static bool IsOnItsWay(Service service, ServiceTask successor) =>
         !StartFirstPolicy.IsReady(service, successor)
         && (successor.NodeId is not null || successor.Observed.Message == TaskStatusMessages.NoNodeYet);

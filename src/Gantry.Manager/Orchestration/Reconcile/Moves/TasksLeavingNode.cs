@@ -26,7 +26,9 @@ internal sealed class TasksLeavingNode(ReconcileContext context, Service service
     public bool IsOnDrained(ServiceTask task) =>
         task.NodeId is { } id && _state.Find(id) is { Availability: NodeAvailability.Drain };
 
-    /// <summary>Whether its engine gave it an address that a file has fixed for another service since.</summary>
+    /// <summary>
+    /// Whether the engine gave the task an address that a file has since reserved for another service.
+    /// </summary>
     public bool HasAddressOfAnother(ServiceTask task) =>
         _fixedForOthers.Count > 0 && task.Observed.Addresses.Any(_fixedForOthers.Contains);
 

@@ -188,7 +188,7 @@ internal static class LostTaskReconciler
 /// <summary>
 /// Why the tasks of a service stay assigned to a lost node instead of being replaced elsewhere. Pure.
 /// </summary>
-/// <param name="Why">User-facing text, after "because".</param>
+/// <param name="Why">The reason, worded to follow "because".</param>
 internal sealed record LostTaskRetentionReason(string Why)
 {
     /// <returns>Null when the tasks are replaced.</returns>

@@ -23,7 +23,7 @@ internal abstract record RestartDecision
 
     private RestartDecision() { }
 
-    /// <param name="NotBefore">Null: at once.</param>
+    /// <param name="NotBefore">The earliest restart time, or null to restart immediately.</param>
     /// <param name="RestartCount">The number of consecutive restarts, including this one.</param>
     public sealed record Restart(DateTimeOffset? NotBefore, int RestartCount) : RestartDecision
     {
@@ -38,7 +38,9 @@ internal abstract record RestartDecision
 
     public sealed record GiveUp(string Reason) : RestartDecision;
 
-    /// <summary>When a task of a crash loop will have run long enough to end it. Null: it is not in service.</summary>
+    /// <summary>
+    /// When a task of a crash loop will have run long enough to end it. Null if the task is not in service.
+    /// </summary>
     public static DateTimeOffset? GetCrashLoopEnd(ServiceTask task) =>
         task.IsInService ? task.InServiceSince + BackoffResetUptime : null;
 
@@ -97,7 +99,7 @@ internal abstract record RestartDecision
         )
             return new Completed();
 
-        // A rejected task never ran, so that the next one is still the first run.
+        // A rejected task never ran, so the next one is still the first run.
         if (policy.Condition == RestartCondition.None && ended.State != TaskState.Rejected)
             return new GiveUp($"{ended.Name} failed and its restart policy is 'none': {ended.Observed.Reason}");
         if (IsSpent(ended, policy, history, now))

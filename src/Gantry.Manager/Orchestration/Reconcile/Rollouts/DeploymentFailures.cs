@@ -34,7 +34,7 @@ internal sealed record DeploymentFailures(int Count, bool HasExcused, DateTimeOf
         Count >= StartupFailureJudge.AllowedFailures || current.Exists(IsCrashLoop);
 
     /// <summary>
-    /// Whether the task's slot is in a crash loop that has gone on during the deployment, without an excuse.
+    /// Whether the task's slot is in a crash loop that has continued during the deployment and is not excused.
     /// </summary>
     public bool IsCrashLoop(ServiceTask task) =>
         task is { IsLive: true, IsCrashLooping: true } && task.CreatedAt >= Since && !HasExcused;

@@ -364,8 +364,8 @@ internal static class DeploymentProgressRecorder
         if (service.IsStopped || service.IsRemoved)
             return 0;
 
-        // Before the first node is ready, how many there will be is unknown, but a deployment without any task is no
-        // success.
+        // Until the first node is ready, the number of nodes is unknown. A deployment still needs at least one task to
+        // succeed.
         var nodes = context.NodesFor(service).Count;
         return nodes == 0 && context.MissingNodeOf(service) is not null ? 1 : nodes;
     }

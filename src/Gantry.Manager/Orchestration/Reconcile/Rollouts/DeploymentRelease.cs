@@ -14,7 +14,9 @@ internal static class DeploymentRelease
 
     private const int MaxNamed = 10;
 
-    /// <returns>The release that the deployment carries out; null if it has none, as a change of one service.</returns>
+    /// <returns>
+    /// The release that the deployment carries out; null if it has none, as with a change of one service.
+    /// </returns>
     public static StackRelease? Find(Snapshot state, Deployment deployment) =>
         deployment.Service is null
         && state.FindStack(deployment.Stack)?.Release is { } release
@@ -58,7 +60,7 @@ internal static class DeploymentRelease
     }
 
     /// <returns>
-    /// Why the deployment has failed, for display. Null if it has not, and while its stack is going back.
+    /// Why the deployment has failed, for display. Null if it has not, or while its stack is being rolled back.
     /// </returns>
     public static string? FindFailure(Snapshot state, StackRelease? release, Deployment deployment)
     {
@@ -97,7 +99,7 @@ internal static class DeploymentRelease
         return $"{reason?.TrimEnd('.')}. Not rolled back: {string.Join(", ", names)}{rest}.";
     }
 
-    // A canary goes on after 'stack stop' and 'stack start', under the deployment of the start.
+    // A canary continues after 'stack stop' and 'stack start', under the deployment of the start.
     private static bool HasFailedSince(Snapshot state, Deployment deployment, StackRelease release) =>
         release.Failure is { } failure
         && state.FindService(deployment.Stack, failure.Service)?.Rollback?.At >= deployment.CreatedAt;

@@ -9,7 +9,7 @@ namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
 /// Why an update ends early, and the resulting action: it stops where it is, or the last version that worked is
 /// restored.
 /// </summary>
-/// <param name="Reason">User-facing text: which task failed, and why.</param>
+/// <param name="Reason">A message that says which task failed, and why.</param>
 internal sealed record RolloutFailure(ServiceTask Task, string Reason)
 {
     /// <returns>Null while no more slots have failed than the file allows, and the update makes progress.</returns>

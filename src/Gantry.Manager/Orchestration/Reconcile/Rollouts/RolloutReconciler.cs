@@ -46,7 +46,7 @@ internal static class RolloutReconciler
         if (StopSuperseded(context, service, slots, rollout))
             return;
 
-        // All of them at once: the new owner cannot start beside any of them.
+        // Stop all holders at once: the new owner cannot start beside any of them.
         var holders = slots
             .Select(s => s.FindOld(service.Revision))
             .OfType<ServiceTask>()
@@ -76,7 +76,7 @@ internal static class RolloutReconciler
     /// <summary>
     /// A deploy during an update: of the old tasks in each slot, one keeps serving until the newest version does.
     /// </summary>
-    /// <returns>Whether any was stopped.</returns>
+    /// <returns>Whether any task was stopped.</returns>
     private static bool StopSuperseded(
         ReconcileContext context,
         Service service,
@@ -217,8 +217,8 @@ internal static class RolloutReconciler
     }
 
     /// <summary>
-    /// Whether the next slots do not wait for this one: it has failed, which the file allows. An attempt for which the
-    /// old task stops counts again, or all would stop at once when their common trouble is over.
+    /// Whether later slots may proceed because this one has failed and the file allows that. A retry that stops the old
+    /// task is waited for again; otherwise all old tasks would stop at once when a shared failure clears.
     /// </summary>
     private static bool IsLeftBehind(
         ReconcileContext context,
@@ -282,7 +282,7 @@ internal static class RolloutReconciler
         IsStable(context, next, TaskStabilityCheck.MinStableTime)
         || (isTrusted && next.IsInService && !StartFirstPolicy.ShouldStartFirst(context.Tx.State, service, next));
 
-    // A new task that ended beside the old one is followed by another as any task: after its back-off, and as often as
+    // A new task that ended beside the old one is restarted like any other task: after its back-off, and as often as
     // the file allows.
     private static void Begin(ReconcileContext context, Service service, SlotTasks slot, ServiceTask old)
     {

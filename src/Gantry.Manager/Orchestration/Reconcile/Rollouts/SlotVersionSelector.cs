@@ -79,7 +79,7 @@ internal sealed class SlotVersionSelector
             : tx.FindRevision(service.Id, rollout.FromRevision);
     }
 
-    // A version that holds a port or an address which the new file gives to another service must stay away.
+    // A version that holds a port or an address which the new file gives to another service must not be started.
     private static bool CanRun(Snapshot state, Service service, ServiceRevision previous) =>
         previous.FileSpec?.Mode == service.Spec.Mode
         && previous.Container.SidecarOf == service.Container.SidecarOf

@@ -24,7 +24,7 @@ internal sealed class StartupFailureJudge(ReconcileContext context, Service serv
 
     private Verdict? _verdict;
 
-    /// <summary>Whether the task's end is no failure of the deployment.</summary>
+    /// <summary>Whether the task's end does not count as a failure of the deployment.</summary>
     public bool IsExcused(ServiceTask task)
     {
         // A container that could not be created or started has not looked for another service.

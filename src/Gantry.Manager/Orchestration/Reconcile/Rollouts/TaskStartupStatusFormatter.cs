@@ -12,8 +12,8 @@ internal static class TaskStartupStatusFormatter
     private static readonly TimeSpan TypicalStartupTime = TimeSpan.FromSeconds(5);
 
     /// <returns>
-    /// User-facing text. The text is stored whenever it changes, so it stays the same until the task's state does. Null
-    /// when no task takes long.
+    /// The startup status. The text is stored whenever it changes, so it stays the same until the task's state does.
+    /// Null when no task takes long.
     /// </returns>
     public static string? Format(ReconcileContext context, Service service, IEnumerable<ServiceTask> current)
     {

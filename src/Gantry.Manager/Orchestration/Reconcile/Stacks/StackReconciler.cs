@@ -67,8 +67,8 @@ internal static class StackReconciler
     }
 
     /// <summary>
-    /// Those that no running service depends on, as Docker Compose stops them: an application may need its database to
-    /// shut down. Tasks on nodes that cannot report their end hold up nothing.
+    /// Returns the services that no running service depends on, as Docker Compose stops them: an application may need
+    /// its database to shut down. Tasks on nodes that cannot report their end hold up nothing.
     /// </summary>
     /// <param name="left">The services of the stack that have not been marked to stop yet.</param>
     private static List<Service> GetNextToStop(Snapshot state, Stack stack, List<Service> left)
@@ -88,7 +88,7 @@ internal static class StackReconciler
             )
             .ToList();
 
-        // Also by way of one that does not run, such as a finished migration.
+        // Include dependencies through a service that does not run, such as a finished migration.
         HashSet<string> needed = [];
         for (var users = running; users.Count > 0; )
             users =

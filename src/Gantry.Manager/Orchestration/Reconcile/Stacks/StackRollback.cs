@@ -65,7 +65,7 @@ internal static class StackRollback
     private static SortedDictionary<string, ReleasedService> Copy(StackRelease release) =>
         new(release.Services.ToDictionary(), StringComparer.Ordinal);
 
-    /// <returns>False if it must be tried again later.</returns>
+    /// <returns>False if the rollback must be tried again later.</returns>
     private static bool TryUndo(
         ReconcileContext context,
         Stack stack,
@@ -83,7 +83,7 @@ internal static class StackRollback
             return true;
         }
 
-        // A user has removed it since.
+        // A user has removed the service since.
         if (!change.IsRemoved && service is not { IsRemoved: false })
             return true;
         if (IsStorageInUse(context.Tx.State, stack.Name, previous))

@@ -95,7 +95,7 @@ internal sealed class Constraint
         };
     }
 
-    /// <summary>Explains why a node does not meet it.</summary>
+    /// <summary>Explains why a node does not meet the constraint.</summary>
     public string DescribeMismatch(Node node)
     {
         var value = _property.GetValue(node);

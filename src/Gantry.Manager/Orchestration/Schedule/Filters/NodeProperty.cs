@@ -22,7 +22,9 @@ internal sealed class NodeProperty
 
     public string Name { get; }
 
-    /// <summary>Null when it is not a label that <c>gantry node update</c> can set.</summary>
+    /// <summary>
+    /// The label's name, or null if the property is not a label that <c>gantry node update</c> can set.
+    /// </summary>
     public string? NodeLabel { get; }
 
     private bool IsLabel => Name.Contains(".labels.", StringComparison.OrdinalIgnoreCase);
@@ -60,7 +62,7 @@ internal sealed class NodeProperty
         return read is null ? null : new NodeProperty(known, read);
     }
 
-    /// <returns>Null when the node does not have it.</returns>
+    /// <returns>Null when the node does not have the property.</returns>
     public string? GetValue(Node node)
     {
         // A label may be set to an empty value; an empty fact is unknown.

@@ -10,12 +10,12 @@ internal static class QuantityFormatter
 {
     private static readonly string[] Units = ["B", "KiB", "MiB", "GiB", "TiB"];
 
-    /// <summary>Rounded down to a tenth; negative amounts are shown as 0.</summary>
+    /// <summary>Formats bytes, rounded down to a tenth; negative amounts are shown as 0.</summary>
     public static string FormatBytes(long bytes) => FormatBytes(Math.Max(0, bytes), decimal.Floor);
 
     public static string FormatBytesRoundedUp(long bytes) => FormatBytes(bytes, decimal.Ceiling);
 
-    /// <summary>Rounded down to a thousandth of a core; negative amounts are shown as 0.</summary>
+    /// <summary>Formats cores, rounded down to a thousandth of a core; negative amounts are shown as 0.</summary>
     public static string FormatCores(long nanos) =>
         FormatNumber(decimal.Floor(Math.Max(0, nanos) / 1_000_000m) / 1_000);
 

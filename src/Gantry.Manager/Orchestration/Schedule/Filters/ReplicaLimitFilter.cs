@@ -1,6 +1,6 @@
 namespace Gantry.Manager.Orchestration.Schedule.Filters;
 
-/// <summary><c>max_replicas_per_node</c>.</summary>
+/// <summary>Enforces <c>max_replicas_per_node</c>.</summary>
 internal static class ReplicaLimitFilter
 {
     public static bool Accepts(in CandidateNode candidate) =>

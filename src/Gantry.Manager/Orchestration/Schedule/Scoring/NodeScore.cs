@@ -8,7 +8,7 @@ namespace Gantry.Manager.Orchestration.Schedule.Scoring;
 /// <param name="Wished">
 /// Sum of the weights of the preferences that the node meets: higher is better. Null when there are no preferences.
 /// </param>
-/// <param name="Branches">One per level of the properties to spread over.</param>
+/// <param name="Branches">One entry per level of the properties to spread over.</param>
 /// <param name="ReservedShare">Reserved share before placing, 0 to 1 and above.</param>
 /// <param name="HeldShareAfter">Reserved share including this task.</param>
 /// <param name="Tasks">Tasks of all services.</param>
@@ -33,6 +33,6 @@ internal sealed record NodeScore(
 );
 
 /// <summary>The number of the service's tasks in the node's branch.</summary>
-/// <param name="Property">For example <c>node.labels.zone</c>.</param>
-/// <param name="Value">Empty when the node does not have it.</param>
+/// <param name="Property">The node property, for example <c>node.labels.zone</c>.</param>
+/// <param name="Value">Empty when the node does not have the property.</param>
 internal sealed record SpreadGroupTaskCount(string Property, string Value, int Tasks);
