@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 
 namespace Gantry.Model.Ingress;
 
-/// <summary>The host names of routes. Upper case and a dot at the end make no difference, as in DNS.</summary>
+/// <summary>Normalizes and validates route host names. As in DNS, case and a trailing dot are ignored.</summary>
 public static partial class IngressHostNameNormalizer
 {
     private const int MaxNameLength = 253;
@@ -15,7 +15,7 @@ public static partial class IngressHostNameNormalizer
 
     public static bool IsWildcard(string host) => host.StartsWith("*.", StringComparison.Ordinal);
 
-    /// <param name="host">Normalized. A name, an IPv4 address, or <c>*.</c> before a name.</param>
+    /// <param name="host">A normalized host name, IPv4 address or wildcard such as <c>*.example.com</c>.</param>
     public static bool IsValid(string host) => host.Length <= MaxNameLength && SyntaxRegex().IsMatch(host);
 
     [GeneratedRegex(@"\A(\*\.)?[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?(\.[a-z0-9_]([a-z0-9_-]{0,61}[a-z0-9_])?)*\z")]

@@ -3,7 +3,7 @@ namespace Gantry.Model.Secrets;
 /// <summary>Provides the display names of secret kinds.</summary>
 public static class SecretKindNames
 {
-    /// <summary>The word for display: <c>secret</c> or <c>config</c>.</summary>
+    /// <summary>Returns <c>secret</c>, <c>config</c> or <c>certificate</c>.</summary>
     public static string Format(SecretKind kind) =>
         kind switch
         {
