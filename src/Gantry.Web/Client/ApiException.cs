@@ -3,7 +3,7 @@ using System.Net;
 namespace Gantry.Web.Client;
 
 /// <summary>A request to the control API failed.</summary>
-/// <param name="status">0: no answer.</param>
+/// <param name="status">The HTTP status, or 0 if there was no response.</param>
 public sealed class ApiException(HttpStatusCode status, string message, IReadOnlyList<string> problems)
     : Exception(message)
 {

@@ -35,10 +35,10 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     private bool _wasLost;
     private long _lastOpen = time.GetTimestamp();
 
-    /// <summary>Something changed: pages render again.</summary>
+    /// <summary>Raised when the state changes, so that pages render again.</summary>
     public event Action? Changed;
 
-    /// <summary>Some seconds have passed: ages are written again.</summary>
+    /// <summary>Raised every few seconds, so that pages refresh relative times.</summary>
     public event Action? Ticked;
 
     public CallerItem? Me { get; private set; }
@@ -75,7 +75,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
             .Select(ofStack => ofStack.MaxBy(d => d.CreatedAt)!)
             .Where(d => d.State == DeploymentState.Failed);
 
-    /// <summary>Enough is known to draw the overview.</summary>
+    /// <summary>Whether enough is known to draw the overview.</summary>
     public bool HasOverview => Services.IsLoaded;
 
     /// <summary>
@@ -102,7 +102,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     /// <summary>Whether the user is not logged in, or the session has ended.</summary>
     public bool NeedsLogin { get; private set; }
 
-    /// <param name="stack">Null: in the whole cluster.</param>
+    /// <param name="stack">The stack, or null for the whole cluster.</param>
     public bool HasRole(Role role, string? stack = null) =>
         Me is { } currentUser
         && (

@@ -4,8 +4,8 @@ using Gantry.Model.Stacks;
 namespace Gantry.Web.Client;
 
 /// <summary>The files of a stack in the editor. Immutable.</summary>
-/// <param name="Compose">In merge order; at least one.</param>
-/// <param name="Named">Files that they name, such as those of configs, and <c>.env</c>.</param>
+/// <param name="Compose">The compose files, in merge order; at least one.</param>
+/// <param name="Named">Files that the compose files refer to, such as those of configs, and <c>.env</c>.</param>
 public sealed partial record EditedStackFiles(IReadOnlyList<BundleFile> Compose, IReadOnlyList<BundleFile> Named)
 {
     private const string EnvFile = ".env";

@@ -18,13 +18,13 @@ public sealed class TimeSlicer(TimeProvider time)
     private static readonly TimeSpan Slice = TimeSpan.FromMilliseconds(15);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(1);
 
-    /// <summary>Browsers wake a hidden page once a second, or more seldom.</summary>
+    /// <summary>Browsers wake a hidden page at most once a second.</summary>
     private static readonly TimeSpan HiddenPause = TimeSpan.FromMilliseconds(900);
 
     private long _begin = time.GetTimestamp();
     private TimeSpan _slice = Slice;
 
-    /// <param name="items">Must not change meanwhile.</param>
+    /// <param name="items">The items, which must not change during the call.</param>
     public async Task ForEachAsync<T>(IReadOnlyList<T> items, Action<T> work)
     {
         for (var i = 0; i < items.Count; i++)
@@ -35,7 +35,7 @@ public sealed class TimeSlicer(TimeProvider time)
         }
     }
 
-    /// <exception cref="JsonException">It is not JSON of this type.</exception>
+    /// <exception cref="JsonException">The input is not JSON of this type.</exception>
     public async Task<T> DeserializeAsync<T>(byte[] json, JsonTypeInfo<T> type, CancellationToken ct)
     {
         if (json.Length <= ShortJson)

@@ -6,7 +6,7 @@ namespace Gantry.Web.Client;
 /// <summary>A list of the API that can be watched.</summary>
 /// <param name="IdOf">The item's ID in the list's changes.</param>
 /// <param name="ListType">Evaluated lazily: preparing a type takes the browser up to a tenth of a second.</param>
-/// <param name="ChangeType">As <paramref name="ListType"/>.</param>
+/// <param name="ChangeType">Evaluated lazily, like <paramref name="ListType"/>.</param>
 public sealed record WatchableApiList<T>(
     string Path,
     Func<T, string> IdOf,

@@ -51,7 +51,8 @@ public static class WatchableApiLists
         );
 
     /// <summary>
-    /// Without <see cref="Deployment.Tasks"/>: every page follows this list, and they would make it megabytes.
+    /// The deployments, without <see cref="Deployment.Tasks"/>: every page follows this list, and they would make it
+    /// megabytes.
     /// </summary>
     public static WatchableApiList<Deployment> Deployments { get; } =
         new(
@@ -174,7 +175,7 @@ public static class WatchableApiLists
         );
 
     /// <summary>The newest <see cref="InitialEventCount"/>, and all that follow.</summary>
-    /// <param name="stack">Null: of the whole cluster.</param>
+    /// <param name="stack">The stack, or null for the whole cluster.</param>
     public static WatchableApiList<EventItem> ListEvents(string? stack) =>
         new(
             $"v1/events?limit={InitialEventCount}{(stack is null ? "" : $"&stack={stack}")}",

@@ -47,7 +47,7 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
     }
 
     /// <summary>Deploys an earlier revision of a stack.</summary>
-    /// <param name="runsJobs">Also runs its <c>pre_deploy</c> commands and other one-time jobs.</param>
+    /// <param name="runsJobs">Also runs the revision's <c>pre_deploy</c> commands and other one-time jobs.</param>
     public Task RollBackAsync(string stack, int revision, bool runsJobs = false) =>
         RunAsync(
             $"Rolling {stack} back to revision {revision}.",

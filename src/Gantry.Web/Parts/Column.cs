@@ -14,14 +14,14 @@ public sealed class Column<T> : ComponentBase
     [Parameter, EditorRequired]
     public string Title { get; set; } = "";
 
-    /// <summary>Null: the column cannot be sorted by.</summary>
+    /// <summary>The sort key, or null if the column is not sortable.</summary>
     [Parameter]
     public Func<T, IComparable?>? SortBy { get; set; }
 
     [Parameter]
     public bool IsNumber { get; set; }
 
-    /// <summary>Left out on phones.</summary>
+    /// <summary>Whether the column is hidden on phones.</summary>
     [Parameter]
     public bool IsWide { get; set; }
 
@@ -51,7 +51,7 @@ public sealed record ItemInspection<T>(JsonTypeInfo<T> Type, Func<T, string> Com
     {
         var json = new ArrayBufferWriter<byte>();
 
-        // It is shown as text, never as markup.
+        // The JSON is shown as text, never as markup.
         using (
             var writer = new Utf8JsonWriter(
                 json,

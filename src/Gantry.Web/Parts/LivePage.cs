@@ -11,7 +11,7 @@ public abstract class LivePage : ComponentBase, IDisposable
 
     protected LivePage() => Leaving = _stopCts.Token;
 
-    /// <summary>Ends with the page.</summary>
+    /// <summary>A token that is cancelled when the user leaves the page.</summary>
     protected CancellationToken Leaving { get; }
 
     [Inject]

@@ -24,7 +24,7 @@ public static class ObjectStateFormatter
             ? ""
             : reason;
 
-    /// <param name="bytes">-1: unknown.</param>
+    /// <param name="bytes">The size, or -1 if it is unknown.</param>
     public static string FormatSize(double bytes) => bytes < 0 ? "" : ByteSizeFormatter.Format((long)bytes);
 
     /// <summary>Returns the state of a service, with <c>down</c> for a degraded one that has no ready task.</summary>

@@ -25,7 +25,7 @@ public sealed class TableRows<T>(Func<T, IComparable> getKey, Func<T, string> ge
     private TableSortOrder<T>? _order;
     private int _round;
 
-    /// <param name="order">Null: by the key.</param>
+    /// <param name="order">The sort order, or null to sort by key.</param>
     /// <param name="query">Words that all have to occur.</param>
     /// <returns>Completes immediately for up to 100 items. Await it before the next call.</returns>
     public async Task<List<TableRow<T>>> ArrangeAsync(
@@ -137,7 +137,7 @@ public sealed class TableRow<T>(T item, IComparable key)
 
     internal IComparable? SortedBy { get; set; }
 
-    /// <summary>Null: not needed yet.</summary>
+    /// <summary>The row's search text, or null until it is needed.</summary>
     internal string? Text { get; set; }
 
     /// <summary>When the list last contained the item.</summary>

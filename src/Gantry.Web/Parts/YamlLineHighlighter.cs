@@ -5,7 +5,7 @@ namespace Gantry.Web.Parts;
 /// <summary>Splits a line of YAML into tokens for syntax highlighting. Only the server parses the file.</summary>
 public static partial class YamlLineHighlighter
 {
-    /// <returns>Pieces with their CSS class, which together are the line.</returns>
+    /// <returns>The line, split into tokens with their CSS classes.</returns>
     public static IEnumerable<(string Text, string Kind)> Tokenize(string line)
     {
         var index = 0;
