@@ -24,7 +24,7 @@ internal sealed record CachedReply(
     public int Bytes => Message.Length + (Ttls.Count * sizeof(long)) + 300;
 
     /// <summary>Reads how long a reply may be used (RFC 2181 5.2, RFC 2308). Pure.</summary>
-    /// <returns>Null if it must not be used again.</returns>
+    /// <returns>Null if the reply must not be cached.</returns>
     public static CachedReply? FromPacket(byte[] reply, in DnsQuery query, long now)
     {
         if (
@@ -82,7 +82,7 @@ internal sealed record CachedReply(
         return true;
     }
 
-    // Times with the highest bit count as none (RFC 2181 8).
+    // A TTL with the highest bit set counts as zero (RFC 2181 8).
     private static uint ReadTtl(byte[] reply, int index) =>
         BinaryPrimitives.ReadUInt32BigEndian(reply.AsSpan(index)) is <= int.MaxValue and var ttl ? ttl : 0;
 

@@ -8,9 +8,9 @@ namespace Gantry.Worker.Dns;
 /// health check or its own DNS servers. The engine's resolver queries us from inside the container, so we see only the
 /// address that its routes choose towards our gateway address, and must look up its other networks by it.
 /// </summary>
-/// <param name="Addresses">All its addresses; any of them identifies it.</param>
+/// <param name="Addresses">All addresses of the container; any of them identifies it.</param>
 /// <param name="Networks">
-/// Ids of its networks, the preferred first: the first that has an address for a name answers.
+/// Ids of the container's networks, the preferred first: the first that has an address for a name answers.
 /// </param>
 internal sealed record DnsClientContainer(IReadOnlyList<IPAddress> Addresses, IReadOnlyList<string> Networks)
 {
@@ -18,13 +18,14 @@ internal sealed record DnsClientContainer(IReadOnlyList<IPAddress> Addresses, IR
     public IReadOnlyList<IPEndPoint> Servers { get; init; } = [];
 
     /// <summary>
-    /// Its stack, whose services have precedence over those of others with the same name. Null: none has.
+    /// The container's stack, whose services take precedence over others with the same name. If null, no stack takes
+    /// precedence.
     /// </summary>
     public string? Stack { get; init; }
 
     /// <summary>
-    /// Its service in <see cref="Stack"/>, whose names resolve to the container itself while no replica is ready. Null:
-    /// unknown.
+    /// The container's service in <see cref="Stack"/>, whose names resolve to the container itself while no replica is
+    /// ready. Null if unknown.
     /// </summary>
     public string? Service { get; init; }
 }

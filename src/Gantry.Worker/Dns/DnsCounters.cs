@@ -13,7 +13,7 @@ internal sealed class DnsCounters
     /// <summary>All packets received, including malformed ones.</summary>
     public long Queries => Volatile.Read(ref _queries);
 
-    /// <summary>Answered from memory, including "no such name".</summary>
+    /// <summary>The number of queries answered from memory, including "no such name".</summary>
     public long Answered => Volatile.Read(ref _answered);
 
     public long Forwarded => Volatile.Read(ref _forwarded);
@@ -26,7 +26,7 @@ internal sealed class DnsCounters
     /// </summary>
     public long Dropped => Volatile.Read(ref _dropped);
 
-    /// <summary>Forwarded, but no upstream gave a usable reply.</summary>
+    /// <summary>The number of forwarded queries for which no upstream gave a usable reply.</summary>
     public long UpstreamFailures => Volatile.Read(ref _upstreamFailures);
 
     public void CountQuery() => Interlocked.Increment(ref _queries);

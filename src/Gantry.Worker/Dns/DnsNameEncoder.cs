@@ -37,7 +37,7 @@ internal static class DnsNameEncoder
         buffer[index] = 0;
     }
 
-    /// <summary>Moves behind a name in a packet, without following its pointers.</summary>
+    /// <summary>Moves past a name in a packet, without following its pointers.</summary>
     /// <returns>False if the packet does not contain a complete name.</returns>
     public static bool TryStepOver(ReadOnlySpan<byte> packet, ref int index)
     {

@@ -6,7 +6,7 @@ namespace Gantry.Worker.Dns;
 /// <summary>A parsed DNS query (RFC 1035 4.1, RFC 6891).</summary>
 /// <param name="Flags">The second 16-bit word of the header.</param>
 /// <param name="Name">
-/// Lower case, without the last dot; bytes that are not plain characters are written <c>\ddd</c>.
+/// The name in lower case, without the trailing dot; bytes that are not plain characters are written <c>\ddd</c>.
 /// </param>
 /// <param name="QuestionEnd">Offset in the packet where the question ends; it starts after the header.</param>
 /// <param name="PayloadBytes">The largest UDP reply that the client accepts; 512 when it specifies none.</param>

@@ -83,8 +83,8 @@ internal sealed class NameTable
     public bool Owns(IPAddress address) =>
         _host.FindName(address) is not null || _subnets.Any(s => s.Subnet.Contains(address));
 
-    // A health check often calls its own service by name, as it may with Docker Compose. The first replica could never
-    // pass it.
+    // A health check often calls its own service by name, as it may with Docker Compose. Without these names, the first
+    // replica could never pass the check.
     private static Dictionary<string, NameTarget[]>? BuildOwnNames(
         DnsClientContainer client,
         IReadOnlyList<DnsNetwork> networks
@@ -126,7 +126,7 @@ internal sealed class NameTable
 internal sealed record DnsNetwork(string Id, IPNetwork Subnet, IReadOnlyList<DnsServiceEntry> Services)
 {
     /// <summary>
-    /// The stack that owns the network and has the containers that are not listed as clients. Null: an external
+    /// The stack that owns the network and has the containers that are not listed as clients. Null for an external
     /// network.
     /// </summary>
     public string? Stack { get; init; }
@@ -148,7 +148,7 @@ internal enum ExternalLookupPolicy
 {
     Allowed,
 
-    /// <summary>All its networks are internal, and its file names no DNS server.</summary>
+    /// <summary>All of the client's networks are internal, and its file names no DNS server.</summary>
     Denied,
 
     /// <summary>The client has just started on an internal network, and may be on others too.</summary>
@@ -168,13 +168,16 @@ internal sealed record DnsServiceEntry(
 )
 {
     /// <summary>
-    /// What the service's names resolve to, with or without replicas. Null: the addresses of the replicas.
+    /// What the service's names resolve to, with or without replicas. If null, they resolve to the addresses of the
+    /// replicas.
     /// </summary>
     public IPAddress? VirtualAddress { get; init; }
 
     public IReadOnlyList<ContainerPort> Ports { get; init; } = [];
 
-    /// <summary>Its running containers, ready or not, each with its <c>hostname</c> in place of the slot.</summary>
+    /// <summary>
+    /// The service's running containers, ready or not, each with its <c>hostname</c> in place of the slot.
+    /// </summary>
     public IReadOnlyList<DnsReplicaAddress> Hostnames { get; init; } = [];
 
     public string FullName => $"{Stack}_{Name}";
@@ -187,7 +190,7 @@ internal sealed record DnsServiceEntry(
 internal sealed record DnsReplicaAddress(string Slot, IPAddress Address);
 
 /// <summary>An address that a name resolves to: of one replica, or the virtual address of a service.</summary>
-/// <param name="Slot">Null: the address stands for the whole service.</param>
+/// <param name="Slot">The slot, or null if the address stands for the whole service.</param>
 internal sealed record NameTarget(DnsServiceEntry Service, string? Slot, IPAddress Address)
 {
     /// <summary>

@@ -6,7 +6,7 @@ namespace Gantry.Worker.Dns;
 internal sealed class NetworkNameIndex
 {
     /// <summary>
-    /// Names below it are never forwarded. The top-level domain is reserved for private use (ICANN, 2024).
+    /// Names below this domain are never forwarded. The top-level domain is reserved for private use (ICANN, 2024).
     /// </summary>
     public const string Domain = "gantry.internal";
 

@@ -41,7 +41,7 @@ internal sealed class ResolvConfReader(string path)
         }
     }
 
-    /// <summary>Pure.</summary>
+    /// <summary>Parses the text of a resolv.conf file. Pure.</summary>
     public static IReadOnlyList<IPEndPoint> Parse(string text)
     {
         var servers = new List<IPEndPoint>();

@@ -46,8 +46,8 @@ internal sealed unsafe partial class UdpBatch : IDisposable
     public void SetReply(int index, int length) => _replyBytes[index] = length;
 
     /// <summary>Takes the packets that have arrived, after waiting for the first.</summary>
-    /// <param name="socket">Blocking, so one on which no asynchronous method was ever called.</param>
-    /// <returns>How many there are, from index 0.</returns>
+    /// <param name="socket">A blocking socket: no asynchronous method may ever have been called on it.</param>
+    /// <returns>The number of packets received. They are stored from index 0.</returns>
     /// <exception cref="SocketException">The socket is broken.</exception>
     public int Receive(Socket socket)
     {

@@ -28,9 +28,7 @@ internal sealed class UpstreamReplyCache(UpstreamQueryForwarder upstreams, TimeP
     }
 
     /// <param name="own">The container's own DNS servers, which may know other names than those of the host.</param>
-    /// <returns>
-    /// A reply with an arbitrary id, whose records have the time that they have left; null if none is known.
-    /// </returns>
+    /// <returns>A cached reply with an arbitrary ID and the remaining TTLs, or null if there is none.</returns>
     public byte[]? Find(in DnsQuery query, IReadOnlyList<IPEndPoint> own)
     {
         var cacheKey = CreateKey(query, own);

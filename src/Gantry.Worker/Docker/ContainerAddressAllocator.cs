@@ -79,8 +79,8 @@ internal sealed class ContainerAddressAllocator(IEngine engine)
             ?? throw SubnetUnavailableException.CreateIpv6Exhausted(network.Spec.Name, subnet);
     }
 
-    /// <param name="parts">Of the subnet, CIDR.</param>
-    /// <returns>Null when they have no free address.</returns>
+    /// <param name="parts">The parts of the subnet to search, in CIDR notation.</param>
+    /// <returns>Null if no address is free.</returns>
     private string? FindFreeAddress(string subnet, IReadOnlyList<string> parts, IpamSpec? ipam, List<IPAddress> taken)
     {
         HashSet<IPAddress> unusable =

@@ -126,7 +126,7 @@ internal sealed class DockerContainerApi(EngineHttpClient http) : IEngineContain
 
     public async Task WriteFilesAsync(string container, string folder, Stream tar, CancellationToken ct)
     {
-        // Like an image's load, it responds only after it has read everything.
+        // As with an image load, the engine responds only after it has read everything.
         await using var response = await http.OpenAsync(
             new EngineCallDescription("copy files to container", container),
             HttpMethod.Put,

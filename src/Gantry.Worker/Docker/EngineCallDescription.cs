@@ -8,8 +8,8 @@ internal readonly record struct EngineCallDescription(string Operation, string? 
 /// <param name="Ping">Short: a ping only checks whether the engine hangs.</param>
 /// <param name="Call">The timeout for every call that is not a stream; a stop adds its grace period.</param>
 /// <param name="PullSilence">
-/// Between two progress lines of a pull. Long, because the engine itself handles registry timeouts (it retries five
-/// times), and extracting a big layer on a slow disk gives no progress for tens of seconds.
+/// The longest time allowed between two progress lines of a pull. Long, because the engine itself handles registry
+/// timeouts (it retries five times), and extracting a big layer on a slow disk gives no progress for tens of seconds.
 /// </param>
 internal sealed record EngineTimeouts(TimeSpan Ping, TimeSpan Call, TimeSpan PullSilence)
 {

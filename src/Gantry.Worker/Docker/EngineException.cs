@@ -78,7 +78,7 @@ internal sealed class EngineException : Exception
             cause: null
         );
 
-    /// <param name="registry">Its host.</param>
+    /// <param name="registry">The registry's host.</param>
     /// <param name="stalled">The deadline that the pull exceeded.</param>
     public static EngineException CreatePullStalled(string image, string registry, EngineException stalled) =>
         new(

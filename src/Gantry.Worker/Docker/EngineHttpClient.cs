@@ -65,7 +65,7 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
         _negotiated is { } known ? ValueTask.FromResult(known.Version) : new ValueTask<EngineApiVersion>(PingAsync(ct));
 
     /// <summary>Sends a call and ignores the response body.</summary>
-    /// <param name="timeout">Null: <see cref="EngineTimeouts.Call"/>.</param>
+    /// <param name="timeout">The timeout, or null for <see cref="EngineTimeouts.Call"/>.</param>
     public async Task SendAsync(
         EngineCallDescription call,
         HttpMethod method,

@@ -8,7 +8,7 @@ internal static class EngineObjectLookupExtensions
 {
     extension(IEngineImageApi images)
     {
-        /// <returns>Null if the engine does not have it.</returns>
+        /// <returns>Null if the engine does not have the object.</returns>
         public async Task<ImageDetails?> FindAsync(string image, CancellationToken ct)
         {
             try

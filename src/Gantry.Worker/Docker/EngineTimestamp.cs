@@ -10,10 +10,10 @@ internal readonly record struct EngineTimestamp(long UnixNanos)
     public static EngineTimestamp From(DateTimeOffset timestamp) =>
         new((timestamp - DateTimeOffset.UnixEpoch).Ticks * 100);
 
-    /// <summary>Truncated to 100 ns, the precision of <see cref="DateTimeOffset"/>.</summary>
+    /// <summary>Returns the time truncated to 100 ns, the precision of <see cref="DateTimeOffset"/>.</summary>
     public DateTimeOffset ToMoment() => DateTimeOffset.UnixEpoch.AddTicks(UnixNanos / 100);
 
-    /// <summary>In the engine's query format: seconds, point, nine digits.</summary>
+    /// <summary>Formats the time in the engine's query format: seconds, point, nine digits.</summary>
     public override string ToString() =>
         string.Create(CultureInfo.InvariantCulture, $"{UnixNanos / 1_000_000_000}.{UnixNanos % 1_000_000_000:D9}");
 }

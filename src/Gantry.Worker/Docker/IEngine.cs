@@ -42,8 +42,10 @@ internal interface IEngine
     /// Streams events as they happen, without end. Treat them as hints: the engine keeps only its last 256 and none
     /// from before its own start, so list again after every reconnect.
     /// </summary>
-    /// <param name="since">Inclusive; null starts now. To resume, pass <see cref="EngineEvent.TimeNano"/> of the last
-    /// event plus one. To miss nothing around a list call, pass the time just before it.</param>
+    /// <param name="since">
+    /// The start time, inclusive; null starts now. To resume, pass <see cref="EngineEvent.TimeNano"/> of the last event
+    /// plus one. To miss nothing around a list call, pass the time just before it.
+    /// </param>
     IAsyncEnumerable<EngineEvent> WatchEventsAsync(
         EngineObjectFilter filter,
         EngineTimestamp? since,

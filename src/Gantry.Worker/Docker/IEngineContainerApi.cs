@@ -5,7 +5,7 @@ namespace Gantry.Worker.Docker;
 /// <summary>Calls about containers. <c>container</c> is an id, a unique prefix of one, or a name.</summary>
 internal interface IEngineContainerApi
 {
-    /// <param name="platform">For example <c>linux/amd64</c>; null uses the engine's own.</param>
+    /// <param name="platform">The platform, for example <c>linux/amd64</c>; null uses the engine's own.</param>
     /// <exception cref="EngineException">404 no such image; 409 the name is taken; 400 the body is invalid.</exception>
     Task<CreateContainerResponse> CreateAsync(
         string name,

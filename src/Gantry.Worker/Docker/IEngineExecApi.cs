@@ -21,7 +21,7 @@ internal interface IEngineExecApi
     Task<ExecProcessConnection> AttachAsync(string container, bool tty, CancellationToken ct);
 
     /// <summary>Starts the exec without attaching to it.</summary>
-    /// <exception cref="EngineException">It cannot be started; the message has the engine's reason.</exception>
+    /// <exception cref="EngineException">The exec cannot be started; the message has the engine's reason.</exception>
     Task StartDetachedAsync(string exec, bool tty, CancellationToken ct);
 
     Task ResizeAsync(string exec, int columns, int rows, CancellationToken ct);

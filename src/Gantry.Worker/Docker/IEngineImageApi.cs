@@ -32,7 +32,7 @@ internal interface IEngineImageApi
         CancellationToken ct
     );
 
-    /// <exception cref="EngineException">409 a container uses it.</exception>
+    /// <exception cref="EngineException">409 a container uses the image.</exception>
     Task RemoveAsync(string image, bool force, CancellationToken ct);
 
     /// <param name="repository">The new name without its tag. Another image with this name loses it.</param>
@@ -45,7 +45,7 @@ internal interface IEngineImageApi
     /// Creates an image from an archive of <see cref="SaveAsync"/>, which it reads to the end. Names in the archive are
     /// ignored.
     /// </summary>
-    /// <returns>Its id, which engines with another image store compute differently.</returns>
+    /// <returns>The image ID. Engines with a different image store compute a different ID.</returns>
     /// <exception cref="EngineException">
     /// The archive is invalid, or lacks a layer that the engine does not have either.
     /// </exception>

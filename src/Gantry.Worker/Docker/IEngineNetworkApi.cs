@@ -11,10 +11,10 @@ internal interface IEngineNetworkApi
 
     Task<NetworkDetails> InspectAsync(string network, CancellationToken ct);
 
-    /// <summary>Without the containers on each network: only inspect returns those.</summary>
+    /// <summary>Lists networks without their containers: only inspect returns those.</summary>
     Task<IReadOnlyList<NetworkDetails>> ListAsync(EngineObjectFilter filter, CancellationToken ct);
 
-    /// <exception cref="EngineException">403 containers are still on it.</exception>
+    /// <exception cref="EngineException">403 containers are still attached to the network.</exception>
     Task RemoveAsync(string network, CancellationToken ct);
 
     Task ConnectAsync(string network, string container, EndpointSettings endpoint, CancellationToken ct);

@@ -14,7 +14,7 @@ internal interface IEngineVolumeApi
 
     Task<IReadOnlyList<VolumeDetails>> ListAsync(EngineObjectFilter filter, CancellationToken ct);
 
-    /// <exception cref="EngineException">409 a container uses it.</exception>
+    /// <exception cref="EngineException">409 a container uses the volume.</exception>
     Task RemoveAsync(string volume, bool force, CancellationToken ct);
 
     /// <summary>Measures all volumes. The engine reads every folder for this, which may take minutes.</summary>

@@ -6,7 +6,7 @@ namespace Gantry.Worker.Docker;
 /// <summary>The next steps of image garbage collection. Pure.</summary>
 /// <param name="Gone">Images in the worker's memory that are no longer on the engine.</param>
 /// <param name="Used">Images that a container or a kept revision needs.</param>
-/// <param name="ToRemove">Least recently used first.</param>
+/// <param name="ToRemove">The images to remove, least recently used first.</param>
 internal sealed record ImageGarbageCollectionPlan(
     IReadOnlyList<string> Gone,
     IReadOnlyList<string> Used,
@@ -70,7 +70,7 @@ internal sealed record ImageGarbageCollectionPlan(
         return digests.Count > 1 ? digests : [image.Id];
     }
 
-    /// <summary>Without the placeholders that lists show for missing names.</summary>
+    /// <summary>Returns the names without the placeholders that lists show for missing names.</summary>
     public static IReadOnlyList<string> WithoutPlaceholders(IEnumerable<string> names) => [.. names.Except(NoNames)];
 
     private static IEnumerable<string> GetNames(ImageSummary image) =>

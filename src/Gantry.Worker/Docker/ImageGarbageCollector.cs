@@ -111,11 +111,11 @@ internal sealed partial class ImageGarbageCollector(
 
     private bool IsDiskFull() => diskUsedShare(_engineFolder) > FullShare;
 
-    /// <returns>Whether it was removed.</returns>
+    /// <returns>Whether the image was removed.</returns>
     private async Task<bool> RemoveAsync(ImageSummary image, CancellationToken ct)
     {
-        // A deploy may have referred to it since the plan was made. If one does so during this call, its task pulls the
-        // image again.
+        // A deploy may have referred to the image since the plan was made. If one does so during this call, its task
+        // pulls the image again.
         var retained = (_keep ?? []).Select(ImageReferenceParser.ToFamiliarName).ToHashSet();
         if (ImageGarbageCollectionPlan.IsRetained(image, retained))
             return false;

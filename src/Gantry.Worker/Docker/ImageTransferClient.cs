@@ -9,7 +9,8 @@ namespace Gantry.Worker.Docker;
 /// <summary>Sends images of this node's engine to others, and receives images from them.</summary>
 /// <param name="open">Opens a stream to the manager that begins with an <see cref="ImageTransferRequest"/>.</param>
 /// <param name="folder">
-/// On disk: an archive is as large as its image, and the folder for temporary files is often in memory.
+/// A folder on disk, because an archive is as large as its image, and the folder for temporary files is often in
+/// memory.
 /// </param>
 internal sealed class ImageTransferClient(
     IEngine engine,
@@ -28,7 +29,7 @@ internal sealed class ImageTransferClient(
     private readonly SharedImageArchives _archives = new(engine.Images.SaveAsync, folder);
 
     /// <summary>Gets an image from another node, and from the next one if that fails.</summary>
-    /// <param name="image">Reference or id.</param>
+    /// <param name="image">The image reference or ID.</param>
     /// <param name="name">
     /// The tag to give the image on this node, unless another image has it. An image requested by ID is tagged only if
     /// it has this tag on the source node.
@@ -93,8 +94,8 @@ internal sealed class ImageTransferClient(
     }
 
     /// <summary>Receives the image of an offer.</summary>
-    /// <param name="name">The name that the image gets here; null or an id: none.</param>
-    /// <param name="takesName">Even if another image has the name.</param>
+    /// <param name="name">The name to give the image on this node. Null or an ID gives it no name.</param>
+    /// <param name="takesName">Whether to assign the name even if another image has it.</param>
     /// <returns>The image's id here.</returns>
     /// <exception cref="WorkerConnectionException">The sender stopped before the end.</exception>
     /// <exception cref="EngineException">The engine does not accept the image.</exception>
@@ -183,7 +184,8 @@ internal sealed class ImageTransferClient(
     }
 
     /// <summary>
-    /// Returns how many of the first layers some image here has. An engine can only reuse a layer on the same layers.
+    /// Returns how many leading layers already exist in an image on this node. The engine can reuse a layer only on top
+    /// of the same parent layers.
     /// </summary>
     private async Task<int> CountKnownLayersAsync(IReadOnlyList<string> desired, CancellationToken ct)
     {
@@ -201,5 +203,5 @@ internal sealed class ImageTransferClient(
 
 /// <summary>The result of fetching an image from another node.</summary>
 /// <param name="Id">The image's id here; null when no node can send it.</param>
-/// <param name="Problem">Why there is none.</param>
+/// <param name="Problem">The reason why the image was not fetched.</param>
 internal sealed record ImageFetchResult(string? Id, string? Problem);

@@ -30,7 +30,7 @@ internal sealed partial class NodeImagePuller(
     /// <summary>
     /// Returns the image on this node. If it is missing, it is pulled, or sent by a node that has it.
     /// </summary>
-    /// <param name="container">Has the pull policy, and the image's name.</param>
+    /// <param name="container">The container spec, which provides the pull policy and the image name.</param>
     /// <param name="progress">Called from time to time with the pull's progress, for display.</param>
     /// <param name="content">An image of the same name and with this content is as good as the one with the id.</param>
     /// <exception cref="EngineException">The image is not on this node and cannot be pulled.</exception>
@@ -55,7 +55,7 @@ internal sealed partial class NodeImagePuller(
     }
 
     /// <summary>Gets the container's auxiliary images, by its pull policy.</summary>
-    /// <exception cref="EngineException">One is not on this node and cannot be pulled.</exception>
+    /// <exception cref="EngineException">An image is not on this node and cannot be pulled.</exception>
     public async Task EnsureAuxiliaryAsync(ContainerSpec container, Action<string> progress, CancellationToken ct)
     {
         var policy = container.PullPolicy == PullPolicy.Build ? PullPolicy.Missing : container.PullPolicy;
@@ -76,7 +76,7 @@ internal sealed partial class NodeImagePuller(
             : null;
 
     /// <summary>Receives an image that a client sends to this node.</summary>
-    /// <param name="name">The name that it gets here, even if another image has it.</param>
+    /// <param name="name">The name to give the image on this node, even if another image has that name.</param>
     public async Task ReceiveAsync(string? name, Stream stream, CancellationToken ct)
     {
         ImageTransferResult result;
@@ -273,7 +273,7 @@ internal sealed partial class NodeImagePuller(
 }
 
 /// <summary>An image that a task needs on this node.</summary>
-/// <param name="Image">Reference or id.</param>
-/// <param name="Container">Has the pull policy, and the image's name.</param>
+/// <param name="Image">The image reference or ID.</param>
+/// <param name="Container">The container spec, which provides the pull policy and the image name.</param>
 /// <param name="Content">See <see cref="ImageContentHash"/>; null while unknown.</param>
 internal sealed record ImagePullRequest(string Image, ContainerSpec Container, string? Content);

@@ -17,9 +17,7 @@ internal sealed partial class NodeImageWatcher(IEngine engine, TimeProvider time
     private readonly ChangeSignal _changed = new();
     private volatile IReadOnlyList<NodeImage>? _images;
 
-    /// <summary>
-    /// Null until the engine was asked for the first time. Another object whenever the list has changed.
-    /// </summary>
+    /// <summary>The node's images, or null before the first query. The list is replaced whenever it changes.</summary>
     public IReadOnlyList<NodeImage>? Images => _images;
 
     /// <summary>Completes when <see cref="Images"/> changes.</summary>

@@ -24,7 +24,7 @@ internal sealed class NodeNetworkProvisioner(
     Action<IReadOnlyDictionary<string, ExternalNetworkSubnet>> onUpdated
 ) : IDisposable
 {
-    /// <summary>Engine 28.2.</summary>
+    /// <summary>The API version of engine 28.2, the first that supports trusted interfaces.</summary>
     private static readonly EngineApiVersion FirstWithTrustedInterfaces = new(1, 50);
 
     private readonly SemaphoreSlim _one = new(1, 1);
@@ -157,7 +157,7 @@ internal sealed class NodeNetworkProvisioner(
 
     /// <param name="mustBePlain">Refuses a network that is external or more than a bridge without options.</param>
     /// <exception cref="EngineException">
-    /// It cannot be created, a foreign network has its name, or it is not plain.
+    /// The network cannot be created, a foreign network has its name, or it is not plain.
     /// </exception>
     public async Task EnsureAsync(string network, bool mustBePlain, CancellationToken ct)
     {

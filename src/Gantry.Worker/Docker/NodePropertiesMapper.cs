@@ -23,7 +23,7 @@ internal static class NodePropertiesMapper
         return labels;
     }
 
-    /// <summary>Named resources count as one each.</summary>
+    /// <summary>Parses generic resources. Named resources count as one each.</summary>
     public static GenericResourceDictionary ParseResources(EngineInfo info) =>
         GenericResourceDictionary.Create(
             from resource in info.GenericResources

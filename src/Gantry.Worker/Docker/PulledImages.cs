@@ -28,7 +28,7 @@ internal sealed class PulledImages(IReadOnlyList<PulledImage> stored, Action<IRe
             return _images.ContainsKey(id);
     }
 
-    /// <returns>Null if this worker did not pull it.</returns>
+    /// <returns>Null if this worker did not pull the image.</returns>
     public DateTimeOffset? GetPullTime(string id)
     {
         lock (_lock)
@@ -75,10 +75,10 @@ internal sealed class PulledImages(IReadOnlyList<PulledImage> stored, Action<IRe
 /// <summary>An image that this worker pulled, and that was not on the node before.</summary>
 /// <param name="Id"><c>sha256:…</c>.</param>
 /// <param name="References">
-/// The references by which it was pulled. We remove only these, not other tags of the image.
+/// The references by which the image was pulled. We remove only these, not other tags of the image.
 /// </param>
-/// <param name="LastUsed">When it was last seen in use by a container or a kept revision.</param>
-/// <param name="PulledAt">Null when it was pulled by a release that did not record the time.</param>
+/// <param name="LastUsed">When the image was last seen in use by a container or a kept revision.</param>
+/// <param name="PulledAt">Null when the image was pulled by a release that did not record the time.</param>
 internal sealed record PulledImage(
     string Id,
     IReadOnlyList<string> References,

@@ -20,7 +20,7 @@ internal static class RegistryAddressCheck
     /// </summary>
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(5);
 
-    /// <exception cref="EngineException">The registry of the image must not be asked.</exception>
+    /// <exception cref="EngineException">Contacting the image's registry is not allowed.</exception>
     public static async Task RunAsync(EngineCallDescription call, string image, CancellationToken ct)
     {
         var registry = ImageReferenceParser.GetRegistryHost(image);

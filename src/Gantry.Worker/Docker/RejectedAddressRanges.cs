@@ -12,7 +12,7 @@ internal sealed class RejectedAddressRanges(Func<IReadOnlyList<string>> interfac
 {
     private readonly ConcurrentDictionary<string, string> _rejected = new(StringComparer.Ordinal);
 
-    /// <summary>Each one is reported until the manager assigns another range.</summary>
+    /// <summary>Returns the rejected ranges. Each is reported until the manager assigns another range.</summary>
     public IReadOnlyList<SubnetConflict> GetConflicts(IReadOnlyDictionary<string, AssignedNetwork> assigned) =>
         [
             .. _rejected
@@ -43,7 +43,7 @@ internal sealed class RejectedAddressRanges(Func<IReadOnlyList<string>> interfac
 
     public void Accept(AssignedNetwork assigned) => _rejected.TryRemove(assigned.Spec.Name, out _);
 
-    // The engine would accept it, but packets would take only one of the two routes.
+    // The engine would accept the subnet, but packets would take only one of the two routes.
     private bool IsOnInterface(string subnet)
     {
         try

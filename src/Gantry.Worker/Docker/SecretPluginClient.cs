@@ -53,7 +53,8 @@ internal sealed class SecretPluginClient(EngineHttpClient engine)
         catch (Exception ex)
             when (ex is HttpRequestException or OperationCanceledException && !ct.IsCancellationRequested)
         {
-            // Refused and not unreachable: the engine itself is well, and the task is retried by its restart policy.
+            // Report a refusal, not an unreachable engine: the engine itself is healthy, and the task is retried by its
+            // restart policy.
             throw EngineException.CreateRefused(
                 null,
                 call,

@@ -2,7 +2,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Worker.Docker;
 
-/// <summary>One archive in a file without a name, which ends with the process at the latest.</summary>
+/// <summary>An archive in an unnamed file, which disappears when the process exits, if not before.</summary>
 internal sealed class SharedImageArchive : IDisposable
 {
     private const int BlockBytes = 1 << 18;
@@ -25,7 +25,7 @@ internal sealed class SharedImageArchive : IDisposable
 
     public bool HasFailed => _writing is { IsCompleted: true, IsCompletedSuccessfully: false };
 
-    /// <returns>0 at the end.</returns>
+    /// <returns>The number of bytes read; 0 at the end.</returns>
     /// <exception cref="EngineException">The engine cannot save the image.</exception>
     public async Task<int> ReadAsync(Memory<byte> buffer, long position, CancellationToken ct)
     {

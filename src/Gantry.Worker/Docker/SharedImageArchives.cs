@@ -6,7 +6,7 @@ namespace Gantry.Worker.Docker;
 /// Archives of images as the engine saves them. Nodes that need the same image at the same time read the same archive:
 /// the engine takes as long for each as a node does to load it.
 /// </summary>
-/// <param name="save">Has the engine save an image, given its id.</param>
+/// <param name="save">Asks the engine to save an image, given its id.</param>
 internal sealed class SharedImageArchives(Func<string, CancellationToken, Task<Stream>> save, string folder)
 {
     private readonly Dictionary<string, SharedImageArchive> _open = [];

@@ -10,7 +10,7 @@ internal static class UsedSubnetDetector
     /// <summary>
     /// Ranges that the machine reaches through its own interfaces: its networks, and what a VPN routes to itself.
     /// </summary>
-    /// <exception cref="NetworkingException">They cannot be read.</exception>
+    /// <exception cref="NetworkingException">The interfaces cannot be read.</exception>
     public static IReadOnlyList<string> GetInterfaceRanges() =>
         [.. LocalSubnet.ReadAll().Select(connected => $"{connected.Range}").Distinct()];
 

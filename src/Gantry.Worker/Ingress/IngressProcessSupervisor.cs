@@ -27,11 +27,12 @@ internal sealed partial class IngressProcessSupervisor(
 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
-    /// <summary>While it starts.</summary>
+    /// <summary>The retry interval while the ingress is starting.</summary>
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(100);
 
     /// <summary>
-    /// An ingress that takes no configuration for so long is broken, and must not hold up every update in the cluster.
+    /// An ingress that accepts no configuration for this long is broken, and must not hold up every update in the
+    /// cluster.
     /// </summary>
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
 
@@ -51,7 +52,7 @@ internal sealed partial class IngressProcessSupervisor(
     private Process? _supervisor;
     private string? _missing;
 
-    /// <summary>Why requests do not reach it, for display; null if they do, or if it is not needed.</summary>
+    /// <summary>Why requests do not reach the ingress, for display; null if they do, or if it is not needed.</summary>
     public string? Problem { get; private set; }
 
     /// <summary>The traffic that the ingress has served since its process started.</summary>
@@ -190,7 +191,7 @@ internal sealed partial class IngressProcessSupervisor(
     private static string? FindPublisher(IPEndPoint? address, IngressConfig desired) =>
         desired.PublishedPorts.FirstOrDefault(p => p.Port == address?.Port)?.Service;
 
-    /// <returns>Whether it runs this program with this configuration.</returns>
+    /// <returns>Whether the ingress runs this program with this configuration.</returns>
     private async Task<bool> IsRunningAsync(byte[] desired, CancellationToken ct)
     {
         if (await _control.TryStatusAsync(ct) is not { } status)
@@ -236,7 +237,7 @@ internal sealed partial class IngressProcessSupervisor(
         }
         catch (ArgumentException)
         {
-            // It has just ended.
+            // The process has just exited.
         }
     }
 
@@ -319,11 +320,11 @@ internal sealed partial class IngressProcessSupervisor(
 }
 
 /// <summary>Where the ingress of this node listens.</summary>
-/// <param name="Http">Null: not at all.</param>
-/// <param name="Https">Null: not at all.</param>
+/// <param name="Http">The HTTP listen address, or null to disable HTTP.</param>
+/// <param name="Https">The HTTPS listen address, or null to disable HTTPS.</param>
 internal sealed record IngressListenerSettings(IPEndPoint? Http, IPEndPoint? Https)
 {
-    /// <summary>CIDR.</summary>
+    /// <summary>The address ranges of trusted proxies, in CIDR notation.</summary>
     public IReadOnlyList<string> TrustedProxies { get; init; } = [];
 
     public IngressLimits Limits { get; init; } = IngressLimits.Default;

@@ -87,7 +87,9 @@ internal sealed record StoredServiceDiscoveryState(
 }
 
 /// <summary>A <see cref="DnsClientContainer"/> as stored in the data folder.</summary>
-/// <param name="Servers">Its own DNS servers, <c>address:port</c>; empty in files of earlier releases.</param>
+/// <param name="Servers">
+/// The container's own DNS servers, <c>address:port</c>; empty in files of earlier releases.
+/// </param>
 /// <param name="Stack">Null in files of earlier releases.</param>
 /// <param name="Service">Null in files of earlier releases.</param>
 internal sealed record StoredDnsClientContainer(

@@ -13,7 +13,7 @@ internal static class ConntrackTimeouts
     /// Keeps a connection that one side has closed as long as an open one, instead of 60 s: the other side may still
     /// answer. kube-proxy raises the same setting. When the table is full, the kernel drops these entries early.
     /// </summary>
-    /// <returns>Why it cannot be set; null if it is.</returns>
+    /// <returns>The reason why the timeout cannot be set, or null on success.</returns>
     public static string? TryKeepHalfClosed()
     {
         try

@@ -8,7 +8,7 @@ internal static class InterfaceAddressReader
     // Interfaces that engines create: one per container, and a bridge per network. Ours leads to other nodes.
     private static readonly string[] VirtualInterfacePrefixes = ["docker", "br-", "veth", "gantry"];
 
-    /// <summary>Sorted by interface, without link-local addresses.</summary>
+    /// <summary>Returns the addresses sorted by interface, without link-local addresses.</summary>
     /// <exception cref="NetworkingException">The interfaces cannot be read.</exception>
     public static IReadOnlyList<string> Read() =>
         [

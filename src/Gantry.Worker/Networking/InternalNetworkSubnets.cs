@@ -6,7 +6,7 @@ namespace Gantry.Worker.Networking;
 
 /// <summary>The subnets of an internal network.</summary>
 /// <param name="Own">The network's subnet on this node.</param>
-/// <param name="Parts">Its subnets on all nodes, this one included.</param>
+/// <param name="Parts">The network's subnets on all nodes, this one included.</param>
 internal sealed record InternalNetworkSubnets(IPNetwork Own, IReadOnlyList<string> Parts)
 {
     private const string Anywhere = "0.0.0.0/0";

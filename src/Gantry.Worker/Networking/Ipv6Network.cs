@@ -12,12 +12,12 @@ internal sealed record Ipv6Network(IPNetwork Subnet, IPNetwork Ipv4Subnet, IRead
     public IReadOnlyList<(IPNetwork Block, MeshNode Node)> Remote { get; init; } = [];
 
     /// <summary>
-    /// If it is internal: its containers that have external access on another network, as in
+    /// For an internal network, the containers that have external access on another network, as in
     /// <see cref="InternalNetworkSubnets.Exits"/>.
     /// </summary>
     public IReadOnlyList<IPAddress>? Exits { get; init; }
 
-    /// <summary>The file asks the engine to let others call its containers by their addresses.</summary>
+    /// <summary>Whether the file asks the engine to let others call its containers by their addresses.</summary>
     public bool IsRouted { get; init; }
 
     /// <summary>

@@ -104,7 +104,7 @@ internal sealed partial class Ipv6PortForwarder(ILogger log) : IAsyncDisposable
             service.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
             await service.ConnectAsync(IPAddress.Loopback, port, _endedCts.Token);
 
-            // Both streams first: a socket whose half is closed counts as disconnected, and gives none.
+            // Create both streams first: a half-closed socket counts as disconnected and cannot be wrapped in a stream.
             await using var question = new NetworkStream(client);
             await using var answer = new NetworkStream(service);
             await Task.WhenAll(CopyAsync(question, answer), CopyAsync(answer, question));
@@ -112,7 +112,7 @@ internal sealed partial class Ipv6PortForwarder(ILogger log) : IAsyncDisposable
         }
         catch (Exception ex) when (ex is SocketException or IOException or OperationCanceledException)
         {
-            // The client must not take a broken connection for the end of the answer.
+            // The client must not mistake a broken connection for the end of the response.
             client.Close(timeout: 0);
         }
     }

@@ -29,7 +29,7 @@ internal static class LocalBridges
     /// Sets whether the host may send packets from 127.0.0.1 over this bridge, which published ports need to answer on
     /// loopback. Does nothing if the bridge no longer exists.
     /// </summary>
-    /// <returns>Whether it had to be changed.</returns>
+    /// <returns>Whether the setting had to be changed.</returns>
     public static async Task<bool> SetRouteLocalnetAsync(string bridge, bool on, CancellationToken ct)
     {
         var file = Path.Combine(Settings, bridge, "route_localnet");
@@ -48,7 +48,9 @@ internal static class LocalBridges
         await SetAsync(Path.Combine(Settings, bridge, "proxy_arp"), on: true, Consequence, ct);
     }
 
-    /// <summary>The same for IPv6, where the host answers only for addresses that it has an entry for.</summary>
+    /// <summary>
+    /// Enables proxy NDP for IPv6, where the host answers only for addresses that it has an entry for.
+    /// </summary>
     public static async Task EnableProxyNdpAsync(string bridge, CancellationToken ct)
     {
         const string Consequence = "Without this setting, containers cannot reach services over IPv6.";
@@ -116,7 +118,7 @@ internal static class LocalBridges
 /// <summary>
 /// An external network's range on this node, which somebody else assigned, and the address of its bridge.
 /// </summary>
-/// <param name="Subnet">CIDR, IPv4.</param>
+/// <param name="Subnet">The IPv4 subnet, in CIDR notation.</param>
 /// <param name="Gateway">The address on which our DNS server listens.</param>
 /// <param name="IsInternal">Whether the network denies its containers external access.</param>
 internal sealed record ExternalNetworkSubnet(string Subnet, string Gateway, bool IsInternal = false);

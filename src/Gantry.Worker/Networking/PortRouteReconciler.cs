@@ -29,7 +29,7 @@ internal sealed partial class PortRouteReconciler
     private HashSet<IPAddress> _reflected = [];
     private HashSet<string> _hairpins = [];
 
-    // True at first: the previous process may have left some.
+    // True at first: the previous process may have left flows behind.
     private bool _mayHaveUdpFlows = true;
     private HashSet<IPAddress> _virtualBackends = [];
 
@@ -303,7 +303,7 @@ internal sealed partial class PortRouteReconciler
     }
 
     /// <summary>Lists the kernel's table as JSON.</summary>
-    /// <returns>Null if it does not exist.</returns>
+    /// <returns>Null if the table does not exist.</returns>
     /// <exception cref="NetworkingException">nftables is not installed.</exception>
     public Task<string?> ListAsync(CancellationToken ct) => NftablesCommandResult.ListAsync($"ip {_table}", ct);
 

@@ -6,7 +6,7 @@ using Gantry.Worker.Networking.Mesh;
 
 namespace Gantry.Worker.Networking;
 
-/// <summary>The replicas' addresses on a network, in one IP version, to which a packet of this node gets.</summary>
+/// <summary>The replicas' addresses on a network, in one IP version, that this node can reach.</summary>
 internal sealed record ReachableReplicaAddresses(
     IPNetwork Subnet,
     bool IsBridge,

@@ -50,8 +50,8 @@ internal sealed partial class ServiceDiscoveryReconciler(
     private long _version;
     private long _appliedVersion;
 
-    // Routed ports stay ours, even if a process starts to listen on one later. Null: the kernel must be queried,
-    // because the previous process may have left routes or the last attempt failed.
+    // Routed ports stay ours, even if a process starts to listen on one later. Null means that the kernel must be
+    // queried, because the previous process may have left routes or the last attempt failed.
     private IReadOnlySet<PublishedPortKey>? _ours;
 
     private long _dueSince = time.GetTimestamp();
@@ -59,7 +59,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
     /// <summary>Why published ports could not be updated; null if they are up to date.</summary>
     public string? Problem => _problem;
 
-    /// <summary>When packet rules were last repaired that another process had changed; null: never.</summary>
+    /// <summary>When packet rules were last repaired after another process changed them, or null if never.</summary>
     public DateTimeOffset? RepairedAt { get; private set; }
 
     /// <summary>The networks of this node, with the services on them.</summary>
@@ -140,7 +140,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
         }
     }
 
-    /// <summary>Updates which other nodes can be reached. Null: none.</summary>
+    /// <summary>Updates which other nodes can be reached. Null means none.</summary>
     public void Follow(AppliedMeshConfig? mesh)
     {
         lock (_lock)

@@ -107,7 +107,7 @@ internal sealed record ServiceVirtualAddresses(
 }
 
 /// <summary>A service's virtual IP address and its backends.</summary>
-/// <param name="Address">Unique in the cluster.</param>
+/// <param name="Address">The virtual address, which is unique in the cluster.</param>
 /// <param name="Backends">Replicas in service that this node can reach.</param>
 internal sealed record ServiceVirtualAddress(IPAddress Address, IReadOnlyList<IPAddress> Backends)
 {

@@ -75,7 +75,7 @@ internal sealed class CommandProbe(IEngine engine, TimeProvider time)
                         or System.ComponentModel.Win32Exception
             )
         {
-            // It ended by itself, the engine is down, or the process runs on another machine's kernel.
+            // The command ended by itself, the engine is down, or the process runs on another machine's kernel.
         }
     }
 

@@ -125,7 +125,7 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
 /// <param name="HasPassed">
 /// Null when the probe could not run (the engine is down), which says nothing about the container.
 /// </param>
-/// <param name="Output">User-facing text; at most <see cref="OutputLimitBytes"/>.</param>
+/// <param name="Output">The probe's output, for display; at most <see cref="OutputLimitBytes"/>.</param>
 internal sealed record ProbeResult(bool? HasPassed, string Output)
 {
     public const int OutputLimitBytes = 4096;

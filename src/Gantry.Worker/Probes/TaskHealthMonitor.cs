@@ -19,7 +19,8 @@ internal sealed class TaskHealthMonitor(ProbeRunner probeRunner, TimeProvider ti
     private TaskProbeMonitor? _interim;
 
     /// <summary>
-    /// The health at the last <see cref="FollowAsync"/>. Null: what the previous process reported still applies.
+    /// The health at the last <see cref="FollowAsync"/>. Null means that what the previous process reported still
+    /// applies.
     /// </summary>
     public ProbeSummary? Result { get; private set; } = isAdopted ? null : ProbeSummary.Starting;
 

@@ -9,8 +9,10 @@ namespace Gantry.Worker.Probes;
 /// Runs the probes of one task's container, each in its own loop, as long as the container runs. Owned by the task's
 /// runner.
 /// </summary>
-/// <param name="known">The health so far. Null: the container was already running when this process started, and the
-/// previous health applies until the probes have a result.</param>
+/// <param name="known">
+/// The health so far. Null means that the container was already running when this process started, and the previous
+/// health applies until the probes have a result.
+/// </param>
 internal sealed class TaskProbeMonitor(ProbeRunner probeRunner, TimeProvider time, ProbeSummary? known)
 {
     // A container in the host's network has no address of its own: it listens on the host's.

@@ -20,12 +20,13 @@ internal sealed class TaskUsageSampler(
 {
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
-    // Two intervals are the time between two reports: a peak between them is not lost.
+    // Reports are sent every two intervals, so rates cover both and include any spike.
     private volatile ImmutableDictionary<string, TaskUsageReading> _samples = [];
     private volatile ImmutableDictionary<string, TaskUsageReading> _previousSamples = [];
 
     /// <summary>
-    /// One entry per running task. CPU share and traffic are from the last two intervals, the rest is current.
+    /// Returns one entry per running task. CPU share and traffic are averaged over the last two intervals; the other
+    /// values are current.
     /// </summary>
     public IReadOnlyList<TaskResourceUsage> Read(string node)
     {
@@ -53,7 +54,7 @@ internal sealed class TaskUsageSampler(
         ];
     }
 
-    /// <summary>Load per task at the last sample, as heartbeats send it.</summary>
+    /// <summary>Returns each task's latest usage sample, for heartbeats.</summary>
     public IReadOnlyList<TaskCgroupUsage> GetLoads()
     {
         var samples = _samples;

@@ -167,7 +167,7 @@ internal sealed partial class WorkerSession(
         await tasks.PostAsync(new NodeTaskReconcilerMessage.AssignmentsReceived(assignments), ct);
         await mesh.FollowAsync(assignments.Mesh, ct);
 
-        // The next session may have begun, with newer ones.
+        // The next session may have begun, with newer versions.
         if (overall == _earlierVersions + _version)
             discovery.Follow(assignments with { Version = overall });
     }

@@ -37,7 +37,7 @@ internal sealed class ClientAttachGate(TimeProvider time)
     }
 
     /// <summary>Lets the container start, because a client is attached.</summary>
-    /// <returns>False if it was not waiting: the client may have missed output.</returns>
+    /// <returns>False if the gate was not waiting: the client may have missed output.</returns>
     public bool TryOpen(Action wake)
     {
         lock (_lock)

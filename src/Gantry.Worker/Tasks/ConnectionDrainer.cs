@@ -10,8 +10,8 @@ namespace Gantry.Worker.Tasks;
 internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider time)
 {
     /// <summary>
-    /// Clients that resolved its name just before it was withdrawn still connect in this time, and on a busy machine
-    /// packets that took the old route are still on their way.
+    /// Clients that resolved the container's name just before it was withdrawn still connect in this time, and on a
+    /// busy machine packets that took the old route are still on their way.
     /// </summary>
     private static readonly TimeSpan LateClientGracePeriod = TimeSpan.FromMilliseconds(100);
 
@@ -24,7 +24,7 @@ internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider 
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(50);
 
     /// <param name="desired">
-    /// The newest assignment: its bound may change, for example when the stack is removed meanwhile.
+    /// The newest assignment: its timeout may change, for example when the stack is removed meanwhile.
     /// </param>
     public async Task RunAsync(Func<AssignedTask> desired, ObservedTaskContainer? container, CancellationToken ct)
     {
@@ -42,7 +42,7 @@ internal sealed class ConnectionDrainer(TaskRunnerContext context, TimeProvider 
             context.ForgetConnections(container.Addresses);
     }
 
-    /// <returns>False if the bound was reached.</returns>
+    /// <returns>False if the timeout was reached.</returns>
     private async Task<bool> IsIdleAsync(
         Func<AssignedTask> desired,
         ObservedTaskContainer container,

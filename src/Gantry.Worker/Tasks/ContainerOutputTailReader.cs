@@ -14,7 +14,7 @@ internal static class ContainerOutputTailReader
     /// <summary>The engine answers at once; a log driver that cannot be read must not delay the report.</summary>
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(2);
 
-    /// <returns>Null if it wrote nothing, or its output cannot be read.</returns>
+    /// <returns>Null if the container wrote nothing, or its output cannot be read.</returns>
     public static async Task<string?> ReadAsync(
         IEngine engine,
         string container,

@@ -9,7 +9,7 @@ internal sealed class ContainerStartLimiter(int atOnce) : IDisposable
 {
     private readonly SemaphoreSlim _free = new(atOnce);
 
-    /// <returns>Dispose it to end the turn.</returns>
+    /// <returns>A handle that ends the turn when disposed.</returns>
     public async Task<IDisposable> AcquireAsync(CancellationToken ct)
     {
         await _free.WaitAsync(ct);

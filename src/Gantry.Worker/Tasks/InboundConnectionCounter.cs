@@ -11,9 +11,9 @@ internal static class InboundConnectionCounter
 {
     private const string Listening = "0A";
 
-    // Two sides of one TCP connection end one after the other. These have sent all and the client has it all
-    // (FIN_WAIT2, TIME_WAIT, CLOSE). In any other state the kernel may still hold a part of the answer, although the
-    // process has closed the socket; it is lost with the container, and the client waits for it without end.
+    // The two sides of a TCP connection close separately. In these states (FIN_WAIT2, TIME_WAIT, CLOSE), the client has
+    // received all data. In any other state, the kernel may still hold part of the response after the process has
+    // closed the socket. That data would be lost with the container, and the client would wait forever.
     private static readonly string[] ClosedStates = ["05", "06", "07", Listening];
 
     // Each four bytes are in the byte order of the machine, so an IPv4 address ends with its first byte.

@@ -24,9 +24,9 @@ internal sealed class InitContainerRunner(
     /// </summary>
     public IReadOnlyList<TaskAddress>? Addresses { get; private set; }
 
-    /// <param name="task">Its container exists and has not started.</param>
+    /// <param name="task">A task whose container exists but has not started.</param>
     /// <param name="progress">Called with the current step, for display.</param>
-    /// <returns>Null if all have succeeded.</returns>
+    /// <returns>Null if all init containers have succeeded.</returns>
     /// <exception cref="EngineException">The engine does not answer. The call can be repeated.</exception>
     public async Task<Failure?> RunAsync(AssignedTask task, Action<string> progress, CancellationToken ct)
     {
@@ -142,6 +142,6 @@ internal sealed class InitContainerRunner(
         ObservedTaskContainer.From(await context.Engine.Containers.InspectAsync(name, ct));
 
     /// <param name="Message">Which step failed and how, for display.</param>
-    /// <param name="Output">The last lines that it wrote; null if there are none.</param>
+    /// <param name="Output">The last lines that the step wrote; null if there are none.</param>
     internal sealed record Failure(string Message, string? Output);
 }

@@ -17,7 +17,7 @@ internal sealed class InterruptibleStep
             _running?.Cancel();
     }
 
-    /// <exception cref="OperationCanceledException">The task is to stop.</exception>
+    /// <exception cref="OperationCanceledException">The task is being stopped.</exception>
     public async Task<T> RunAsync<T>(Func<CancellationToken, Task<T>> step, CancellationToken ct)
     {
         using var running = CancellationTokenSource.CreateLinkedTokenSource(ct);

@@ -46,7 +46,7 @@ internal sealed partial class OrphanContainerRemover(TaskRunnerContext context, 
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {
-            // The next process finds it again.
+            // The next process finds the container again.
         }
         catch (EngineException ex)
         {

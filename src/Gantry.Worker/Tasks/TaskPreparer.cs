@@ -18,7 +18,7 @@ namespace Gantry.Worker.Tasks;
 internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
 {
     /// <param name="progress">Called with the current step, for display.</param>
-    /// <param name="onWaiting">Called with the volume that it waits for, for display.</param>
+    /// <param name="onWaiting">Called with the volume that the task waits for, for display.</param>
     /// <exception cref="EngineException">The container cannot be created; the message says why.</exception>
     public async Task<PreparedContainer> RunAsync(
         AssignedTask task,
@@ -193,7 +193,7 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
 /// <param name="ImageIdentity">Digest, or the image id if the image came from no registry.</param>
 /// <param name="Warnings">The engine's warnings about settings that it accepted but ignores; empty if the container
 /// already existed.</param>
-/// <param name="Turn">The start turn in which it was created, and which also covers its start.</param>
+/// <param name="Turn">The start turn in which the container was created, and which also covers its start.</param>
 internal sealed record PreparedContainer(
     string Id,
     string ImageIdentity,

@@ -62,7 +62,7 @@ internal sealed partial class TaskRunner(
     /// <summary>The process ended while the engine was down: its exit must be read once the engine is back.</summary>
     public bool IsMissed => _isMissed;
 
-    /// <summary>The task has ended and its container is removed.</summary>
+    /// <summary>Whether the task has ended and its container is removed.</summary>
     public bool IsFinished => _observed.State.IsTerminal() && _observed.IsContainerGone;
 
     public void SetDesired(AssignedTask desired)
@@ -302,7 +302,9 @@ internal sealed partial class TaskRunner(
         });
     }
 
-    /// <returns>The start turn in which it was created, for the next step; null if it was not created.</returns>
+    /// <returns>
+    /// The start turn in which the container was created, for the next step; null if it was not created.
+    /// </returns>
     private async Task<IDisposable?> PrepareAsync(CancellationToken ct)
     {
         try

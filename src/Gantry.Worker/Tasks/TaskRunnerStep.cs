@@ -26,7 +26,7 @@ internal abstract record TaskRunnerStep
     /// Decides the next step. Pure and idempotent: after a crash the worker asks again and gets the same answer.
     /// </summary>
     /// <param name="observed">The last reported state.</param>
-    /// <param name="container">Null if the engine has none.</param>
+    /// <param name="container">The task's container, or null if the engine has none.</param>
     public static TaskRunnerStep Decide(DesiredTaskState desired, TaskState observed, ObservedTaskContainer? container)
     {
         if (observed.IsTerminal())
@@ -43,7 +43,8 @@ internal abstract record TaskRunnerStep
     ) =>
         container switch
         {
-            // It already had a container. A second one would run the payload twice: a new task replaces it instead.
+            // The task already had a container. A second one would run the payload twice: a new task replaces it
+            // instead.
             null when observed >= TaskState.Ready => new ReportState(
                 TaskState.Failed,
                 "The container was removed outside of Gantry.",

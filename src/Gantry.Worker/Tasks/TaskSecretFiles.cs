@@ -17,14 +17,14 @@ namespace Gantry.Worker.Tasks;
 /// The engine's archive API writes beneath a container's tmpfs, not into it: so they are files of the node, mounted
 /// read-only.
 /// </remarks>
-/// <param name="folder">Belongs to this worker alone.</param>
+/// <param name="folder">A folder that only this worker uses.</param>
 /// <param name="getValue">Gets a version of a secret or config from the manager; null when it no longer exists.</param>
 internal sealed partial class TaskSecretFiles(
     string folder,
     Func<SecretKind, string, int, CancellationToken, Task<SecretValue?>> getValue
 )
 {
-    /// <summary>Unlike tmpfs, the kernel never writes it to swap.</summary>
+    /// <summary>A file system that, unlike tmpfs, is never written to swap.</summary>
     private const string Unswappable = "ramfs";
 
     // MS_NOSUID, MS_NODEV and MS_NOEXEC; MNT_DETACH.
@@ -52,7 +52,7 @@ internal sealed partial class TaskSecretFiles(
     }
 
     /// <summary>Writes the task's files. Idempotent.</summary>
-    /// <returns>Its spec with the files as mounts.</returns>
+    /// <returns>The container spec with the files as mounts.</returns>
     /// <exception cref="EngineException">
     /// Refused: a value no longer exists, a plug-in does not give it, or the files cannot be written.
     /// </exception>
@@ -177,7 +177,7 @@ internal sealed partial class TaskSecretFiles(
             is { } mount
         && mount.Skip(6).Any(tag => tag.StartsWith("shared:", StringComparison.Ordinal));
 
-    // The container image has no command for it.
+    // The container image has no mount command.
     [LibraryImport("libc", EntryPoint = "mount", StringMarshalling = StringMarshalling.Utf8, SetLastError = true)]
     private static partial int MountAt(string source, string target, string type, nuint flags, string options);
 

@@ -27,7 +27,7 @@ internal sealed class TaskStatusOutbox
     }
 
     /// <summary>Queues the last report of the task again, also if the manager has stored it.</summary>
-    /// <returns>False if there has been none.</returns>
+    /// <returns>False if there is no report to repeat.</returns>
     public bool TryRepeat(TaskId id)
     {
         lock (_lock)

@@ -43,7 +43,9 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     /// </summary>
     /// <param name="mustBePlain">See <see cref="RequirePlain"/>.</param>
     /// <param name="onWaiting">Called with a description of the reason for waiting.</param>
-    /// <exception cref="EngineException">It cannot be created, is external and missing, or is not plain.</exception>
+    /// <exception cref="EngineException">
+    /// The volume cannot be created, is external and missing, or is not plain.
+    /// </exception>
     public Task EnsureAsync(string volume, bool mustBePlain, Action<string> onWaiting, CancellationToken ct) =>
         EnsureAsync(new VolumeSpec(volume), mustBePlain, onWaiting, ct);
 
@@ -69,7 +71,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
 
     /// <summary>Creates a volume that belongs to this cluster.</summary>
     /// <param name="mustBePlain">See <see cref="RequirePlain"/>.</param>
-    /// <exception cref="EngineException">It cannot be created, or is not plain.</exception>
+    /// <exception cref="EngineException">The volume cannot be created, or is not plain.</exception>
     public async Task<VolumeDetails> CreateAsync(VolumeSpec spec, bool mustBePlain, CancellationToken ct)
     {
         if (mustBePlain && HostPrivilegeDetector.HasHostAccess(spec))
@@ -135,14 +137,14 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     /// Creates a container that mounts these volumes. The engine fills a new volume from the image while it creates the
     /// first container, and one created meanwhile would start with part of the files: so the first is created alone.
     /// </summary>
-    /// <param name="create">Failed ones do not count.</param>
+    /// <param name="create">Creates the container. Failed attempts do not count.</param>
     public async Task<T> MountAsync<T>(IEnumerable<string> volumes, Func<Task<T>> create, CancellationToken ct)
     {
         var taken = new List<VolumeInitializationLock>();
         var isCreated = false;
         try
         {
-            // In order of their names, or two containers could wait for each other.
+            // Lock the volumes in order of their names, or two containers could wait for each other.
             foreach (
                 var use in volumes
                     .Distinct()
@@ -199,7 +201,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     }
 
     /// <summary>Removes a volume that has our label; foreign ones are kept. Idempotent.</summary>
-    /// <returns>False while a container still uses it.</returns>
+    /// <returns>False while a container still uses the volume.</returns>
     public async Task<bool> RemoveAsync(string volume, CancellationToken ct)
     {
         if (await FindAsync(volume, ct) is not { } found || !IsOurs(found))
@@ -217,7 +219,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
 
     /// <summary>Removes a volume for a user who asked for it by name. Idempotent.</summary>
     /// <param name="allowsForeign">Also removes a stale copy that Gantry did not create.</param>
-    /// <returns>Why it was not removed; null if it is gone.</returns>
+    /// <returns>Why the volume was not removed; null if it is gone.</returns>
     public async Task<string?> RemoveNamedAsync(string volume, bool allowsForeign, CancellationToken ct) =>
         await Transfers.TryRunAsync(volume, async () =>
         {
@@ -240,7 +242,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
                     $"Containers still use the volume: {string.Join(", ", others.Select(u => $"{u.Name} ({u.State})"))}. Remove these containers on the node first: docker rm"
                 );
 
-            // They are only kept for their logs.
+            // These containers are only kept for their logs.
             foreach (var ended in users)
                 await engine.Containers.RemoveAsync(ended.Id, force: false, volumes: true, ct);
             await engine.Volumes.RemoveAsync(volume, force: false, ct);

@@ -14,7 +14,7 @@ internal sealed class StaleCopyPreserver(NodeVolumeProvisioner volumes, TimeProv
     /// <summary>
     /// Moves the files of a volume into a new one. The volume is then empty, and marked as incomplete.
     /// </summary>
-    /// <returns>User-facing text: where the files are. Null if there were none.</returns>
+    /// <returns>A message that says where the files are. Null if there were none.</returns>
     /// <exception cref="EngineException">The new volume cannot be created.</exception>
     /// <exception cref="IOException">The files cannot be moved.</exception>
     public async Task<string?> SetAsideAsync(VolumeDetails volume, string? stack, CancellationToken ct)

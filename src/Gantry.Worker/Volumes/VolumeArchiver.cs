@@ -28,7 +28,7 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
     private volatile bool _isClean;
 
     /// <summary>Sends the content of a volume.</summary>
-    /// <param name="isPaused">Pauses the containers that use it meanwhile.</param>
+    /// <param name="isPaused">Pauses the containers that use the volume during the transfer.</param>
     /// <param name="mustBePlain">See <see cref="WorkerStreamRequest.MustBePlain"/>.</param>
     public async Task SendAsync(string volume, bool isPaused, bool mustBePlain, Stream stream, CancellationToken ct)
     {
@@ -87,8 +87,10 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
     /// <summary>
     /// Replaces the content of a volume, which is created if it is missing. A bad archive changes nothing.
     /// </summary>
-    /// <param name="spec">How to create it, and whether the restored copy is the current one.</param>
-    /// <param name="isForced">Has the tasks that use it stopped, instead of refusing.</param>
+    /// <param name="spec">How to create the volume, and whether the restored copy is the current one.</param>
+    /// <param name="isForced">
+    /// Whether to request that tasks using the volume are stopped, instead of refusing the restore.
+    /// </param>
     /// <param name="mustBePlain">See <see cref="WorkerStreamRequest.MustBePlain"/>.</param>
     public async Task ReceiveAsync(
         VolumeSpec spec,
@@ -150,7 +152,7 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
     /// Cleans up after a transfer whose worker was killed or whose engine failed: resumes the paused containers and
     /// makes the volume removable. Returns immediately if there is nothing to clean up.
     /// </summary>
-    /// <exception cref="EngineException">Call it again later.</exception>
+    /// <exception cref="EngineException">Recovery failed; retry later.</exception>
     public async Task RecoverAsync(CancellationToken ct)
     {
         if (_isClean)
@@ -307,7 +309,7 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
         }
     }
 
-    /// <summary>If it fails, <see cref="RecoverAsync"/> does it later.</summary>
+    /// <summary>If the cleanup fails, <see cref="RecoverAsync"/> retries it later.</summary>
     private async Task CleanUpAsync(Func<Task> work)
     {
         try

@@ -46,7 +46,7 @@ internal sealed class VolumeDiskUsageReader(IEngine engine, TimeProvider time)
         }
     }
 
-    // Several callers wait for it, so none of them can cancel it; the engine timeout ends it.
+    // Several callers share the measurement, so none of them may cancel it. The engine timeout still applies.
     private async Task<Dictionary<string, long>> MeasureAsync() =>
         (await engine.Volumes.MeasureAsync(CancellationToken.None)).ToDictionary(
             v => v.Name,

@@ -56,7 +56,7 @@ internal sealed partial class VolumeFolder
     /// <exception cref="IOException">The folder does not exist.</exception>
     public FolderHandle OpenData() => FolderHandle.Open(DataPath);
 
-    /// <returns>Null if it has none, or an unreadable one: then nothing is known about the copy.</returns>
+    /// <returns>Null if the marker is missing or unreadable, in which case nothing is known about the copy.</returns>
     public VolumeCopy? ReadMarker()
     {
         try

@@ -8,8 +8,8 @@ internal sealed class VolumeInitializationLock
     private bool _isOver;
 
     /// <returns>
-    /// False if it is over; true if the caller creates a container that may be the first, and must <see cref="End"/>
-    /// it.
+    /// False if initialization is complete; true if the caller creates a container that may be the first, and must
+    /// <see cref="End"/> it.
     /// </returns>
     public async Task<bool> BeginAsync(CancellationToken ct)
     {

@@ -30,7 +30,7 @@ internal sealed class VolumeMarkers
     }
 
     /// <summary>Replaces the marker of a volume. Does nothing if its folder is not accessible.</summary>
-    /// <exception cref="IOException">It cannot be written.</exception>
+    /// <exception cref="IOException">The marker cannot be written.</exception>
     public void Write(VolumeDetails volume, Func<VolumeCopy?, VolumeCopy> change)
     {
         lock (_lock)

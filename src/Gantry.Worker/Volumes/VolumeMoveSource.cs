@@ -54,7 +54,7 @@ internal sealed class VolumeMoveSource(IEngine engine, NodeVolumeProvisioner vol
         }
         finally
         {
-            // Also after a failure, whose reason follows the blocks.
+            // End the blocks even after a failure, whose reason follows the blocks.
             await blocks.EndAsync(ct);
         }
     }

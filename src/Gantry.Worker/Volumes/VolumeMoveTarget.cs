@@ -14,7 +14,7 @@ namespace Gantry.Worker.Volumes;
 /// </remarks>
 internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner volumes, TimeProvider time)
 {
-    /// <summary>On a staging volume, with the ID of the cluster.</summary>
+    /// <summary>The label that marks a staging volume. Its value is the cluster ID.</summary>
     public const string StagingLabel = "dev.gantry.incoming";
 
     private const string StagingPrefix = "gantry-incoming.";
@@ -52,7 +52,7 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
     }
 
     /// <summary>Removes the partial copies of moves whose worker was killed.</summary>
-    /// <exception cref="EngineException">Call it again later.</exception>
+    /// <exception cref="EngineException">The removal failed; retry later.</exception>
     public static async Task RemoveAbandonedAsync(IEngine engine, NodeVolumeProvisioner volumes, CancellationToken ct)
     {
         foreach (
@@ -121,7 +121,7 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
         return found;
     }
 
-    /// <returns>User-facing text: where an earlier copy was put. Null if there was none.</returns>
+    /// <returns>A message that says where an earlier copy was put. Null if there was none.</returns>
     private async Task<string?> InstallAsync(VolumeSpec spec, VolumeFolder staging, CancellationToken ct)
     {
         var volume = await FindReplaceableAsync(spec.Name, ct)

@@ -10,8 +10,10 @@ internal sealed class VolumeRestoreGuard(NodeVolumeProvisioner volumes, TimeProv
     private static readonly TimeSpan StopTimeout = TimeSpan.FromMinutes(10);
 
     /// <summary>Returns when the files of the volume may be replaced.</summary>
-    /// <param name="stopsTasks">Has the tasks that use it stopped, instead of refusing.</param>
-    /// <returns>User-facing text: where a stale copy was put. Null if there was none.</returns>
+    /// <param name="stopsTasks">
+    /// Whether to request that tasks using the volume are stopped, instead of refusing the restore.
+    /// </param>
+    /// <returns>A message that says where a stale copy was put. Null if there was none.</returns>
     /// <exception cref="InvalidDataException">The volume is in use, or its stale copy cannot be kept.</exception>
     public async Task<string?> PrepareAsync(
         VolumeDetails volume,

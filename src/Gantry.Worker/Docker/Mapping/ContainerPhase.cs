@@ -7,6 +7,6 @@ internal enum ContainerPhase
     Created,
     Running,
 
-    /// <summary>Its process has ended.</summary>
+    /// <summary>The container's process has ended.</summary>
     Exited,
 }

@@ -8,7 +8,7 @@ namespace Gantry.Worker.Docker.Mapping;
 /// </summary>
 internal static class HealthCheckProbeMapper
 {
-    /// <summary>The engine's own, for a check that names none.</summary>
+    /// <summary>The engine's default number of retries for a health check.</summary>
     public const int DefaultRetries = 3;
 
     /// <summary>The engine's default for both interval and timeout.</summary>

@@ -21,7 +21,8 @@ internal static class NetworkCreateRequestMapper
     /// This node's range, CIDR; its first address is the node's unless the compose file sets another.
     /// </param>
     /// <param name="trusted">
-    /// Interfaces from which the engine lets packets for a container's own address pass. Empty: its default.
+    /// Interfaces from which the engine lets packets for a container's own address pass. An empty list uses the
+    /// engine's default.
     /// </param>
     public static CreateNetworkRequest ToRequest(
         AssignedNetwork network,

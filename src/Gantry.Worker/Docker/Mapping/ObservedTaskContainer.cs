@@ -17,10 +17,10 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
 
     public bool OomKilled { get; init; }
 
-    /// <summary>Why its start failed; null if it did not fail.</summary>
+    /// <summary>Why the container's start failed; null if it did not fail.</summary>
     public string? Error { get; init; }
 
-    /// <summary>The host's PID of its first process; 0 while it is not running.</summary>
+    /// <summary>The host's PID of the container's first process; 0 while it is not running.</summary>
     public int Pid { get; init; }
 
     public DateTimeOffset? StartedAt { get; init; }

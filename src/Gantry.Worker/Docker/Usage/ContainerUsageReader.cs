@@ -245,10 +245,10 @@ internal sealed record CgroupMounts(IReadOnlyDictionary<string, string> Controll
 /// <summary>
 /// Resource usage of a container. A member is null if the kernel does not measure it (the controller is off).
 /// </summary>
-/// <param name="CpuNanos">CPU time since its start, over all CPUs.</param>
+/// <param name="CpuNanos">CPU time since the container started, over all CPUs.</param>
 /// <param name="MemoryBytes">Working set: without the file cache that the kernel would drop first.</param>
 /// <param name="MemoryLimitBytes">The memory limit; null if it is unknown or there is no limit.</param>
-/// <param name="OomKills">Processes killed for lack of memory since its start.</param>
+/// <param name="OomKills">Processes killed for lack of memory since the container started.</param>
 internal readonly record struct ContainerResourceUsage(
     long? CpuNanos,
     long? MemoryBytes,
@@ -258,5 +258,5 @@ internal readonly record struct ContainerResourceUsage(
 );
 
 /// <summary>A container's cumulative resource usage since it started.</summary>
-/// <param name="MemoryBytes">Working set, of now.</param>
+/// <param name="MemoryBytes">The current working set.</param>
 internal readonly record struct ContainerUsageCounters(long CpuNanos, long MemoryBytes, IoCounters Io);

@@ -13,7 +13,7 @@ internal static class HostDiskUsageReader
     /// <param name="folder">
     /// Any folder on the disk. Null, or a folder that does not exist (an engine elsewhere), gives null.
     /// </param>
-    /// <returns>0 to 1, of the space available to users other than root.</returns>
+    /// <returns>The used share, from 0 to 1, of the space available to users other than root.</returns>
     public static double? GetUsedShare(string? folder)
     {
         if (folder is null || !Directory.Exists(folder))

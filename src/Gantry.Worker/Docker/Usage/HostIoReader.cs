@@ -6,14 +6,15 @@ namespace Gantry.Worker.Docker.Usage;
 internal sealed class HostIoReader(string procFolder, string sysFolder)
 {
     /// <returns>
-    /// By device. Bridges, bonds and volumes are left out: their traffic passes through a physical device, too.
+    /// The counters by device. Bridges, bonds and volumes are left out: their traffic passes through a physical device,
+    /// too.
     /// </returns>
     public IReadOnlyDictionary<string, IoCounters> Read()
     {
         var found = ReadInterfaces(name => IsDevice("class/net", name));
         if (found.Count == 0)
         {
-            // A machine that is itself a container has no physical one.
+            // A machine that is itself a container has no physical interface.
             var routes = File.ReadLines(Path.Combine(procFolder, "net", "route"))
                 .Select(line => line.Split('\t'))
                 .Where(r => r is [_, "00000000", ..])

@@ -16,7 +16,7 @@ internal sealed class HostUsageReader(string procFolder)
 
     public CpuTimes ReadCpuTimes() => CpuTimes.Parse(File.ReadLines(GetPath("stat")).First());
 
-    /// <param name="earlier">Null gives no busy share.</param>
+    /// <param name="earlier">The previous sample. If null, no busy share is computed.</param>
     public HostResourceUsage Read(CpuTimes now, CpuTimes? earlier) =>
         new(
             earlier is { } before ? now.GetBusyShareSince(before) : null,

@@ -13,12 +13,12 @@ internal sealed class HostUsageSampler(HostUsageReader reader, HostIoReader io, 
 
     private readonly long _memoryBytes = reader.ReadFacts().MemoryBytes;
 
-    // Two intervals are the time between two reports: a peak between them is not lost.
+    // Reports are sent every two intervals, so rates cover both and include any spike.
     private HostReading? _last;
     private HostReading? _beforeLast;
     private HostResourceUsage? _latest;
 
-    /// <summary>Null before the first sample.</summary>
+    /// <summary>The latest sample; null before the first sample.</summary>
     public HostResourceUsage? Latest => Volatile.Read(ref _latest);
 
     /// <summary>The latest sample, in the form that heartbeats send.</summary>
@@ -65,12 +65,14 @@ internal sealed class HostUsageSampler(HostUsageReader reader, HostIoReader io, 
 }
 
 /// <summary>Current load of the machine.</summary>
-/// <param name="CpuBusyShare">0 to 1, over all CPUs since the previous sample; null in the first one.</param>
+/// <param name="CpuBusyShare">
+/// The busy share, from 0 to 1, over all CPUs since the previous sample; null in the first one.
+/// </param>
 /// <param name="LoadOneMinute">The kernel's own load average.</param>
 /// <param name="MemoryAvailableBytes">Memory available to a new process without swapping.</param>
 internal sealed record HostResourceUsage(double? CpuBusyShare, double LoadOneMinute, long MemoryAvailableBytes)
 {
-    /// <summary>Null in the first sample.</summary>
+    /// <summary>The I/O rates; null in the first sample.</summary>
     public IoRates? Io { get; init; }
 }
 

@@ -20,7 +20,7 @@ internal readonly record struct IoCounters(long Received, long Sent, long Read, 
             Math.Max(0, Written - earlier.Written)
         );
 
-    /// <param name="span">The time in which these bytes passed.</param>
+    /// <param name="span">The time in which these bytes were transferred.</param>
     public IoRates ToRates(TimeSpan span) =>
         span <= TimeSpan.Zero
             ? new IoRates(0, 0, 0, 0)

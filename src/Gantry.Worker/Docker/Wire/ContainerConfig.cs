@@ -30,7 +30,7 @@ internal record ContainerConfig
 
     public string? StopSignal { get; init; }
 
-    /// <summary>Seconds.</summary>
+    /// <summary>The stop timeout, in seconds.</summary>
     public int? StopTimeout { get; init; }
 
     public bool? Tty { get; init; }
@@ -65,7 +65,7 @@ internal sealed record HealthcheckConfig
 
     public long? StartPeriod { get; init; }
 
-    /// <summary>API 1.44.</summary>
+    /// <summary>Requires API 1.44.</summary>
     public long? StartInterval { get; init; }
 
     public int? Retries { get; init; }

@@ -8,7 +8,7 @@ internal sealed record ContainerDetails
 {
     public required string Id { get; init; }
 
-    /// <summary>Starts with a slash, as the engine stores it.</summary>
+    /// <summary>The name, which starts with a slash, as the engine stores it.</summary>
     public required string Name { get; init; }
 
     public DateTimeOffset Created { get; init; }
@@ -63,7 +63,7 @@ internal sealed record MountPoint
 /// <summary>The network settings of a container.</summary>
 internal sealed record NetworkSettings
 {
-    /// <summary>By network name.</summary>
+    /// <summary>The endpoints, by network name.</summary>
     [AllowNull]
     public IReadOnlyDictionary<string, EndpointSettings> Networks
     {

@@ -20,7 +20,7 @@ internal sealed record ContainerState
     [JsonPropertyName("OOMKilled")]
     public bool OomKilled { get; init; }
 
-    /// <summary>0 while it is not running.</summary>
+    /// <summary>The process ID; 0 while the container is not running.</summary>
     public int Pid { get; init; }
 
     public int ExitCode { get; init; }
@@ -28,10 +28,10 @@ internal sealed record ContainerState
     /// <summary>Why the last start failed; empty if it did not fail.</summary>
     public string? Error { get; init; }
 
-    /// <summary>Year 1 if it never started.</summary>
+    /// <summary>The start time; year 1 if the container never started.</summary>
     public DateTimeOffset StartedAt { get; init; }
 
-    /// <summary>Year 1 if it never ended.</summary>
+    /// <summary>The exit time; year 1 if the container never exited.</summary>
     public DateTimeOffset FinishedAt { get; init; }
 
     /// <summary>Null without a health check.</summary>

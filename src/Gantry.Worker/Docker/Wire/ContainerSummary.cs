@@ -8,7 +8,7 @@ internal sealed record ContainerSummary
 {
     public required string Id { get; init; }
 
-    /// <summary>Each starts with a slash.</summary>
+    /// <summary>The container's names. Each starts with a slash.</summary>
     [AllowNull]
     public IReadOnlyList<string> Names
     {
@@ -16,7 +16,7 @@ internal sealed record ContainerSummary
         init => field = value ?? [];
     } = [];
 
-    /// <summary>Its first name, as users write it.</summary>
+    /// <summary>The container's first name, as users write it.</summary>
     [JsonIgnore]
     public string Name => Names.Count > 0 ? Names[0].TrimStart('/') : Id;
 
@@ -25,13 +25,13 @@ internal sealed record ContainerSummary
     [JsonPropertyName("ImageID")]
     public string? ImageId { get; init; }
 
-    /// <summary>Seconds since 1970.</summary>
+    /// <summary>The creation time, in seconds since 1970.</summary>
     public long Created { get; init; }
 
     /// <summary><c>created running paused restarting removing exited dead</c>.</summary>
     public required string State { get; init; }
 
-    /// <summary>User-facing text: <c>Up 2 minutes (healthy)</c>.</summary>
+    /// <summary>The status for display, such as <c>Up 2 minutes (healthy)</c>.</summary>
     public string? Status { get; init; }
 
     [AllowNull]

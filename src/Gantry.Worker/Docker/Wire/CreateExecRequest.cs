@@ -39,7 +39,8 @@ internal sealed record ExecDetails
     public bool Running { get; init; }
 
     /// <summary>
-    /// Null until it ended. 126 after we detached from a running process comes from the engine, not from the program.
+    /// Null until the process exits. 126 after we detached from a running process comes from the engine, not from the
+    /// program.
     /// </summary>
     public int? ExitCode { get; init; }
 

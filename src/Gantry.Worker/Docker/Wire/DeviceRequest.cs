@@ -7,7 +7,7 @@ internal sealed record DeviceRequest
 {
     public string? Driver { get; init; }
 
-    /// <summary>-1 means all.</summary>
+    /// <summary>The number of devices; -1 means all.</summary>
     public int? Count { get; init; }
 
     [JsonPropertyName("DeviceIDs")]

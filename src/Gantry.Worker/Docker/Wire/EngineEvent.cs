@@ -9,7 +9,7 @@ internal sealed record EngineEvent
     /// <summary><c>container image network volume daemon …</c>.</summary>
     public required string Type { get; init; }
 
-    /// <summary>Such as <c>start</c>, <c>die</c>, <c>oom</c>, <c>health_status: healthy</c>.</summary>
+    /// <summary>The action, such as <c>start</c>, <c>die</c>, <c>oom</c>, <c>health_status: healthy</c>.</summary>
     public required string Action { get; init; }
 
     public required EventActor Actor { get; init; }
@@ -25,7 +25,7 @@ internal sealed record EventActor
     [JsonPropertyName("ID")]
     public required string Id { get; init; }
 
-    /// <summary>Includes its labels, <c>name</c> and <c>image</c>, and <c>exitCode</c> when it died.</summary>
+    /// <summary>Includes the object's labels, <c>name</c> and <c>image</c>, and <c>exitCode</c> when it died.</summary>
     [AllowNull]
     public IReadOnlyDictionary<string, string> Attributes
     {

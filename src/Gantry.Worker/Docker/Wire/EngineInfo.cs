@@ -19,7 +19,7 @@ internal sealed record EngineInfo
     [JsonPropertyName("OSType")]
     public string? OsType { get; init; }
 
-    /// <summary>The kernel's name for it: <c>x86_64</c>, <c>aarch64</c>.</summary>
+    /// <summary>The kernel's name for the architecture: <c>x86_64</c>, <c>aarch64</c>.</summary>
     public string? Architecture { get; init; }
 
     public string? KernelVersion { get; init; }
@@ -27,7 +27,7 @@ internal sealed record EngineInfo
     [JsonPropertyName("NCPU")]
     public int Cpus { get; init; }
 
-    /// <summary>Bytes.</summary>
+    /// <summary>The total memory, in bytes.</summary>
     public long MemTotal { get; init; }
 
     /// <summary>Storage driver.</summary>

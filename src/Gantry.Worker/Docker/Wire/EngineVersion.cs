@@ -8,7 +8,7 @@ internal sealed record EngineVersion
     /// <summary>The engine's version, such as <c>20.10.24</c>.</summary>
     public required string Version { get; init; }
 
-    /// <summary>The newest API version that it supports.</summary>
+    /// <summary>The newest API version that the engine supports.</summary>
     public required string ApiVersion { get; init; }
 
     [JsonPropertyName("MinAPIVersion")]

@@ -81,10 +81,10 @@ internal sealed record HostConfig
 
     public IReadOnlyDictionary<string, string>? StorageOpt { get; init; }
 
-    /// <summary>API 1.43.</summary>
+    /// <summary>Requires API 1.43.</summary>
     public IReadOnlyDictionary<string, string>? Annotations { get; init; }
 
-    /// <summary>Bytes.</summary>
+    /// <summary>The shared memory size, in bytes.</summary>
     public long? ShmSize { get; init; }
 
     public long? Memory { get; init; }
@@ -104,16 +104,16 @@ internal sealed record HostConfig
 
     public long? CpuShares { get; init; }
 
-    /// <summary>Microseconds.</summary>
+    /// <summary>The CPU period, in microseconds.</summary>
     public long? CpuPeriod { get; init; }
 
-    /// <summary>Microseconds.</summary>
+    /// <summary>The CPU quota, in microseconds.</summary>
     public long? CpuQuota { get; init; }
 
-    /// <summary>Microseconds.</summary>
+    /// <summary>The real-time CPU period, in microseconds.</summary>
     public long? CpuRealtimePeriod { get; init; }
 
-    /// <summary>Microseconds.</summary>
+    /// <summary>The real-time CPU runtime, in microseconds.</summary>
     public long? CpuRealtimeRuntime { get; init; }
 
     public string? CpusetCpus { get; init; }

@@ -26,7 +26,7 @@ internal sealed record ImageDetails
 
     public DateTimeOffset? Created { get; init; }
 
-    /// <summary>Bytes.</summary>
+    /// <summary>The size in bytes.</summary>
     public long Size { get; init; }
 
     public string? Os { get; init; }
@@ -47,8 +47,9 @@ internal sealed record ImageDetails
 internal sealed record ImageLayers(IReadOnlyList<string>? Layers);
 
 /// <summary>The engine's local data about an image, which is not part of the image.</summary>
-/// <param name="LastTagTime">When it was last tagged here. Engines with graph drivers do not update it on a pull: it is
-/// year 1 then.</param>
+/// <param name="LastTagTime">
+/// When the image was last tagged here. Engines with graph drivers do not update it on a pull: it is year 1 then.
+/// </param>
 internal sealed record ImageMetadata(DateTimeOffset? LastTagTime);
 
 /// <summary>An image in its registry.</summary>

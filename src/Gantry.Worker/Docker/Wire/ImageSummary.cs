@@ -22,10 +22,10 @@ internal sealed record ImageSummary
         init => field = value ?? [];
     } = [];
 
-    /// <summary>Seconds since 1970.</summary>
+    /// <summary>The creation time, in seconds since 1970.</summary>
     public long Created { get; init; }
 
-    /// <summary>Bytes, including layers shared with other images.</summary>
+    /// <summary>The size in bytes, including layers shared with other images.</summary>
     public long Size { get; init; }
 
     [AllowNull]

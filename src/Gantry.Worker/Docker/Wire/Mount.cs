@@ -21,7 +21,7 @@ internal sealed record Mount
 
     public VolumeMountOptions? VolumeOptions { get; init; }
 
-    /// <summary>API 1.48.</summary>
+    /// <summary>Requires API 1.48.</summary>
     public ImageMountOptions? ImageOptions { get; init; }
 }
 
@@ -35,10 +35,10 @@ internal sealed record BindMountOptions
     /// <summary>API 1.42: create the source if it is missing.</summary>
     public bool? CreateMountpoint { get; init; }
 
-    /// <summary>API 1.44.</summary>
+    /// <summary>Requires API 1.44.</summary>
     public bool? ReadOnlyNonRecursive { get; init; }
 
-    /// <summary>API 1.44.</summary>
+    /// <summary>Requires API 1.44.</summary>
     public bool? ReadOnlyForceRecursive { get; init; }
 }
 
@@ -54,7 +54,7 @@ internal sealed record VolumeMountOptions
 
     public VolumeDriver? DriverConfig { get; init; }
 
-    /// <summary>API 1.45.</summary>
+    /// <summary>Requires API 1.45.</summary>
     public string? Subpath { get; init; }
 }
 

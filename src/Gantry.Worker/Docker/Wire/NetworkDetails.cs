@@ -60,7 +60,7 @@ internal sealed record NetworkIpamConfig
 }
 
 /// <summary>One address pool of a network.</summary>
-/// <param name="Subnet">Such as <c>10.128.0.0/25</c>.</param>
+/// <param name="Subnet">The subnet, such as <c>10.128.0.0/25</c>.</param>
 /// <param name="IpRange">The part of the subnet from which the engine may assign addresses by itself.</param>
 internal sealed record IpamAddressPool(
     string? Subnet,

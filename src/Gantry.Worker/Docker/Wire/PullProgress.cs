@@ -9,7 +9,7 @@ internal sealed record PullProgress
     [JsonPropertyName("id")]
     public string? Layer { get; init; }
 
-    /// <summary>Such as <c>Downloading</c>.</summary>
+    /// <summary>The status, such as <c>Downloading</c>.</summary>
     [JsonPropertyName("status")]
     public string? Status { get; init; }
 

@@ -33,13 +33,13 @@ internal sealed record VolumeDetails
 /// <summary>The engine's list of volumes.</summary>
 internal sealed record VolumeList(IReadOnlyList<VolumeDetails>? Volumes);
 
-/// <summary>The part about volumes of the engine's disk usage.</summary>
+/// <summary>The volume section of the engine's disk usage report.</summary>
 internal sealed record EngineDiskUsage(IReadOnlyList<MeasuredVolume>? Volumes);
 
 /// <summary>A volume in the engine's disk usage report.</summary>
 internal sealed record MeasuredVolume(string Name, VolumeUsageData? UsageData);
 
 /// <summary>The size and reference count of a volume.</summary>
-/// <param name="Size">Bytes; -1 if unknown.</param>
-/// <param name="RefCount">Containers that mount it, including stopped ones.</param>
+/// <param name="Size">The size in bytes; -1 if unknown.</param>
+/// <param name="RefCount">The number of containers that mount the volume, including stopped ones.</param>
 internal sealed record VolumeUsageData(long Size, int RefCount);

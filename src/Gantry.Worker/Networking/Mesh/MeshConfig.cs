@@ -7,9 +7,9 @@ using Gantry.Model.Wire;
 namespace Gantry.Worker.Networking.Mesh;
 
 /// <summary>How this node takes part in the mesh. Pure.</summary>
-/// <param name="Own">Its part of the address pool.</param>
-/// <param name="OwnBlocks">Further addresses of its containers, CIDR: <see cref="MeshNode.Blocks"/>.</param>
-/// <param name="Others">The nodes that it can reach.</param>
+/// <param name="Own">This node's part of the address pool.</param>
+/// <param name="OwnBlocks">Further addresses of this node's containers, CIDR: <see cref="MeshNode.Blocks"/>.</param>
+/// <param name="Others">The nodes that this node can reach.</param>
 internal sealed record MeshConfig(
     IPNetwork Own,
     IReadOnlyList<string> OwnBlocks,
@@ -47,7 +47,7 @@ internal sealed record MeshConfig(
     /// <summary>All IPv4 addresses of a node's containers, CIDR.</summary>
     public static IEnumerable<string> GetRanges(MeshNode node) => node.Blocks.Prepend(node.Range);
 
-    /// <summary>The same with its IPv6 addresses.</summary>
+    /// <summary>All IPv4 and IPv6 addresses of a node's containers, in CIDR notation.</summary>
     public static IEnumerable<string> GetAllRanges(MeshNode node) => GetRanges(node).Concat(node.Ipv6Blocks);
 
     /// <summary>Whether an address belongs to a container of this node that others may reach.</summary>

@@ -36,7 +36,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     /// <summary>Holds the node's own address where no interface of ours does.</summary>
     private const string Loopback = "lo";
 
-    // True at first: the previous process may have left it.
+    // True at first: the previous process may have left the address behind.
     private bool _mayHaveLoopbackAddress = true;
     private MeshConfig? _encrypted;
 
@@ -217,7 +217,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
         return routes;
     }
 
-    // The smallest on the way to any node: a packet that is too large for one would be lost there.
+    // Use the smallest MTU on the path to any node: a packet that is too large for one would be lost there.
     private async Task FollowPathMtuAsync(CancellationToken ct)
     {
         var mtu = Math.Clamp(_addresses.Select(GetPathMtu).Min() ?? DefaultMtu, MinMtu, DefaultMtu);
@@ -290,7 +290,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     }
 
     /// <summary>Runs the command <c>ip</c>.</summary>
-    /// <returns>Its output.</returns>
+    /// <returns>The tool's output.</returns>
     /// <exception cref="NetworkingException">The tool is missing or failed.</exception>
     public static async Task<string> RunAsync(IReadOnlyList<string> arguments, CancellationToken ct, string input = "")
     {

@@ -40,7 +40,7 @@ internal sealed partial class MeshReconciler(
     /// <summary>Why other nodes cannot be reached; null if they can, or there are none.</summary>
     public string? Problem => _problem;
 
-    /// <summary>When the mesh was last repaired after another process had changed it; null: never.</summary>
+    /// <summary>When the mesh was last repaired after another process had changed it, or null if never.</summary>
     public DateTimeOffset? RepairedAt { get; private set; }
 
     /// <summary>Starts with the nodes that the previous process knew.</summary>
@@ -50,7 +50,7 @@ internal sealed partial class MeshReconciler(
     /// Returns when the kernel has the connections, or cannot have them soon: packet rules that follow then reach all
     /// nodes at once.
     /// </summary>
-    /// <param name="mesh">Null: unchanged.</param>
+    /// <param name="mesh">The new mesh, or null if it is unchanged.</param>
     public async Task FollowAsync(AssignedMesh? mesh, CancellationToken ct)
     {
         if (mesh is null)

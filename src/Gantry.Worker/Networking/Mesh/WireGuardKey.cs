@@ -7,7 +7,7 @@ namespace Gantry.Worker.Networking.Mesh;
 /// <summary>
 /// This node's WireGuard key: made at the first start, kept in its data folder, and never sent anywhere.
 /// </summary>
-/// <param name="Private">Base64.</param>
+/// <param name="Private">The private key, in Base64.</param>
 /// <param name="Identity">The public part, which is shared with peers.</param>
 internal sealed record WireGuardKey(string Private, WireGuardIdentity Identity)
 {
@@ -22,7 +22,7 @@ internal sealed record WireGuardKey(string Private, WireGuardIdentity Identity)
     {
         var path = Path.Combine(folder, FileName);
 
-        // A power cut during the first start of an earlier release may have left it empty.
+        // A power cut during the first start of an earlier release may have left the file empty.
         if (!File.Exists(path) || new FileInfo(path).Length == 0)
         {
             if (await SystemCommandResult.TryRunAsync(Executable, ["genkey"], "", ct) is not { IsOk: true } created)

@@ -75,7 +75,7 @@ internal sealed class ManagerConnection : IDisposable
         return (System.Text.Encoding.ASCII.GetString(bytes, 0, length), GetHeader(response, header));
     }
 
-    /// <returns>Null if the manager does not have it.</returns>
+    /// <returns>Null if the manager does not have the object.</returns>
     public async Task<TAnswer?> FindAsync<TAnswer>(string path, CancellationToken ct)
         where TAnswer : class
     {

@@ -6,9 +6,9 @@ namespace Gantry.Worker.Session.Https;
 
 /// <summary>The node's own credentials, and the CAs and addresses of its managers.</summary>
 /// <param name="Name">The node's name in the cluster.</param>
-/// <param name="Certificate">Includes its private key.</param>
+/// <param name="Certificate">The node's certificate, including its private key.</param>
 /// <param name="Authorities">CAs that may have signed a manager's certificate, the current one first.</param>
-/// <param name="Managers">Their addresses, <c>https://host:port</c>.</param>
+/// <param name="Managers">The managers' addresses, <c>https://host:port</c>.</param>
 internal sealed record NodeCredentials(
     NodeId Id,
     string Name,

@@ -7,7 +7,7 @@ namespace Gantry.Worker.Volumes.Files;
 /// Linux names are bytes in no fixed encoding. All strings here hold one byte in each character (Latin-1), so that
 /// every name survives a copy.
 /// </remarks>
-/// <param name="Path">Relative to the volume's root, with slashes; empty for the root.</param>
+/// <param name="Path">The path, relative to the volume's root, with slashes; empty for the root.</param>
 internal sealed record FileEntry(string Path, FileEntryType Type)
 {
     /// <summary>Permission bits, including setuid, setgid and sticky.</summary>

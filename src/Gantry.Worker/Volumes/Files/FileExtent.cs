@@ -34,7 +34,7 @@ internal readonly record struct FileExtent(long Offset, long Length)
         buffer[filled..].Clear();
     }
 
-    /// <summary>Divides it at every multiple of <paramref name="blockBytes"/>.</summary>
+    /// <summary>Divides the extent at every multiple of <paramref name="blockBytes"/>.</summary>
     public IEnumerable<FileExtent> Split(int blockBytes)
     {
         for (var at = Offset; at < End; at += blockBytes - (at % blockBytes))

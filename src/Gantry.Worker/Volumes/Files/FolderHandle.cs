@@ -71,7 +71,7 @@ internal sealed class FolderHandle : IDisposable
         return LibC.LastError == LibC.NoEntry ? null : throw LibC.CreateException("inspect", name);
     }
 
-    /// <returns>The names of its entries, sorted by their bytes.</returns>
+    /// <returns>The names of the folder's entries, sorted by their bytes.</returns>
     public List<string> List()
     {
         const int lengthOffset = 16,

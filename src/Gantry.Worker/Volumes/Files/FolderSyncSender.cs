@@ -99,12 +99,12 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
         return next;
     }
 
-    // A hard link is always made again, because the entry that it refers to may have been.
+    // Always recreate a hard link, because its target may have been recreated.
     private static bool IsUnchanged(SentFile sent, SentFile next) =>
         sent.IsSettled && sent.Type == next.Type && sent.Version == next.Version && next.Type != FileEntryType.HardLink;
 
     /// <param name="sent">The checksums of the receiver's blocks, by offset; null if it has none.</param>
-    /// <returns>The same after this pass.</returns>
+    /// <returns>The checksums of the receiver's blocks after this pass.</returns>
     private Dictionary<long, UInt128> SendContent(
         BinaryWriter writer,
         FileEntry entry,
@@ -145,7 +145,7 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
     }
 
     /// <param name="parts">
-    /// The ranges of the block that hold data. Only these are read, so that the checksum is that of what is sent.
+    /// The ranges of the block that hold data. Only these are read, so that the checksum matches the data sent.
     /// </param>
     private UInt128 SendBlock(
         BinaryWriter writer,
@@ -203,7 +203,7 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
         (ulong Inode, long Bytes, FileTime ModifiedAt, FileTime ChangedAt) Version
     )
     {
-        /// <summary>An equal <see cref="Version"/> proves that it has not changed.</summary>
+        /// <summary>An equal <see cref="Version"/> proves that the file has not changed.</summary>
         public bool IsSettled { get; init; }
 
         public Dictionary<long, UInt128>? Blocks { get; init; }

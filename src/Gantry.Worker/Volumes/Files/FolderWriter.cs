@@ -6,7 +6,7 @@ namespace Gantry.Worker.Volumes.Files;
 /// <summary>Creates and removes entries below a folder. No path and no link can escape that folder.</summary>
 /// <remarks>
 /// Methods throw <see cref="IOException"/> if the file system refuses, and <see cref="InvalidDataException"/> for a
-/// path that is invalid or whose parent is no folder.
+/// path that is invalid or whose parent is not a folder.
 /// </remarks>
 internal sealed class FolderWriter(FolderHandle root)
 {
