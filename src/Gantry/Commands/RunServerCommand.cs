@@ -6,8 +6,8 @@ using Gantry.Roles;
 namespace Gantry.Commands;
 
 /// <summary>
-/// <c>gantry server</c>: settings come from flags, then <c>GANTRY_*</c>, then the configuration file, then defaults for
-/// a single machine.
+/// <c>gantry server</c>: flags override <c>GANTRY_*</c> variables, which override the configuration file. The defaults
+/// suit a single machine.
 /// </summary>
 internal static class RunServerCommand
 {

@@ -8,8 +8,7 @@ using Gantry.Roles;
 namespace Gantry.Commands;
 
 /// <summary>
-/// <c>gantry worker</c>: settings come from flags, then <c>GANTRY_*</c>, then the configuration file, as for the
-/// server.
+/// <c>gantry worker</c>: flags override <c>GANTRY_*</c> variables, which override the configuration file.
 /// </summary>
 internal static class RunWorkerCommand
 {

@@ -22,7 +22,7 @@ internal static class ServerOptionsParser
                 "Use an address such as 127.0.0.1:4000 or [::1]:4000."
             );
 
-    /// <exception cref="CliException">Not a port number.</exception>
+    /// <exception cref="CliException">The value is not a port number.</exception>
     public static int ParsePort(string flag, string text) =>
         ushort.TryParse(text, CultureInfo.InvariantCulture, out var port) && port != 0
             ? port
@@ -32,9 +32,9 @@ internal static class ServerOptionsParser
                 "Use a number from 1 to 65535."
             );
 
-    /// <param name="directory">Null: Let's Encrypt.</param>
-    /// <param name="roots">A file; null: none.</param>
-    /// <exception cref="CliException">The address is no URL, or the file cannot be read.</exception>
+    /// <param name="directory">The ACME directory URL, or null for Let's Encrypt.</param>
+    /// <param name="roots">The path of a file with root certificates, or null.</param>
+    /// <exception cref="CliException">The address is not a URL, or the file cannot be read.</exception>
     public static AcmeSettings ParseAcme(string? directory, string? email, string? roots)
     {
         var address = AcmeSettings.LetsEncrypt;
@@ -88,7 +88,7 @@ internal static class ServerOptionsParser
     }
 
     /// <returns>The absolute path.</returns>
-    /// <exception cref="CliException">It is longer than the limit for sockets.</exception>
+    /// <exception cref="CliException">The path is longer than the limit for sockets.</exception>
     public static string ParseSocketPath(string text)
     {
         var path = Path.GetFullPath(text);
@@ -102,7 +102,7 @@ internal static class ServerOptionsParser
             );
     }
 
-    /// <exception cref="CliException">It is neither an IP address nor a DNS name.</exception>
+    /// <exception cref="CliException">The value is neither an IP address nor a DNS name.</exception>
     public static string ParseHost(string flag, string text) =>
         Uri.CheckHostName(text) is UriHostNameType.IPv4 or UriHostNameType.IPv6 or UriHostNameType.Dns
             ? text

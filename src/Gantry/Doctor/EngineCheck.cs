@@ -6,7 +6,7 @@ namespace Gantry.Doctor;
 /// <summary>Checks whether the engine can be used. Pure.</summary>
 internal static class EngineCheck
 {
-    /// <param name="address">As <c>unix:///PATH</c>.</param>
+    /// <param name="address">The engine's address, as <c>unix:///PATH</c>.</param>
     public static DoctorCheck Evaluate(string address, EngineConnectionResult engine) =>
         engine switch
         {

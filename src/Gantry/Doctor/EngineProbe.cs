@@ -105,7 +105,7 @@ internal abstract record EngineConnectionResult
     /// <summary>The socket exists, but does not respond like an engine.</summary>
     public sealed record Unresponsive(string Reason) : EngineConnectionResult;
 
-    /// <summary>It responds, but Gantry does not support this engine.</summary>
+    /// <summary>The engine responds, but Gantry does not support it.</summary>
     public sealed record Unsupported(string Reason) : EngineConnectionResult;
 
     /// <param name="Api">The API version that Gantry uses with it.</param>

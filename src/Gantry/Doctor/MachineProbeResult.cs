@@ -30,9 +30,9 @@ internal sealed record DiskSpaceProbeResult(string What, string Folder, long Tot
 
 /// <summary>The contents of the data folder, which determine the machine's role.</summary>
 /// <param name="Mode">Null if the folder does not exist yet.</param>
-/// <param name="IsReadable">False if this user may not read it.</param>
-/// <param name="HasServer">It contains a server's state.</param>
-/// <param name="HasNode">It contains the credentials that a worker received when it joined.</param>
+/// <param name="IsReadable">False if this user may not read the folder.</param>
+/// <param name="HasServer">Whether the folder contains a server's state.</param>
+/// <param name="HasNode">Whether the folder contains the credentials that a worker received when it joined.</param>
 /// <param name="Problem">Why the node's credentials cannot be read.</param>
 /// <param name="CertificateEnd">Expiry of the node's certificate.</param>
 /// <param name="RenewAt">When the worker starts to request the next certificate.</param>
@@ -48,7 +48,7 @@ internal sealed record DataFolderProbeResult(
 );
 
 /// <summary>The kernel's version and networking capabilities.</summary>
-/// <param name="Release">As printed by <c>uname -r</c>.</param>
+/// <param name="Release">The kernel release, as printed by <c>uname -r</c>.</param>
 /// <param name="Features">By module name: true if the kernel has it, false if not, null if unknown.</param>
 /// <param name="ForwardsPackets">Whether net.ipv4.ip_forward is 1.</param>
 /// <param name="HasNft">Whether the library of nftables is installed.</param>
@@ -65,21 +65,21 @@ internal sealed record KernelProbeResult(
 
 /// <summary>The MTUs of the machine's network link and the engine's bridge.</summary>
 /// <param name="Link">The interface of the default route.</param>
-/// <param name="LinkMtu">Bytes.</param>
+/// <param name="LinkMtu">The MTU of the link, in bytes.</param>
 /// <param name="Bridge">The engine's bridge; null if it does not exist.</param>
-/// <param name="BridgeMtu">Bytes; MTU of the bridge.</param>
+/// <param name="BridgeMtu">The MTU of the bridge, in bytes.</param>
 internal sealed record MtuProbeResult(string Link, int LinkMtu, string? Bridge, int BridgeMtu);
 
 /// <summary>The result of contacting a manager.</summary>
-/// <param name="Address">As <c>https://HOST:4000</c>.</param>
-/// <param name="Problem">Why it does not respond; null if it does.</param>
+/// <param name="Address">The manager's address, as <c>https://HOST:4000</c>.</param>
+/// <param name="Problem">Why the manager does not respond; null if it does.</param>
 /// <param name="IsTrusted">
-/// False if its certificate is not signed by this worker's CA. Null if this worker has no CA yet.
+/// False if the manager's certificate is not signed by this worker's CA. Null if this worker has no CA yet.
 /// </param>
 /// <param name="Authority">
-/// SHA-256 of the CA that it presents, if this machine has none; join tokens contain the same hash.
+/// SHA-256 of the CA that the manager presents, if this machine has none; join tokens contain the same hash.
 /// </param>
-/// <param name="ClockDifference">Its clock minus ours; null if it did not send its time.</param>
+/// <param name="ClockDifference">The manager's clock minus ours; null if it did not send its time.</param>
 internal sealed record ManagerProbeResult(
     string Address,
     string? Problem,
@@ -106,8 +106,8 @@ internal sealed record PortProbeResult(
 );
 
 /// <summary>The process that is using a port.</summary>
-/// <param name="Process">Its name; null if this user may not see it.</param>
-/// <param name="Text">As part of a sentence: <c>process nginx (pid 812) on 0.0.0.0:80</c>.</param>
+/// <param name="Process">The process name; null if this user may not see it.</param>
+/// <param name="Text">A description for use in a sentence: <c>process nginx (pid 812) on 0.0.0.0:80</c>.</param>
 internal sealed record PortHolder(string? Process, string Text)
 {
     public bool IsGantry => Process == "gantry";

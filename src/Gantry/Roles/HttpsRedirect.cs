@@ -11,7 +11,7 @@ internal static partial class HttpsRedirect
     private const byte TlsHandshake = 0x16;
     private const int MaxHeadLength = 8 * 1024;
 
-    /// <summary>As long as Kestrel gives a TLS handshake.</summary>
+    /// <summary>The same timeout that Kestrel uses for a TLS handshake.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(10);
 
     public static async Task InvokeAsync(ConnectionContext connection, ConnectionDelegate next)
@@ -58,7 +58,7 @@ internal static partial class HttpsRedirect
         }
         catch (ConnectionResetException)
         {
-            // Scanners and load balancers look whether the port is open, and leave.
+            // Scanners and load balancers check whether the port is open and then disconnect.
         }
 
         return false;

@@ -7,7 +7,7 @@ using Microsoft.Extensions.Logging;
 
 namespace Gantry.Roles;
 
-/// <summary>The two processes of a node's ingress. A worker starts the first one, and that one the second.</summary>
+/// <summary>The two processes of a node's ingress. A worker starts the supervisor, which starts the server.</summary>
 internal static class IngressProcessRunner
 {
     /// <param name="owner">The node's data folder.</param>
@@ -36,8 +36,8 @@ internal static class IngressProcessRunner
     }
 
     /// <param name="owner">The node's data folder.</param>
-    /// <param name="http">The descriptor of a listening socket; null: none.</param>
-    /// <param name="https">As <paramref name="http"/>.</param>
+    /// <param name="http">The descriptor of the listening HTTP socket, or null.</param>
+    /// <param name="https">Like <paramref name="http"/>, for HTTPS.</param>
     public static async Task<int> ServeAsync(
         string folder,
         string owner,

@@ -18,7 +18,7 @@ internal sealed partial class NodeCredentialsProvider(
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
-    /// <returns>Null if it was stopped before it got any.</returns>
+    /// <returns>Null if the worker was stopped before it received credentials.</returns>
     public async Task<NodeCredentials?> GetCredentialsAsync(NodeCredentialsStore folder, CancellationToken ct)
     {
         var credentials = ReadStored(folder);

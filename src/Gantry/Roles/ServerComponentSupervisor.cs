@@ -9,7 +9,7 @@ namespace Gantry.Roles;
 /// </summary>
 internal sealed partial class ServerComponentSupervisor(TimeProvider time, ILogger<ServerComponentSupervisor> log)
 {
-    /// <summary>Long enough not to fill the log.</summary>
+    /// <summary>The delay keeps repeated failures from filling the log.</summary>
     public static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
     /// <summary>Runs a part, with restarts, until it ends normally or is stopped.</summary>

@@ -85,7 +85,8 @@ internal sealed class ServerListeners : IAsyncDisposable
 
         _telemetry = BuildApplication(logs, kestrel => kestrel.Listen(settings.TelemetryListen), _ => { });
 
-        // On another address it is open to all who reach it, and Prometheus may know the machine by any name.
+        // On another address telemetry is open to anyone who can reach it, and Prometheus may know the machine by any
+        // name.
         if (IPAddress.IsLoopback(settings.TelemetryListen.Address))
             _telemetry.Use(next => http => hosts.InvokeAsync(http, next));
         _telemetry.MapTelemetry(manager.Store, manager.Usages, runtimeStatus, time, ct =>
@@ -168,7 +169,7 @@ internal sealed class ServerListeners : IAsyncDisposable
         }
     }
 
-    // The same page is also at the API's address, so another program on this port is no reason not to start.
+    // The same page is also at the API's address, so the server starts even if another program uses this port.
     private static bool IsFree(IPEndPoint address)
     {
         using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);

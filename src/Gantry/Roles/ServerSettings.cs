@@ -21,7 +21,7 @@ internal sealed record ServerSettings(
 )
 {
     /// <summary>
-    /// Protects the keys of secrets. Null: none was given, and the secrets are locked if they have one.
+    /// The passphrase that protects the keys of secrets. If it is null and the keys need one, the secrets stay locked.
     /// </summary>
     public string? SecretsPassphrase { get; init; }
 
@@ -30,7 +30,7 @@ internal sealed record ServerSettings(
     /// <summary>The address that workers and clients on other machines connect to.</summary>
     public string ManagerAddress => $"https://{NetworkSubnetCalculator.JoinHostPort(Advertise, ApiListen.Port)}";
 
-    /// <summary>Null: the web UI is only at the API's address.</summary>
+    /// <summary>An additional address for the web UI. If null, the UI is served only at the API's address.</summary>
     public IPEndPoint? UiListen { get; init; }
 
     /// <summary>Further DNS names and IP addresses by which clients reach this server.</summary>

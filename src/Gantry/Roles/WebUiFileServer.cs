@@ -30,7 +30,7 @@ internal static class WebUiFileServer
         [".svg"] = "image/svg+xml",
     };
 
-    /// <summary>The same for all files of a build.</summary>
+    /// <summary>The ETag, which is the same for all files of a build.</summary>
     private static readonly string Tag = $"\"{typeof(WebUiFileServer).Module.ModuleVersionId:N}\"";
 
     /// <summary>

@@ -20,13 +20,13 @@ namespace Gantry.Roles;
 /// <summary>Creates all parts of a worker, in the order in which they start.</summary>
 internal sealed class WorkerComponents : IDisposable
 {
-    // Six on two cores start sixty containers in 0.95 of the time that four take, because an engine often waits for
-    // disk and kernel.
+    // Six concurrent starts on two cores start sixty containers in 0.95 of the time that four take, because an engine
+    // often waits for disk and kernel.
     private const int StartsPerCore = 3;
 
     private const string ProcFolder = "/proc";
 
-    /// <summary>Private keys are in there too.</summary>
+    /// <summary>These folders also contain private keys.</summary>
     private const string IngressFolders = "/run/gantry/ingress";
 
     private readonly DockerEngine _engine;

@@ -7,8 +7,8 @@ internal static class WorkerSingleInstanceLock
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
-    /// <param name="timeout">How long to wait for one that is just ending.</param>
-    /// <exception cref="CliException">Another process holds it.</exception>
+    /// <param name="timeout">How long to wait for a process that is exiting.</param>
+    /// <exception cref="CliException">Another process holds the lock.</exception>
     public static async Task<IDisposable> AcquireAsync(
         string folder,
         TimeSpan timeout,
