@@ -6,7 +6,7 @@ namespace Gantry.Tests.Architecture;
 public sealed partial class FlowTests
 {
     [Fact]
-    public void Every_flow_is_proved_by_a_scenario_of_its_name()
+    public void Every_flow_has_a_scenario_with_the_same_name()
     {
         var flows = Directory
             .GetFiles(Path.Combine(SourceTreeTests.Root(), "docs", "flows"), "*.md")

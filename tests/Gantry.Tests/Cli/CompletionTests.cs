@@ -7,7 +7,7 @@ namespace Gantry.Tests.Cli;
 public sealed class CompletionTests
 {
     [Fact]
-    public async Task The_bash_script_is_what_bash_can_read()
+    public async Task The_bash_script_has_valid_syntax()
     {
         using var folder = new TempFolder();
         var path = folder.Write("script", CompletionScripts.Read("bash"));
@@ -44,7 +44,7 @@ public sealed class CompletionTests
         Assert.Equal(expected, (await new CliRun().RunAsync(["__complete", "--", .. line.Split(' ')])).Out);
 
     [Fact]
-    public async Task Names_are_those_of_now_and_are_kept_for_two_seconds()
+    public async Task Names_are_fetched_live_and_cached_for_two_seconds()
     {
         await using var server = new ScriptedServer();
         server.Json(
@@ -92,7 +92,12 @@ public sealed class CompletionTests
     [InlineData("service ps shop_db ", "services", "fullName", "shop_db\nshop_web\n")]
     [InlineData("service update shop_db ", "services", "fullName", "")]
     [InlineData("exec shop_db ", "services", "fullName", "")]
-    public async Task Names_are_offered_where_one_is_wanted(string line, string kind, string member, string expected)
+    public async Task Names_are_offered_where_an_argument_expects_one(
+        string line,
+        string kind,
+        string member,
+        string expected
+    )
     {
         await using var server = new ScriptedServer();
         foreach (var other in (string[])["stacks", "services", "tasks", "nodes", "registries", "deployments"])
@@ -117,7 +122,7 @@ public sealed class CompletionTests
     [InlineData("cluster update --rebalance ", "auto\nmanual\n")]
     [InlineData("ps -o ", "json\nname\ntable\nwide\nyaml\n")]
     [InlineData("health -o ", "json\nname\ntable\nwide\nyaml\n")]
-    public async Task What_the_client_knows_itself_is_offered(string line, string expected)
+    public async Task Locally_known_values_are_offered(string line, string expected)
     {
         using var home = new TempFolder();
         var run = new CliRun(home: home.Path);
@@ -128,7 +133,7 @@ public sealed class CompletionTests
     }
 
     [Fact]
-    public async Task A_list_that_cannot_be_read_costs_an_empty_list()
+    public async Task An_unreadable_list_yields_no_candidates()
     {
         await using var server = new ScriptedServer();
         server.Json("GET /v1/stacks", """{"items":[{"title":"shop"}]}""");
@@ -139,7 +144,7 @@ public sealed class CompletionTests
     }
 
     [Fact]
-    public async Task A_server_that_is_not_there_costs_an_empty_list()
+    public async Task An_unreachable_server_yields_no_candidates()
     {
         var result = await new CliRun { ["GANTRY_HOST"] = "unix:///nowhere/x.sock" }.RunAsync(
             "__complete",

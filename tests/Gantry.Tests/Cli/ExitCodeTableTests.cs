@@ -36,7 +36,7 @@ public sealed partial class ExitCodeTableTests
 
     [Theory]
     [MemberData(nameof(Rows))]
-    public async Task A_command_line_ends_with(int code, string line)
+    public async Task Each_command_line_returns_the_expected_exit_code(int code, string line)
     {
         await using var server = new ScriptedServer();
         using var interrupt = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
@@ -49,7 +49,7 @@ public sealed partial class ExitCodeTableTests
     }
 
     [Fact]
-    public void No_code_of_the_document_is_without_a_run() =>
+    public void Every_documented_exit_code_has_a_test_case() =>
         Assert.Equal(
             TableRow().Matches(File.ReadAllText(Document())).Select(m => int.Parse(m.Groups[1].Value)),
             Runs.Select(r => r.Code)

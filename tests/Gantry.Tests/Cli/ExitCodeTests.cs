@@ -43,7 +43,7 @@ public sealed partial class ExitCodeTests
     [InlineData("HTTP/1.1 200 OK\r\nContent-Length: 3\r\n\r\n{x}", 1)]
     [InlineData("HTTP/1.1 200 OK\r\nContent-Length: 4\r\n\r\nnull", 1)]
     [InlineData("HTTP/1.1 502 Bad Gateway\r\nContent-Length: 2\r\n\r\nno", 11)]
-    public async Task A_peer_that_is_no_server_of_ours_is_told_apart(string answer, int expected)
+    public async Task A_peer_that_is_not_a_Gantry_server_is_detected(string answer, int expected)
     {
         await using var server = new ScriptedServer();
         server.Raw("GET /v1/stacks", answer);
@@ -52,7 +52,7 @@ public sealed partial class ExitCodeTests
     }
 
     [Fact]
-    public async Task No_server_is_11()
+    public async Task An_unreachable_server_gives_exit_code_11()
     {
         using var home = new TempFolder();
 
@@ -82,7 +82,7 @@ public sealed partial class ExitCodeTests
     }
 
     [Fact]
-    public async Task Health_and_doctor_tell_of_the_servers_own_checks()
+    public async Task Health_and_doctor_report_the_server_side_checks()
     {
         await using var server = new ScriptedServer();
         var system = new ServerStatus(
@@ -112,7 +112,7 @@ public sealed partial class ExitCodeTests
     }
 
     [Fact]
-    public void The_documents_table_has_every_code()
+    public void The_documented_table_lists_every_exit_code()
     {
         var constants = typeof(ExitCode)
             .GetFields(BindingFlags.Public | BindingFlags.Static)

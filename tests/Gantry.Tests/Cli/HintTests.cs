@@ -49,7 +49,7 @@ public sealed class HintTests
     [Theory]
     [InlineData("context ls")]
     [InlineData("context add a --address unix:///a")]
-    public async Task A_context_file_that_cannot_be_used_names_what_helps(string line)
+    public async Task An_unusable_context_file_is_reported_with_a_hint(string line)
     {
         using var home = new TempFolder();
         home.Write("file", "");
@@ -68,7 +68,7 @@ public sealed class HintTests
     }
 
     [Fact]
-    public async Task Health_without_a_server_says_how_to_start_one_and_what_was_asked()
+    public async Task Health_without_a_server_shows_the_address_tried_and_how_to_start_a_server()
     {
         var run = new CliRun { ["GANTRY_HOST"] = "unix:///nowhere/x.sock" };
 

@@ -23,7 +23,11 @@ public sealed class InterruptTests
     [InlineData("registry rm ghcr.io", "DELETE /v1/registries/ghcr.io", Unknown)]
     [InlineData("registry rm ghcr.io --dry-run", "DELETE /v1/registries/ghcr.io?dryRun=true", "")]
     [InlineData("service inspect web db", "GET /v1/services/web", "Skipped: db.\n")]
-    public async Task Before_the_server_answers_it_says_that_nothing_is_known(string line, string call, string error)
+    public async Task An_interrupt_before_the_server_responds_reports_an_unknown_outcome(
+        string line,
+        string call,
+        string error
+    )
     {
         using var interrupt = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         await using var server = await ServerAsync();
@@ -35,7 +39,7 @@ public sealed class InterruptTests
     }
 
     [Fact]
-    public async Task While_it_waits_for_the_first_of_several_the_others_are_named()
+    public async Task An_interrupt_during_the_first_target_lists_the_remaining_targets()
     {
         using var interrupt = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         await using var server = await ServerAsync();

@@ -55,7 +55,7 @@ public sealed class MessageTests
     ];
 
     [Fact]
-    public async Task Help_and_errors_read_as_in_the_file()
+    public async Task Help_and_errors_match_the_golden_file()
     {
         List<string> text = ["# Help. An option that several commands share is listed at the first of them.\n"];
         var environment = new CliRun().CreateEnvironment(Stream.Null, Stream.Null);

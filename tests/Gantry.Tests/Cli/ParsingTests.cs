@@ -64,7 +64,7 @@ public sealed class ParsingTests
         "error: 'http://x': unsupported scheme. Use unix:// or https://; tokens are never sent unencrypted.\n"
     )]
     [InlineData("ps --host unix:///x --context y", "error: --host and --context cannot be used together.\n")]
-    public async Task A_wrong_command_line_ends_with_2_and_says_what_was_meant(string line, string error)
+    public async Task An_invalid_command_line_exits_with_2_and_suggests_a_correction(string line, string error)
     {
         var result = await new CliRun().RunAsync(line.Split(' '));
 
@@ -80,7 +80,7 @@ public sealed class ParsingTests
     [InlineData("exec web -- ls -i", "exec web -- ls -i")]
     [InlineData("exec web", "exec web")]
     [InlineData("ps -a", "ps -a")]
-    public void Words_behind_the_target_of_exec_belong_to_the_command(string line, string expected) =>
+    public void Arguments_after_the_exec_target_belong_to_the_command(string line, string expected) =>
         Assert.Equal(expected, string.Join(' ', ExecArgumentSplitter.InsertSeparator(line.Split(' '))));
 
     [Fact]
@@ -111,7 +111,7 @@ public sealed class ParsingTests
     [InlineData("deploy --yes --resolve-image always", "", "always")]
     [InlineData("stack deploy --yes --resolve-image never", "", "never")]
     [InlineData("plan --resolve-image=always", "?dryRun=true", "always")]
-    public async Task A_deploy_says_when_images_are_looked_up(string line, string query, string when)
+    public async Task Deploy_sends_the_image_resolution_mode(string line, string query, string when)
     {
         await using var server = await ServerOfShopAsync(query);
 
@@ -128,7 +128,7 @@ public sealed class ParsingTests
     [InlineData("deploy")]
     [InlineData("stack deploy")]
     [InlineData("plan")]
-    public async Task Another_time_to_look_images_up_is_refused_with_all_that_there_are(string command)
+    public async Task An_unknown_image_resolution_mode_is_refused_with_the_valid_modes(string command)
     {
         await using var server = await ServerOfShopAsync("");
 
@@ -176,7 +176,7 @@ public sealed class ParsingTests
     }
 
     [Fact]
-    public async Task A_name_with_strange_letters_stays_one_part_of_the_path()
+    public async Task A_name_with_special_characters_stays_one_path_segment()
     {
         await using var server = new ScriptedServer();
 

@@ -11,7 +11,7 @@ public sealed class ServerValueTests
     [InlineData("--advertise 192.0.2.1:4000", "--advertise '192.0.2.1:4000' is not a valid IP address or DNS name.")]
     [InlineData("--name bad;name", "--name 'bad;name' is not a valid node name.")]
     [InlineData("--name -n", "--name '-n' is not a valid node name.")]
-    public async Task A_value_that_cannot_work_is_refused_before_anything_is_made(string flags, string message)
+    public async Task An_invalid_value_is_refused_before_anything_is_created(string flags, string message)
     {
         using var home = new TempFolder();
         var data = Path.Combine(home.Path, "data");

@@ -24,7 +24,7 @@ public sealed class ComposeKeyTests
     public static TheoryData<string, string, string> Table => [.. ComposeKeyRows.All];
 
     [Fact]
-    public void Every_accepted_key_has_a_row() =>
+    public void Every_accepted_key_has_a_test_case() =>
         Assert.Equal(
             SupportedComposeKeys
                 .Tables.SelectMany(t => t.Keys.Select(k => $"{t.Place}.{k}"))
@@ -48,7 +48,7 @@ public sealed class ComposeKeyTests
 
     [Theory]
     [MemberData(nameof(Table))]
-    public void What_config_writes_reads_as_the_same_stack(string key, string written, string held)
+    public void Config_output_parses_to_the_same_stack(string key, string written, string held)
     {
         var stack = Read(written).AssertAccepted();
         Assert.NotEqual(key, held);

@@ -21,7 +21,7 @@ public sealed class ComposeProblemFormatterTests
 
     [Theory]
     [MemberData(nameof(Files))]
-    public void A_typical_mistake_is_told_so_that_a_person_can_act(string file)
+    public void A_common_mistake_gets_an_actionable_message(string file)
     {
         var path = Path.Combine(Folder(), file);
         var golden = File.ReadAllText(path);

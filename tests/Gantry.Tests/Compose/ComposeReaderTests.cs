@@ -43,7 +43,7 @@ public sealed class ComposeReaderTests
     }
 
     [Fact]
-    public void Tells_all_problems_at_once_with_their_places()
+    public void Reports_all_problems_together_with_their_locations()
     {
         var problems = ComposeText
             .Read(
@@ -109,7 +109,7 @@ public sealed class ComposeReaderTests
     [InlineData("services: {'a b': {image: a}}\n", "bad_name")]
     [InlineData("services: {web: {image: a, x-gantry: {stragety: epvm}}}\n", "unknown_key")]
     [InlineData("x-gantry: {}\nservices: {web: {image: a}}\n", "unknown_key")]
-    public void Refuses_by_name(string text, string code) =>
+    public void Invalid_input_is_refused_by_name(string text, string code) =>
         Assert.Contains(Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Read(text)).Problems, p =>
             p.Code == code && p.Severity is ProblemSeverity.Error
         );

@@ -113,7 +113,7 @@ public sealed class ConsistencyTests
     [InlineData("x-gantry: {probe: {http: {path: h}}}", "bad_probe")]
     [InlineData("hostname: ${A:?no}", "variable_required")]
     [InlineData("hostname: ${A", "interpolation_syntax")]
-    public void Refuses_what_cannot_be_meant(string lines, string code)
+    public void Refuses_inconsistent_settings(string lines, string code)
     {
         var failure = Assert.IsType<ComposeReadResult.ValidationFailure>(
             ComposeText.Read("services:\n  web:\n    image: a\n    " + lines + "\n")
@@ -139,7 +139,7 @@ public sealed class ConsistencyTests
         "volumes: [{type: volume, source: v, target: /b, bind: {create_host_path: true}}]",
         "compose.yaml:4:78: error: services.web.volumes[0].bind.create_host_path has no effect"
     )]
-    public void A_mount_option_that_the_engine_cannot_have_there_is_refused_at_its_place(string lines, string problem)
+    public void An_unsupported_mount_option_is_refused_with_its_location(string lines, string problem)
     {
         var failure = Assert.IsType<ComposeReadResult.ValidationFailure>(
             ComposeText.Read("services:\n  web:\n    image: a\n    " + lines + "\nvolumes: {v: }\n")
@@ -153,7 +153,7 @@ public sealed class ConsistencyTests
     }
 
     [Fact]
-    public void A_named_volume_keeps_its_label_and_a_tmpfs_what_mount_alone_understands()
+    public void A_named_volume_keeps_its_label_and_a_tmpfs_keeps_its_raw_mount_options()
     {
         var web = ComposeText
             .Read(
@@ -303,7 +303,7 @@ public sealed class ConsistencyTests
     }
 
     [Fact]
-    public void A_bad_env_file_is_told_with_its_own_line()
+    public void A_bad_env_file_is_reported_with_its_own_line()
     {
         var bundle = ComposeText.Bundle("services: {web: {image: a, env_file: a.env}}") with
         {
@@ -316,7 +316,7 @@ public sealed class ConsistencyTests
     }
 
     [Fact]
-    public void Names_what_a_client_must_gather()
+    public void Lists_the_inputs_that_a_client_must_gather()
     {
         const string text =
             "services: {web: {image: '${I:-a}', env_file: ['$ENV.env', {path: b.env, required: false}], environment: [PASS, SET=1], volumes: ['~/x:/y']}}";
@@ -341,7 +341,7 @@ public sealed class ConsistencyTests
     [InlineData("isolation: Default")]
     [InlineData("isolation: ''")]
     [InlineData("build: {context: ., isolation: default}")]
-    public void Isolation_may_be_asked_for_as_it_is_anyway(string keys) =>
+    public void Default_isolation_is_accepted(string keys) =>
         Assert.Empty(
             Assert
                 .IsType<ComposeReadResult.ValidStack>(

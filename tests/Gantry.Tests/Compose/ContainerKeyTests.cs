@@ -63,7 +63,7 @@ public sealed class ContainerKeyTests
     [InlineData("volumes: [{type: bind, source: /a, target: /b, bind: {recursive: no-more}}]", "bad_choice")]
     [InlineData("volumes: [{type: bind, source: /a, target: /b, bind: {recursive: disabled, selinux: z}}]", "conflict")]
     [InlineData("cpu_percent: 5", "unsupported_key")]
-    public void Refuses_what_cannot_be_had(string lines, string code)
+    public void Refuses_unsupported_settings(string lines, string code)
     {
         var failure = Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Web(lines));
 
@@ -83,7 +83,7 @@ public sealed class ContainerKeyTests
     [InlineData("volumes: [{type: tmpfs, target: /b, tmpfs: {mode: 1777}}]", "decimal_mode")]
     [InlineData("dns: [127.0.0.11, '::1']", "no_effect")]
     [InlineData("dns: [0.0.0.0, '::']", "no_effect")]
-    public void Warns_of_what_has_no_effect(string lines, string code) =>
+    public void Warns_about_settings_without_effect(string lines, string code) =>
         Assert.Contains(Assert.IsType<ComposeReadResult.ValidStack>(ComposeText.Web(lines)).Warnings, p =>
             p.Code == code
         );
@@ -105,7 +105,7 @@ public sealed class ContainerKeyTests
 
     // source: compose-go types/mapping.go; a name without a value takes it from the environment, if set.
     [Fact]
-    public void A_boolean_in_the_environment_is_written_small_and_a_name_alone_takes_the_place_of_a_value()
+    public void Environment_booleans_are_lowercased_and_a_bare_name_overrides_an_earlier_value()
     {
         var web = ComposeText
             .Read(
@@ -127,7 +127,7 @@ public sealed class ContainerKeyTests
     [InlineData("365", 365)]
     [InlineData("511", 0b111_111_111)]
     [InlineData("'${MODE:-755}'", 0b111_101_101)]
-    public void Permission_bits_are_octal_unless_they_are_a_number_in_tens(string written, int bits) =>
+    public void Permission_bits_are_octal_unless_given_as_a_decimal_number(string written, int bits) =>
         Assert.Equal(
             bits,
             Assert
@@ -210,14 +210,14 @@ public sealed class ContainerKeyTests
         );
 
     [Fact]
-    public void An_empty_network_mode_says_nothing() =>
+    public void An_empty_network_mode_is_ignored() =>
         Assert.Equal(
             "s_default",
             Assert.Single(ComposeText.Web("network_mode: ''").Service().Container.Networks).Network
         );
 
     [Fact]
-    public void A_link_waits_and_follows_unless_the_file_says_how_itself()
+    public void A_link_implies_a_dependency_with_restart_unless_one_is_declared()
     {
         var stack = ComposeText.Read(
             """
@@ -250,7 +250,7 @@ public sealed class ContainerKeyTests
     }
 
     [Fact]
-    public void Takes_what_other_services_mount_but_for_what_it_mounts_itself()
+    public void Volumes_from_inherits_mounts_except_those_the_service_defines_itself()
     {
         var stack = ComposeText.Read(
             """
@@ -271,7 +271,7 @@ public sealed class ContainerKeyTests
     }
 
     [Fact]
-    public void A_volume_without_a_name_makes_the_service_a_sidecar()
+    public void Sharing_an_anonymous_volume_makes_the_service_a_sidecar()
     {
         var web = ComposeText
             .Read("services: {web: {image: a, volumes_from: ['db:ro']}, db: {image: a, volumes: [/var/lib/db]}}")
@@ -284,7 +284,7 @@ public sealed class ContainerKeyTests
     }
 
     [Fact]
-    public void A_sidecar_has_as_many_replicas_as_the_service_that_it_runs_beside()
+    public void A_sidecar_has_as_many_replicas_as_its_main_service()
     {
         var stack = ComposeText
             .Read("services: {web: {image: a, ipc: 'service:db'}, db: {image: a, deploy: {replicas: 3}}}")

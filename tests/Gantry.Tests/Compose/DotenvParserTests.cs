@@ -51,7 +51,7 @@ public sealed class DotenvParserTests
     [InlineData("A=\"b\" c", 1, "dotenv_rest")]
     [InlineData("A=\"b\nc\"\nB=${}", 3, "interpolation_syntax")]
     [InlineData("A=${NO:?x}", 1, "variable_required")]
-    public void Refuses_with_the_line(string text, int line, string code)
+    public void A_parse_error_includes_the_line_number(string text, int line, string code)
     {
         var problem = Assert.Single(DotenvParser.Parse(".env", text, Outside).Problems);
 
@@ -59,7 +59,7 @@ public sealed class DotenvParserTests
     }
 
     [Fact]
-    public void Takes_a_raw_file_as_it_stands()
+    public void Reads_a_raw_file_verbatim()
     {
         var result = DotenvParser.ParseRaw(
             "f",
@@ -83,7 +83,7 @@ public sealed class DotenvParserTests
     }
 
     [Fact]
-    public void Names_what_a_file_needs_from_outside() =>
+    public void Lists_the_external_variables_that_a_file_needs() =>
         Assert.Equal(["B", "C", "LONE"], DotenvParser.FindVariableNames("A=${B:-$C}\nLONE\n# X\n"));
 
     private static string? Outside(string name) => name == "OUTER" ? "outside" : null;

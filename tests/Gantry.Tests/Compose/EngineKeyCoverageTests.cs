@@ -21,10 +21,10 @@ public sealed class EngineKeyCoverageTests
         Assert.Equal([], Taken.Where(k => !IsDeployed(k) && !Elsewhere.All.Any(e => e.Covers(k) || IsBelow(e.Key, k))));
 
     [Fact]
-    public void No_row_names_a_key_that_there_is_not() => Assert.Empty(Deployed.Except(Taken));
+    public void No_test_case_names_an_unknown_key() => Assert.Empty(Deployed.Except(Taken));
 
     [Fact]
-    public void No_reason_is_given_for_what_a_container_shows() =>
+    public void No_exemption_exists_for_a_key_that_is_tested_in_a_container() =>
         Assert.Empty(
             Elsewhere
                 .All.Where(e => !Taken.Any(k => e.Covers(k) && !EngineRows.All.Any(r => r.FullKeys.Contains(k))))
@@ -32,7 +32,7 @@ public sealed class EngineKeyCoverageTests
         );
 
     [Fact]
-    public void Every_reason_names_a_test_that_there_is() =>
+    public void Every_exemption_names_an_existing_test() =>
         Assert.Equal(
             [],
             Elsewhere

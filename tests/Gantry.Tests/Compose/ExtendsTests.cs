@@ -6,7 +6,7 @@ namespace Gantry.Tests.Compose;
 public sealed class ExtendsTests
 {
     [Fact]
-    public void A_service_is_laid_over_the_one_that_it_extends()
+    public void A_service_is_merged_over_the_one_it_extends()
     {
         var web = ComposeText
             .Read(
@@ -26,7 +26,7 @@ public sealed class ExtendsTests
     }
 
     [Fact]
-    public void A_service_that_says_nothing_can_be_extended() =>
+    public void An_empty_service_can_be_extended() =>
         Assert.Equal(
             "i",
             ComposeReader
@@ -115,7 +115,7 @@ public sealed class ExtendsTests
         );
 
     [Fact]
-    public void One_large_base_under_many_services_is_refused()
+    public void A_large_base_extended_by_many_services_is_refused()
     {
         var labels = string.Concat(Enumerable.Range(0, 5_000).Select(i => $"l{i}: v, "));
         var services = string.Concat(

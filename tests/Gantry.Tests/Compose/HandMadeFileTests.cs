@@ -23,7 +23,7 @@ public sealed class HandMadeFileTests
 
     [Theory]
     [MemberData(nameof(Files))]
-    public void Is_read_as_the_specification_says(string file)
+    public void Handwritten_files_are_parsed_according_to_the_specification(string file)
     {
         var path = Path.Combine(Folder(), file);
         var input = File.ReadAllText(path).Split(Separator)[0].TrimEnd('\n');

@@ -9,7 +9,7 @@ public sealed class HostileFileTests
 
     [Theory]
     [MemberData(nameof(Bombs))]
-    public void A_bomb_in_a_file_that_is_named_is_refused(int index)
+    public void An_expansion_bomb_in_a_referenced_file_is_refused(int index)
     {
         var (text, file, code) = ComposeBombs.NamedFiles[index];
 
@@ -19,7 +19,7 @@ public sealed class HostileFileTests
     }
 
     [Fact]
-    public void The_environment_of_the_process_fills_in_no_file()
+    public void The_process_environment_is_not_used_for_interpolation()
     {
         Assert.NotNull(Environment.GetEnvironmentVariable("PATH"));
         var bundle = ComposeText.Bundle("include: [{path: c.yaml, env_file: i.env}]") with
@@ -54,7 +54,7 @@ public sealed class HostileFileTests
     [InlineData("https://example.com/x")]
     [InlineData("git@github.com:a/b.git")]
     [InlineData("oci://example.com/x")]
-    public void A_path_that_is_not_in_the_bundle_is_nowhere(string path)
+    public void A_path_outside_the_bundle_is_not_found(string path)
     {
         string[] texts =
         [
@@ -88,7 +88,7 @@ public sealed class HostileFileTests
     [InlineData("../../../../etc", "/etc")]
     [InlineData("./../x", "/x")]
     [InlineData("~/x/../..", "/home")]
-    public void A_host_path_stands_in_the_model_as_what_it_is_however_it_is_written(string source, string path)
+    public void A_host_path_is_normalized_in_every_syntax(string source, string path)
     {
         string[] texts =
         [

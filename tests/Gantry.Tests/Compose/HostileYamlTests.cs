@@ -49,7 +49,7 @@ public sealed class HostileYamlTests
     }
 
     [Fact]
-    public void Refuses_half_a_character_as_it_is_and_as_an_escape()
+    public void Refuses_a_lone_surrogate_whether_literal_or_escaped()
     {
         var raw = Assert.Single(
             ComposeText.Read("services:\n  web: {image: a, user: \"x" + (char)0xD83D + "\"}").Problems()
@@ -71,13 +71,13 @@ public sealed class HostileYamlTests
     [InlineData("!!binary |\n        aGk\n        =", "hi")]
     [InlineData("!!timestamp 2026-01-02", "2026-01-02")]
     [InlineData("!!timestamp \"2026-01-02T03:04:05.6Z\"", "2026-01-02T03:04:05.6Z")]
-    public void Core_tags_say_what_a_scalar_is(string value, string expected) =>
+    public void Core_tags_set_the_type_of_a_scalar(string value, string expected) =>
         Assert.Equal(expected, ComposeText.Web($"environment:\n  A: {value}").Service().Container.Environment["A"]);
 
     [Theory]
     [InlineData("!!map {a: !!null \"\", b: !!str \"\"}")]
     [InlineData("!!seq [a, b=]")]
-    public void Core_tags_say_what_a_collection_is(string value) =>
+    public void Core_tags_set_the_type_of_a_collection(string value) =>
         Assert.Equal(
             [KeyValuePair.Create("b", "")],
             ComposeText.Web($"environment: {value}").Service().Container.Environment
@@ -100,11 +100,11 @@ public sealed class HostileYamlTests
     [Theory]
     [InlineData("\"<<\"")]
     [InlineData("!!str <<")]
-    public void A_merge_key_that_is_said_to_be_text_is_an_ordinary_key(string key) =>
+    public void A_merge_key_tagged_as_a_string_is_an_ordinary_key(string key) =>
         Assert.Equal("b", ComposeText.Web($"labels: {{{key}: b}}").Service().Container.Labels["<<"]);
 
     [Fact]
-    public void The_environment_of_the_process_is_no_source_of_variables()
+    public void Variables_are_not_read_from_the_process_environment()
     {
         Assert.NotNull(Environment.GetEnvironmentVariable("PATH"));
 
@@ -123,7 +123,7 @@ public sealed class HostileYamlTests
     [InlineData("a/a--", '!')]
     [InlineData("aaaa", ':')]
     [InlineData("a.a.", '/')]
-    public void A_name_of_an_image_that_nearly_matches_is_refused(string piece, char end)
+    public void An_almost_valid_image_name_is_refused(string piece, char end)
     {
         var image = string.Concat(Enumerable.Repeat(piece, 50_000)) + end;
 

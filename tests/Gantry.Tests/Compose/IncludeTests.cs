@@ -7,7 +7,7 @@ namespace Gantry.Tests.Compose;
 public sealed class IncludeTests
 {
     [Fact]
-    public void An_included_file_is_a_project_of_its_own_folder()
+    public void An_included_file_uses_its_own_folder_as_the_project_directory()
     {
         var stack = Read(
                 "include: [db/compose.yaml]\nservices: {web: {image: w, depends_on: [db], volumes: ['data:/d']}}",
@@ -43,7 +43,7 @@ public sealed class IncludeTests
     }
 
     [Fact]
-    public void Paths_start_where_project_directory_says()
+    public void Paths_are_relative_to_the_configured_project_directory()
     {
         var web = Read(
                 "include: [{path: [a/one.yaml, two.yaml], project_directory: elsewhere}]",
@@ -65,7 +65,7 @@ public sealed class IncludeTests
     }
 
     [Fact]
-    public void Its_own_env_files_are_read_and_the_parents_variables_win()
+    public void An_include_reads_its_own_env_files_and_parent_variables_take_precedence()
     {
         var bundle = Bundle(
             "include: [{path: sub/c.yaml, env_file: [a.env, b.env]}, other/c.yaml]\nservices: {web: {image: 'w', environment: {A: '${A-none}', PASSED: }}}",
@@ -106,7 +106,7 @@ public sealed class IncludeTests
     }
 
     [Fact]
-    public void The_same_thing_may_come_on_two_ways()
+    public void The_same_definition_may_be_included_through_two_paths()
     {
         var result = Read(
             "include: [a/a.yaml, b/b.yaml, common.yaml]",
@@ -120,7 +120,7 @@ public sealed class IncludeTests
     }
 
     [Fact]
-    public void What_the_including_file_says_is_laid_over_and_told_of()
+    public void Overrides_from_the_including_file_are_merged_and_reported()
     {
         var result = Read(
             "include: [sub/c.yaml]\nservices: {web: {environment: !override [C=3], volumes: ['./y:/x'], user: !reset }}",
@@ -137,7 +137,7 @@ public sealed class IncludeTests
     }
 
     [Fact]
-    public void A_later_file_is_laid_over_what_an_earlier_one_includes()
+    public void A_later_file_overrides_the_includes_of_an_earlier_file()
     {
         var bundle = Bundle(
             "include: [sub/c.yaml]",

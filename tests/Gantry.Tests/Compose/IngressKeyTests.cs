@@ -18,7 +18,7 @@ public sealed class IngressKeyTests
         "x-gantry: {ingress: {hosts: ['*.a.test', b.test], paths: [/x, /y], port: 81}}",
         """[{"port":81,"hosts":["*.a.test","b.test"],"paths":["/x","/y"]}]"""
     )]
-    public void A_route_is_a_host_or_has_keys(string lines, string expected) =>
+    public void A_route_is_a_host_string_or_a_mapping(string lines, string expected) =>
         Assert.Equal(expected, JsonWithoutDefaults.Write(ComposeText.Web(lines).Service().Ingress));
 
     [Theory]
@@ -69,7 +69,7 @@ public sealed class IngressKeyTests
         "traefik.http.routers.a.rule: Host(`a.test`)\n  traefik.http.services.a.loadbalancer.server.port: '443'\n  traefik.http.services.a.loadbalancer.server.scheme: https",
         "'https'"
     )]
-    public void What_gantry_does_not_understand_of_traefik_is_named(string labels, string named) =>
+    public void Unsupported_Traefik_labels_are_reported(string labels, string named) =>
         Assert.Contains(ComposeText.Web($"labels:\n  {labels}").Problems(), p =>
             p.Code == "traefik_label" && p.Message.Contains(named, StringComparison.Ordinal)
         );
@@ -98,6 +98,6 @@ public sealed class IngressKeyTests
     [InlineData("x-gantry: {ingress: {host: a.test, path: api, port: 80}}", "bad_path")]
     [InlineData("x-gantry: {ingress: {host: a.test, path: \"/a\\u0007\", port: 80}}", "bad_path")]
     [InlineData("x-gantry: {ingress: {host: a.test, port: 80, pot: 81}}", "unknown_key")]
-    public void What_cannot_work_is_refused(string lines, string code) =>
+    public void Invalid_routes_are_refused(string lines, string code) =>
         Assert.Contains(code, ComposeText.Web(lines).Problems().Select(p => p.Code));
 }

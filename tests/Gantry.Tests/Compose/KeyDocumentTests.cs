@@ -13,7 +13,7 @@ public sealed class KeyDocumentTests
         .ToDictionary(l => l[0], l => l[1], StringComparer.Ordinal);
 
     [Fact]
-    public void Every_key_has_a_text_and_no_other_has() =>
+    public void Exactly_the_known_keys_have_descriptions() =>
         Assert.Equal(
             SupportedComposeKeys
                 .Tables.SelectMany(t => t.Keys.Select(k => $"{t.Place}.{k}"))
@@ -32,7 +32,7 @@ public sealed class KeyDocumentTests
         );
 
     [Fact]
-    public void The_document_is_what_the_tests_know()
+    public void The_key_reference_document_is_current()
     {
         var document = new KeyDocument(Texts).ToString();
         GeneratedFile.AssertIsCurrent("docs/compose.md", document);

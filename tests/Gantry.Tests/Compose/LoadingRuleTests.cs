@@ -19,11 +19,11 @@ public sealed class LoadingRuleTests
         );
 
     [Fact]
-    public void A_number_in_quotes_is_a_key() =>
+    public void A_quoted_number_is_a_valid_key() =>
         Assert.Equal("b", ComposeText.Web("environment: {'1': b}").Service().Container.Environment["1"]);
 
     [Fact]
-    public void Reset_and_override_in_another_file_work_on_what_the_service_there_extends()
+    public void Reset_and_override_in_an_extended_file_apply_to_the_base_service_of_that_file()
     {
         var bundle = ComposeText.Bundle(
             "services: {web: {extends: {file: b.yaml, service: middle}, volumes: ['/z:/z']}}"
@@ -49,7 +49,7 @@ public sealed class LoadingRuleTests
     }
 
     [Fact]
-    public void What_stands_beside_external_is_a_warning_but_for_volumes()
+    public void External_resources_tolerate_extra_keys_except_for_volumes()
     {
         var result = ComposeText.Read(
             "services: {web: {image: a, networks: [n]}}\nnetworks: {n: {external: true, driver: overlay, attachable: true}}"
@@ -116,7 +116,7 @@ public sealed class LoadingRuleTests
     [InlineData("HOST=base", "URL=$HOST", "", "", "base")]
     [InlineData("HOST=base", "HOST=override\nURL=$HOST", "HOST: service", "", "service")]
     [InlineData("HOST=base", "HOST=override\nURL=$HOST", "HOST: service", "client", "client")]
-    public void Variables_of_an_env_file_are_looked_up_from_the_client_inwards(
+    public void Env_file_interpolation_looks_up_client_variables_first(
         string first,
         string second,
         string environment,
@@ -144,7 +144,7 @@ public sealed class LoadingRuleTests
 
     // As in compose-go, each file sees the variables of earlier files until it overrides them.
     [Fact]
-    public void A_later_dotenv_file_knows_the_earlier_and_its_own_lines_first()
+    public void A_later_dotenv_file_sees_earlier_variables_but_prefers_its_own()
     {
         var earlier = new Dictionary<string, string> { ["HOST"] = "localhost", ["PORT"] = "80" };
 
@@ -156,7 +156,7 @@ public sealed class LoadingRuleTests
     }
 
     [Fact]
-    public void A_file_that_is_read_once_for_all_tells_its_mistake_to_each()
+    public void A_cached_file_still_reports_its_syntax_error()
     {
         var (yamlCache, files) = (new ParsedYamlCache(), ComposeText.Bundle("services: [").ComposeFiles);
 

@@ -87,7 +87,7 @@ public sealed class MergeTests
         Assert.Equal(Format(Merge(Service(expected))), Format(Merge(Service(earlier), Service(later))));
 
     [Fact]
-    public void A_reset_takes_away_a_whole_service()
+    public void A_reset_removes_a_whole_service()
     {
         var merged = Merge("services: {a: {image: x}, b: {image: y}}", "services: {a: !reset {}}");
 
@@ -105,7 +105,7 @@ public sealed class MergeTests
     }
 
     [Fact]
-    public void Refuses_to_merge_what_does_not_fit_together()
+    public void Refuses_to_merge_incompatible_values()
     {
         var problem = Assert.Single(
             ComposeText.Read("services: {web: {image: a, ports: [80]}}", "services: {web: {ports: {a: b}}}").Problems(),

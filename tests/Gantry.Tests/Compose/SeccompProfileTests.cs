@@ -14,7 +14,7 @@ public sealed class SeccompProfileTests
     [Theory]
     [InlineData("seccomp=./profile.json")]
     [InlineData("seccomp:sub/../profile.json")]
-    public void The_profile_of_a_file_is_handed_over_whole_and_on_one_line(string option)
+    public void A_profile_file_is_passed_in_full_as_one_line(string option)
     {
         var stack = Read(option, Profile).AssertAccepted();
 
@@ -36,7 +36,7 @@ public sealed class SeccompProfileTests
         "[1]",
         "compose.yaml:4:20: error: The seccomp profile 'profile.json' is not a JSON object. A seccomp profile must contain `defaultAction` and `syscalls`."
     )]
-    public void What_is_no_profile_is_told_with_its_place(string content, string problem) =>
+    public void An_invalid_profile_is_reported_with_its_location(string content, string problem) =>
         Assert.Equal(
             problem,
             $"{Assert.Single(Assert.IsType<ComposeReadResult.ValidationFailure>(Read("seccomp=profile.json", content)).Problems)}"

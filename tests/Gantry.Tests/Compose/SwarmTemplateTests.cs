@@ -21,7 +21,7 @@ public sealed class SwarmTemplateTests
         "{{.Node.Platform.OS}}/{{.Node.Platform.Architecture}} {{.Node.Hostname}} {{.Service.ID}}",
         "<Node.Platform.OS>/<Node.Platform.Architecture> <Node.Hostname> <Service.ID>"
     )]
-    public void Fills_in_what_names_one_of_Swarms_roots_and_nothing_else(string text, string filled)
+    public void Expands_only_placeholders_that_start_with_a_Swarm_root_object(string text, string filled)
     {
         Assert.Null(SwarmPlaceholderExpander.FindFirstUnknown(text));
         Assert.Equal(filled, SwarmPlaceholderExpander.Fill(text, Values));
@@ -36,7 +36,7 @@ public sealed class SwarmTemplateTests
     [InlineData("{{if .Task.Slot}}x{{end}}{{else}}", "{{else}}")]
     [InlineData("{{ .Task.Slot", "{{ .Task.Slot")]
     [InlineData("{{.Task}}", "{{.Task}}")]
-    public void Tells_what_it_cannot_fill_in(string text, string unknown) =>
+    public void Reports_placeholders_that_cannot_be_expanded(string text, string unknown) =>
         Assert.Equal(unknown, SwarmPlaceholderExpander.FindFirstUnknown(text));
 
     [Fact]
@@ -62,7 +62,7 @@ public sealed class SwarmTemplateTests
     }
 
     [Fact]
-    public void An_env_file_may_hold_templates_and_no_unknown_ones()
+    public void An_env_file_may_contain_only_known_templates()
     {
         var bundle = ComposeText.Bundle("services: {web: {image: a, env_file: a.env}}") with
         {

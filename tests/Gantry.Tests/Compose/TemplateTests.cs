@@ -52,7 +52,7 @@ public sealed class TemplateTests
     [InlineData("$1", "$1")]
     [InlineData("$(id)", "$(id)")]
     [InlineData("${X:-$(id)}", "$(id)")]
-    public void Fills_in(string template, string expected)
+    public void Interpolates_variables(string template, string expected)
     {
         Assert.Equal(expected, Expander().Expand(template, out var error));
         Assert.Null(error);
@@ -91,7 +91,7 @@ public sealed class TemplateTests
     [Theory]
     [InlineData("$UNSET ${UNSET} ${EMPTY}", "UNSET,UNSET")]
     [InlineData("${SET:-$UNSET}${UNSET:+$OTHER}${UNSET:-x}", "")]
-    public void Tells_of_missing_variables_only_where_they_are_used(string template, string missing)
+    public void Reports_missing_variables_only_where_they_are_used(string template, string missing)
     {
         var reported = new List<string>();
 
@@ -101,7 +101,7 @@ public sealed class TemplateTests
     }
 
     [Fact]
-    public void Collects_every_name_that_a_text_could_use()
+    public void Collects_every_variable_name_that_a_template_could_use()
     {
         var names = new SortedSet<string>();
 

@@ -72,7 +72,7 @@ public sealed class TraefikLabelTests
     [InlineData("routers.b.rule=PathPrefix(`/x`)", "routers.b.tls=true")]
     [InlineData("routers.b.rule=Host(`b.test`)", "services.b.loadbalancer.server.port=")]
     [InlineData("routers.b.rule=Host(``")]
-    public void Labels_make_neither_an_error_nor_two_routes_for_one_path(params string[] labels) =>
+    public void Labels_cause_neither_errors_nor_duplicate_routes(params string[] labels) =>
         Assert.Distinct(
             GetStack(Read([Open], labels))
                 .Services.SelectMany(service => service.Ingress)

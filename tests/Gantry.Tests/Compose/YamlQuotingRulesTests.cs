@@ -19,7 +19,7 @@ public sealed class YamlQuotingRulesTests
     [InlineData("pg_isready -U $${USER} || exit 1")]
     [InlineData("1m30s")]
     [InlineData("3.2-alpine")]
-    public void Text_for_every_reader_is_plain(string text) => Assert.Equal($"key: {text}\n", Written(text));
+    public void Unambiguous_text_is_not_quoted(string text) => Assert.Equal($"key: {text}\n", Written(text));
 
     [Theory]
     [InlineData("")]
@@ -73,7 +73,7 @@ public sealed class YamlQuotingRulesTests
     [InlineData("a\tb")]
     [InlineData("a\nb")]
     [InlineData("é")]
-    public void What_a_reader_may_take_for_something_else_is_quoted(string text) =>
+    public void Ambiguous_text_is_quoted(string text) =>
         Assert.StartsWith("key: \"", Written(text), StringComparison.Ordinal);
 
     private static string Written(string text) => YamlEmitter.Write(new JsonObject { ["key"] = text });

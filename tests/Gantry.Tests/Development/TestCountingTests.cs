@@ -54,7 +54,7 @@ public sealed class TestCountingTests : IDisposable
     }
 
     [Fact]
-    public async Task A_failed_test_fails_the_run_and_the_tiers_after_it_are_run_all_the_same()
+    public async Task A_failed_test_fails_the_run_but_later_tiers_still_run()
     {
         Plan("Gantry.Tests", 2, passed: 4, failed: 1);
 
@@ -90,7 +90,7 @@ public sealed class TestCountingTests : IDisposable
     }
 
     [Fact]
-    public async Task A_tier_that_runs_no_test_and_is_content_has_failed_too()
+    public async Task A_tier_that_runs_no_test_fails_even_if_it_exits_with_0()
     {
         Plan("Gantry.DockerTests", 0, passed: 0);
 
@@ -110,7 +110,7 @@ public sealed class TestCountingTests : IDisposable
     }
 
     [Fact]
-    public async Task The_report_of_a_run_before_is_not_counted_for_a_tier_that_crashes()
+    public async Task A_stale_report_is_not_counted_for_a_tier_that_crashes()
     {
         await RunAsync();
         await File.WriteAllTextAsync(
@@ -134,7 +134,7 @@ public sealed class TestCountingTests : IDisposable
     [InlineData("csharpier", "10 passed, 1 failed, 0 skipped")]
     [InlineData("actionlint", "10 passed, 1 failed, 0 skipped")]
     [InlineData("build", "0 passed, 1 failed, 0 skipped")]
-    public async Task A_step_that_breaks_counts_as_one_failed(string step, string last)
+    public async Task A_failing_step_counts_as_one_failure(string step, string last)
     {
         await File.WriteAllTextAsync(GetPath($"plan/{step}"), "1\n", TestContext.Current.CancellationToken);
 
@@ -142,7 +142,7 @@ public sealed class TestCountingTests : IDisposable
     }
 
     [Fact]
-    public async Task The_ten_slowest_tests_stand_before_the_last_line()
+    public async Task The_ten_slowest_tests_are_listed_before_the_last_line()
     {
         var tests = Enumerable
             .Range(1, 12)
@@ -164,7 +164,7 @@ public sealed class TestCountingTests : IDisposable
     [Theory]
     [InlineData("", 0)]
     [InlineData("true", 1)]
-    public async Task A_skipped_test_is_accepted_by_people_and_not_by_CI(string ci, int exitCode)
+    public async Task A_skipped_test_is_accepted_locally_but_not_in_CI(string ci, int exitCode)
     {
         Plan("Gantry.DockerTests", 0, passed: 2, skipped: 1);
 

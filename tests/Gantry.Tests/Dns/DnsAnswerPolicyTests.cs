@@ -35,7 +35,7 @@ public sealed class DnsAnswerPolicyTests
     [InlineData("8.8.8.8.in-addr.arpa", RecordType.Ptr, "forward")]
     [InlineData("0.1.10.in-addr.arpa", RecordType.Ptr, "forward")]
     [InlineData("x.0.1.10.in-addr.arpa", RecordType.Ptr, "forward")]
-    public void Each_question_of_a_container_gets_its_answer(string name, ushort type, string expected) =>
+    public void Each_query_from_a_container_gets_the_expected_answer(string name, ushort type, string expected) =>
         Assert.Equal(expected, Decide(DnsPackets.Question(name, type), InShop));
 
     [Theory]
@@ -64,18 +64,18 @@ public sealed class DnsAnswerPolicyTests
         Assert.Equal("NoError", Decide(DnsPackets.Question("_http._tcp.web"), InShop));
 
     [Fact]
-    public void A_stranger_is_refused_whatever_he_asks()
+    public void Every_query_from_an_unknown_client_is_refused()
     {
         foreach (var name in (string[])["web", "shop_web", "example.com"])
             Assert.Equal("Refused", Decide(DnsPackets.Question(name), IPAddress.Parse("192.0.2.7")));
     }
 
     [Fact]
-    public void An_unknown_version_of_EDNS_is_told_so() =>
+    public void An_unknown_EDNS_version_gets_a_version_error() =>
         Assert.Equal("BadVersion", Decide(DnsPackets.Question("web", edns: 1232, version: 1), InShop));
 
     [Fact]
-    public void Another_class_is_refused()
+    public void An_unsupported_query_class_is_refused()
     {
         var packet = DnsPackets.Question("version.bind", 16);
         packet[^1] = 3;
@@ -87,10 +87,7 @@ public sealed class DnsAnswerPolicyTests
     [InlineData("back", "Refused")]
     [InlineData("back front", "forward")]
     [InlineData("", "drop")]
-    public void No_question_leaves_the_node_for_a_container_that_has_only_internal_networks(
-        string networks,
-        string expected
-    )
+    public void Queries_from_a_container_with_only_internal_networks_are_not_forwarded(string networks, string expected)
     {
         var table = new NameTable(
             [

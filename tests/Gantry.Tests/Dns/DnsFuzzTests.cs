@@ -98,7 +98,7 @@ public sealed class DnsFuzzTests
     }
 
     [Fact]
-    public void A_damaged_reply_of_an_upstream_is_passed_on_or_forgotten()
+    public void A_damaged_upstream_reply_is_forwarded_or_dropped()
     {
         var random = new Random(20302);
         var question = DnsPackets.Question("example.com");
@@ -121,7 +121,7 @@ public sealed class DnsFuzzTests
     }
 
     [Fact]
-    public async Task The_server_answers_among_damaged_packets()
+    public async Task The_server_keeps_answering_while_it_receives_damaged_packets()
     {
         const int atOnce = 50;
 

@@ -21,7 +21,7 @@ public sealed class DnsQueryTests
         Assert.Equal(512, DnsPackets.Read(DnsPackets.Question("web", edns: 100)).PayloadBytes);
 
     [Fact]
-    public void A_dot_inside_a_label_is_no_border()
+    public void A_dot_inside_a_label_is_not_a_separator()
     {
         byte[] packet = [0, 1, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 5, .. "web.1"u8, 0, 0, 1, 0, 1];
 
@@ -111,24 +111,24 @@ public sealed class DnsQueryTests
 
     [Theory]
     [MemberData(nameof(BadPackets))]
-    public void A_packet_that_lies_is_malformed(string what, byte[] packet) =>
+    public void An_inconsistent_packet_is_malformed(string what, byte[] packet) =>
         Assert.True(DnsQuery.Read(packet, out _) == QueryParseResult.Malformed, what);
 
     [Theory]
     [InlineData(0)]
     [InlineData(11)]
-    public void A_packet_without_a_header_is_no_query(int length) =>
+    public void A_packet_without_a_header_is_not_a_query(int length) =>
         Assert.Equal(QueryParseResult.NotAQuery, DnsQuery.Read(new byte[length], out _));
 
     [Fact]
-    public void A_reply_is_no_query() =>
+    public void A_reply_is_not_a_query() =>
         Assert.Equal(
             QueryParseResult.NotAQuery,
             DnsQuery.Read([0, 1, 0x81, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1], out _)
         );
 
     [Fact]
-    public void An_update_is_another_operation() =>
+    public void An_update_is_parsed_as_a_different_opcode() =>
         Assert.Equal(
             QueryParseResult.OtherOperation,
             DnsQuery.Read([0, 1, 0x28, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1], out _)

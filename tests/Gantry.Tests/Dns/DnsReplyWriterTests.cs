@@ -8,14 +8,14 @@ public sealed class DnsReplyWriterTests
     private static readonly DnsServiceEntry Web = new("shop", "web", [], []);
 
     [Fact]
-    public void Addresses_begin_where_they_are_told_to()
+    public void Addresses_start_at_the_given_rotation_offset()
     {
         Assert.Equal(["10.0.0.1", "10.0.0.2", "10.0.0.3"], Write(Addresses(3), first: 0).Answers);
         Assert.Equal(["10.0.0.3", "10.0.0.1", "10.0.0.2"], Write(Addresses(3), first: 5).Answers);
     }
 
     [Fact]
-    public void A_name_without_such_a_record_gets_no_answer_and_a_short_memory()
+    public void An_empty_reply_has_no_answers_and_one_authority_record()
     {
         var reply = Write(new DnsDecision.EmptyReply(ResponseCode.NoError));
 
@@ -42,7 +42,11 @@ public sealed class DnsReplyWriterTests
     [InlineData(1232, 75, true)]
     [InlineData(4096, 100, false)]
     [InlineData(65000, 100, false)]
-    public void As_many_addresses_as_fit_are_sent_and_the_rest_is_announced(int? edns, int expected, bool isTruncated)
+    public void A_reply_holds_as_many_addresses_as_fit_and_is_marked_truncated(
+        int? edns,
+        int expected,
+        bool isTruncated
+    )
     {
         var reply = Write(Addresses(100), edns: edns);
 
@@ -51,7 +55,7 @@ public sealed class DnsReplyWriterTests
     }
 
     [Fact]
-    public void A_refused_operation_is_named_in_the_reply()
+    public void A_refusal_echoes_the_opcode()
     {
         byte[] update = [0, 1, 0x28, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 1, 0, 1];
         var buffer = new byte[DnsReplyWriter.MaxUdpPayload];
@@ -72,7 +76,7 @@ public sealed class DnsReplyWriterTests
     [Theory]
     [InlineData(0)]
     [InlineData(0x80)]
-    public void A_reply_repeats_whether_the_client_wants_signatures(byte flag)
+    public void A_reply_echoes_the_DNSSEC_OK_flag(byte flag)
     {
         var packet = DnsPackets.Question("web", edns: 1232);
         packet[^4] = flag;
@@ -84,10 +88,10 @@ public sealed class DnsReplyWriterTests
     }
 
     [Fact]
-    public void Over_TCP_everything_fits() => Assert.Equal(500, Write(Addresses(500), overTcp: true).Answers.Count);
+    public void A_TCP_reply_is_not_truncated() => Assert.Equal(500, Write(Addresses(500), overTcp: true).Answers.Count);
 
     [Fact]
-    public void A_service_comes_with_the_addresses_of_its_hosts()
+    public void An_SRV_reply_includes_the_addresses_of_its_targets()
     {
         var reply = Write(Services(2, 80, 90), first: 2, edns: 1232);
 
@@ -104,7 +108,7 @@ public sealed class DnsReplyWriterTests
     }
 
     [Fact]
-    public void Services_that_do_not_fit_are_announced_but_missing_addresses_of_hosts_are_not()
+    public void Omitted_SRV_records_mark_the_reply_truncated_but_omitted_target_addresses_do_not()
     {
         var cut = Write(Services(20, 80));
         var withoutHosts = Write(Services(9, 80));
@@ -120,7 +124,7 @@ public sealed class DnsReplyWriterTests
     }
 
     [Fact]
-    public void A_forwarded_reply_carries_the_askers_id_and_is_cut_to_its_size()
+    public void A_forwarded_reply_has_the_client_query_id_and_is_truncated_to_the_client_limit()
     {
         var question = DnsPackets.Question("example.com", id: 99);
         var query = DnsPackets.Read(question);

@@ -46,7 +46,7 @@ public sealed class DnsServerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_container_with_servers_of_its_own_gets_from_them_what_is_not_in_the_table()
+    public async Task A_container_with_custom_DNS_servers_uses_them_for_names_outside_the_table()
     {
         await using var first = new FakeUpstream((_, _) => []);
         await using var second = FakeUpstream.Knowing("192.0.2.2");
@@ -108,7 +108,7 @@ public sealed class DnsServerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_new_table_answers_from_the_next_question_on()
+    public async Task A_new_table_takes_effect_with_the_next_query()
     {
         var gateway = await StartAsync();
 
@@ -144,7 +144,7 @@ public sealed class DnsServerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_taken_address_is_a_problem_that_ends_when_the_holder_goes()
+    public async Task An_address_in_use_is_reported_until_it_is_released()
     {
         await StartAsync();
         var holder = DnsSocket.Bind(new IPEndPoint(IPAddress.Parse("127.9.0.101"), 0));

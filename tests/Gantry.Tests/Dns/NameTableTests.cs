@@ -129,14 +129,14 @@ public sealed class NameTableTests
     [InlineData("blog_web.1", "10.2.0.2")]
     [InlineData("web", null)]
     [InlineData("www", null)]
-    public void The_host_finds_full_names_alone(string name, string? addresses) =>
+    public void The_host_resolves_only_fully_qualified_names(string name, string? addresses) =>
         Assert.Equal(addresses, Find(IPAddress.Loopback, name));
 
     [Fact]
-    public void Who_is_on_no_network_sees_nothing() => Assert.Null(Shop().FindView(IPAddress.Parse("10.3.0.1")));
+    public void A_client_on_no_network_resolves_nothing() => Assert.Null(Shop().FindView(IPAddress.Parse("10.3.0.1")));
 
     [Fact]
-    public void A_service_of_another_stack_never_stands_in_for_one_of_the_own_stack()
+    public void A_service_of_another_stack_never_substitutes_for_one_in_the_client_stack()
     {
         var table = new NameTable(
             [
@@ -185,7 +185,7 @@ public sealed class NameTableTests
     }
 
     [Fact]
-    public void An_address_has_the_full_name_of_its_replica_for_its_own_network_alone()
+    public void A_reverse_lookup_returns_the_full_replica_name_only_within_its_network()
     {
         var table = Shop();
 
@@ -194,7 +194,7 @@ public sealed class NameTableTests
     }
 
     [Fact]
-    public void A_name_that_no_packet_can_hold_is_not_given()
+    public void A_name_that_does_not_fit_in_a_packet_is_not_returned()
     {
         var table = new NameTable(
             [
@@ -256,7 +256,7 @@ public sealed class NameTableTests
     [InlineData("10.2.0.10", "manager", null)]
     [InlineData("127.0.0.1", "manager", null)]
     [InlineData("127.0.0.1", "blog_db", "10.2.0.3")]
-    public void An_alias_takes_no_name_from_another_stack_or_from_the_node(string client, string name, string? expected)
+    public void An_alias_cannot_shadow_a_name_of_another_stack_or_the_node(string client, string name, string? expected)
     {
         var table = new NameTable(
             [

@@ -39,7 +39,7 @@ public sealed class ResolvConfReaderTests : IDisposable
     }
 
     [Fact]
-    public void A_link_is_followed_to_the_file_that_it_now_means()
+    public void A_symlink_is_followed_to_its_current_target()
     {
         File.WriteAllText(Path.Combine(_folder.FullName, "a"), "nameserver 192.0.2.1\n");
         File.WriteAllText(Path.Combine(_folder.FullName, "b"), "nameserver 192.0.2.2 # b\n");

@@ -13,7 +13,7 @@ public sealed class UpstreamQueryForwarderTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Every_question_has_another_id()
+    public async Task Every_query_gets_a_different_id()
     {
         var ids = new HashSet<int>();
         await using var upstream = new FakeUpstream(
@@ -32,7 +32,7 @@ public sealed class UpstreamQueryForwarderTests
     }
 
     [Fact]
-    public async Task Replies_with_a_wrong_id_or_another_question_are_passed_over()
+    public async Task Replies_with_a_mismatched_id_or_question_are_ignored()
     {
         await using var upstream = new FakeUpstream(
             (question, _) =>
@@ -75,7 +75,7 @@ public sealed class UpstreamQueryForwarderTests
     }
 
     [Fact]
-    public async Task A_silent_server_costs_its_timeout_once_and_then_comes_last()
+    public async Task An_unresponsive_server_times_out_once_and_is_then_tried_last()
     {
         await using var silent = new FakeUpstream((_, _) => []);
         await using var good = FakeUpstream.Knowing("192.0.2.1");
@@ -91,7 +91,7 @@ public sealed class UpstreamQueryForwarderTests
     }
 
     [Fact]
-    public async Task A_server_that_fails_is_asked_no_more_when_another_one_knows()
+    public async Task A_failing_server_is_no_longer_queried_when_another_one_answers()
     {
         await using var failing = new FakeUpstream(
             (question, _) =>
@@ -109,7 +109,7 @@ public sealed class UpstreamQueryForwarderTests
     }
 
     [Fact]
-    public async Task A_truncated_reply_is_asked_for_again_over_TCP()
+    public async Task A_truncated_reply_is_retried_over_TCP()
     {
         await using var upstream = new FakeUpstream(
             (question, overTcp) =>
@@ -124,7 +124,7 @@ public sealed class UpstreamQueryForwarderTests
     }
 
     [Fact]
-    public async Task Silence_everywhere_is_no_reply_after_three_tries()
+    public async Task Forwarding_gives_up_after_three_tries_if_no_server_responds()
     {
         await using var silent = new FakeUpstream((_, _) => []);
 

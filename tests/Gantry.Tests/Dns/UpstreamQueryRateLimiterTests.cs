@@ -10,7 +10,7 @@ public sealed class UpstreamQueryRateLimiterTests
     private static readonly IPAddress Quiet = IPAddress.Parse("10.1.0.3");
 
     [Fact]
-    public void A_loud_client_gets_its_burst_then_its_rate_and_takes_nothing_from_a_quiet_one()
+    public void A_busy_client_is_limited_to_its_burst_and_rate_without_affecting_others()
     {
         var time = new ManualTime();
         var rates = new UpstreamQueryRateLimiter(time);
@@ -23,7 +23,7 @@ public sealed class UpstreamQueryRateLimiterTests
     }
 
     [Fact]
-    public void Idle_clients_are_forgotten_and_loud_ones_are_not()
+    public void Idle_clients_are_evicted_and_busy_ones_are_kept()
     {
         var time = new ManualTime();
         var rates = new UpstreamQueryRateLimiter(time);

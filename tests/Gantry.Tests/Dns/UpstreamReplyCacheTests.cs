@@ -12,7 +12,7 @@ public sealed class UpstreamReplyCacheTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_reply_is_used_for_as_long_as_its_records_live_and_tells_what_is_left()
+    public async Task A_reply_is_cached_for_its_TTL_and_served_with_the_remaining_TTL()
     {
         await using var upstream = FakeUpstream.Knowing("192.0.2.1");
         var cache = CreateCache(upstream);
@@ -34,7 +34,7 @@ public sealed class UpstreamReplyCacheTests
     [InlineData(5, 10, 5)]
     [InlineData(86400, 86400, 60)]
     [InlineData(null, null, 0)]
-    public async Task A_missing_name_is_remembered_as_its_zone_says_but_not_long(int? ttl, int? minimum, int seconds)
+    public async Task A_missing_name_is_cached_for_the_zone_TTL_up_to_a_limit(int? ttl, int? minimum, int seconds)
     {
         await using var upstream = new FakeUpstream((question, _) => [Missing(question, ttl, minimum)]);
         var cache = CreateCache(upstream);
@@ -49,7 +49,7 @@ public sealed class UpstreamReplyCacheTests
     }
 
     [Fact]
-    public async Task A_failure_is_not_remembered()
+    public async Task A_failure_is_not_cached()
     {
         await using var upstream = new FakeUpstream(
             (question, _) =>
@@ -68,7 +68,7 @@ public sealed class UpstreamReplyCacheTests
     }
 
     [Fact]
-    public async Task Equal_questions_at_one_time_are_asked_once()
+    public async Task Identical_concurrent_queries_are_forwarded_once()
     {
         using var allAsked = new ManualResetEventSlim();
         await using var upstream = new FakeUpstream(
@@ -89,7 +89,7 @@ public sealed class UpstreamReplyCacheTests
     }
 
     [Fact]
-    public async Task When_the_client_that_asked_leaves_another_one_asks()
+    public async Task When_the_first_client_cancels_a_waiting_client_sends_the_query()
     {
         using var left = new CancellationTokenSource();
         var isFirst = true;
@@ -114,7 +114,7 @@ public sealed class UpstreamReplyCacheTests
     }
 
     [Fact]
-    public async Task What_one_containers_own_servers_say_is_not_told_to_others()
+    public async Task Replies_from_custom_DNS_servers_are_not_shared_with_other_containers()
     {
         await using var common = FakeUpstream.Knowing("192.0.2.1");
         await using var own = FakeUpstream.Knowing("192.0.2.2");
@@ -128,7 +128,7 @@ public sealed class UpstreamReplyCacheTests
     }
 
     [Fact]
-    public async Task Signatures_are_for_those_who_ask_for_them()
+    public async Task DNSSEC_signatures_go_only_to_clients_that_request_them()
     {
         await using var upstream = FakeUpstream.Knowing("192.0.2.1");
         var cache = CreateCache(upstream);
@@ -145,7 +145,7 @@ public sealed class UpstreamReplyCacheTests
     }
 
     [Fact]
-    public void Replies_take_a_bounded_amount_of_memory_and_what_is_used_stays()
+    public void Cache_memory_is_bounded_and_recently_used_replies_are_kept()
     {
         var cache = new UpstreamReplyCache(new UpstreamQueryForwarder(() => [], _time), _time);
         var used = DnsPackets.Question("used.example.com");

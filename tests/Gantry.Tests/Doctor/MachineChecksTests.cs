@@ -47,7 +47,7 @@ public sealed class MachineChecksTests
     );
 
     [Fact]
-    public void A_worker_that_is_well_passes_every_check() =>
+    public void A_healthy_worker_passes_every_check() =>
         Assert.Equal(
             """
             PASS role: worker, with data in /d
@@ -71,7 +71,7 @@ public sealed class MachineChecksTests
         );
 
     [Fact]
-    public void A_machine_that_is_nothing_yet_is_asked_neither_for_a_manager_nor_for_a_certificate()
+    public void A_machine_without_a_role_skips_the_manager_and_certificate_checks()
     {
         var machine = Well with
         {
@@ -88,7 +88,7 @@ public sealed class MachineChecksTests
     }
 
     [Fact]
-    public void The_data_folder_tells_what_the_machine_is() =>
+    public void The_machine_role_is_detected_from_the_data_folder() =>
         Assert.Equal(
             """
             PASS role: server, with data in /d
@@ -124,7 +124,7 @@ public sealed class MachineChecksTests
         );
 
     [Fact]
-    public void An_engine_must_answer_and_be_one_for_Linux() =>
+    public void The_engine_must_respond_and_run_Linux_containers() =>
         Assert.Equal(
             """
             FAIL engine: No Docker socket found at unix:///e. -> Install and start Docker: apt-get install docker.io (dnf install moby-engine, apk add docker). Or specify its socket with --engine.
@@ -173,7 +173,7 @@ public sealed class MachineChecksTests
         );
 
     [Fact]
-    public void Of_the_kernel_only_what_is_used_today_can_fail() =>
+    public void Only_kernel_features_in_use_can_fail_a_check() =>
         Assert.Equal(
             """
             WARN kernel: Linux 4.9.0-13-amd64 is older than the oldest tested version. -> Use a distribution with Linux 4.18 or newer.
@@ -221,7 +221,7 @@ public sealed class MachineChecksTests
         );
 
     [Fact]
-    public void An_engine_that_does_not_run_has_not_set_forwarding_yet() =>
+    public void Disabled_forwarding_is_only_a_warning_while_the_engine_is_not_running() =>
         Assert.Equal(
             "WARN forwarding: net.ipv4.ip_forward is 0. -> Docker enables it when it starts. To enable it now: sysctl -w net.ipv4.ip_forward=1",
             Format(
@@ -232,7 +232,7 @@ public sealed class MachineChecksTests
         );
 
     [Fact]
-    public void A_port_is_free_or_gantrys_or_in_the_way()
+    public void A_port_is_reported_as_free_used_by_Gantry_or_in_conflict()
     {
         var free = new PortProbeResult("4000", "the API", PortRequirementLevel.Now, null, "take another");
         var nginx = new PortHolder("nginx", "process nginx (pid 8) on 0.0.0.0:4000");
@@ -280,7 +280,7 @@ public sealed class MachineChecksTests
     }
 
     [Fact]
-    public void A_disk_warns_below_a_tenth_and_fails_below_a_fiftieth_or_half_a_gigabyte() =>
+    public void Free_disk_space_warns_below_10_percent_and_fails_below_2_percent_or_half_a_gigabyte() =>
         Assert.Equal(
             """
             PASS data disk: /d: 10GiB of 100GiB free (10 %)
@@ -304,7 +304,7 @@ public sealed class MachineChecksTests
         );
 
     [Fact]
-    public void Little_memory_warns()
+    public void Low_memory_causes_a_warning()
     {
         var message = Format([MemoryCheck.Evaluate(new MemoryProbeResult(8 * Gigabyte, Gigabyte / 2))]);
 
@@ -313,7 +313,7 @@ public sealed class MachineChecksTests
     }
 
     [Fact]
-    public void A_clock_warns_above_five_seconds_and_fails_above_five_minutes() =>
+    public void Clock_skew_warns_above_five_seconds_and_fails_above_five_minutes() =>
         Assert.Equal(
             """
             PASS clock: in sync with the clock of the manager
@@ -332,7 +332,7 @@ public sealed class MachineChecksTests
         );
 
     [Fact]
-    public void A_bridge_must_not_let_in_what_does_not_fit_through_the_way_out() =>
+    public void The_bridge_MTU_must_not_exceed_the_uplink_MTU() =>
         Assert.Equal(
             """
             PASS mtu: eth0 1500, docker0 1400
@@ -376,7 +376,7 @@ public sealed class MachineChecksTests
         );
 
     [Fact]
-    public void A_certificate_that_ended_or_is_not_renewed_is_told() =>
+    public void An_expired_or_unrenewed_certificate_is_reported() =>
         Assert.Equal(
             """
             FAIL certificate: The node's certificate expired on 2029-12-31: managers reject it. -> Run gantry node token create on a manager, then start gantry worker on this machine with the printed --join and --token.

@@ -16,7 +16,7 @@ public sealed class CronScheduleTests
     )]
     [InlineData("15,45 2 * * *", "2026-10-25T01:00+02:00", "02:15+02:00 02:45+02:00 02:15+01:00")]
     [InlineData("0 0 13 * 5", "2026-01-01T00:00+01:00", "00:00+01:00 00:00+01:00 00:00+01:00")]
-    public void Runs_at_these_times_in_its_zone(string schedule, string after, string times)
+    public void Runs_at_the_expected_times_in_its_time_zone(string schedule, string after, string times)
     {
         var cron = CronSchedule.TryParse(schedule, "Europe/Berlin")!;
         var timestamp = DateTimeOffset.Parse(after, null);
@@ -39,7 +39,7 @@ public sealed class CronScheduleTests
     [InlineData("0 4 * * *", "2026-03-20T12:00+01:00", "")]
     [InlineData("* * * * *", "2026-03-20T12:00+01:00", "")]
     [InlineData("30 * * * *", "2026-02-20T12:00+01:00", "")]
-    public void Tells_which_runs_are_others_when_the_clocks_change_soon(string schedule, string now, string runs)
+    public void Reports_runs_affected_by_an_upcoming_daylight_saving_change(string schedule, string now, string runs)
     {
         var cron = CronSchedule.TryParse(schedule, "Europe/Berlin")!;
 
@@ -55,7 +55,7 @@ public sealed class CronScheduleTests
     [InlineData("0 3 1 * *", "2020-01-01T00:00Z", "2026-01-01T00:00Z", "2025-12-01T03:00Z")]
     [InlineData("0 0 29 2 *", "2019-01-01T00:00Z", "2026-01-01T00:00Z", "2024-02-29T00:00Z")]
     [InlineData("0 0 29 2 *", "2025-01-01T00:00Z", "2026-01-01T00:00Z", null)]
-    public void Finds_the_last_time_of_a_period(string schedule, string after, string until, string? last)
+    public void Finds_the_last_occurrence_in_a_period(string schedule, string after, string until, string? last)
     {
         var found = CronSchedule
             .TryParse(schedule, null)!

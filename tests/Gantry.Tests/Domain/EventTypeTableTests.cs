@@ -13,7 +13,7 @@ namespace Gantry.Tests.Domain;
 public sealed partial class EventTypeTableTests
 {
     [Fact]
-    public void Every_type_of_the_source_is_in_the_table_and_the_other_way_round()
+    public void The_table_lists_exactly_the_event_types_in_the_source()
     {
         var named = typeof(FeatureRegistration)
             .Assembly.GetTypes()

@@ -12,7 +12,7 @@ namespace Gantry.Tests.Domain;
 public sealed class JsonWithoutDefaultsTests
 {
     [Fact]
-    public void What_differs_from_its_default_survives_a_round_trip()
+    public void Nondefault_values_survive_a_round_trip()
     {
         var spec = new ServiceSpec(
             "web",
@@ -37,7 +37,7 @@ public sealed class JsonWithoutDefaultsTests
     }
 
     [Fact]
-    public void What_is_not_written_is_read_as_its_default()
+    public void Omitted_members_are_read_as_their_defaults()
     {
         var read = JsonWithoutDefaults.Read<ServiceSpec>("""{"name":"web","container":{"image":"a"}}"""u8);
 
@@ -57,7 +57,7 @@ public sealed class JsonWithoutDefaultsTests
     }
 
     [Fact]
-    public void Nothing_that_may_not_be_null_is_null_when_it_was_not_written()
+    public void Omitted_nonnullable_members_are_never_null()
     {
         var context = new NullabilityInfoContext();
         var offenders =
@@ -96,7 +96,7 @@ public sealed class JsonWithoutDefaultsTests
     }
 
     [Fact]
-    public void A_text_of_a_newer_version_becomes_unrecognized()
+    public void An_enum_value_from_a_newer_version_is_read_as_unrecognized()
     {
         var read = JsonSerializer.Deserialize(
             """{"state":"hibernating","at":"2030-01-01T00:00:00Z","mood":"fine"}""",
@@ -107,7 +107,7 @@ public sealed class JsonWithoutDefaultsTests
     }
 
     [Fact]
-    public void Lists_are_equal_when_they_say_the_same_in_the_same_order()
+    public void Lists_with_the_same_items_in_the_same_order_are_equal()
     {
         Assert.True(
             JsonWithoutDefaults.AreEqual(
@@ -149,7 +149,7 @@ public sealed class JsonWithoutDefaultsTests
     }
 
     [Fact]
-    public void Ids_read_back_from_their_sixteen_letters()
+    public void Ids_round_trip_through_their_sixteen_character_form()
     {
         var id = IdGenerator.CreateSeeded(7).CreateTaskId();
 

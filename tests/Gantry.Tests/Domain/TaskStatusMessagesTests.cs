@@ -5,7 +5,7 @@ namespace Gantry.Tests.Domain;
 public sealed class TaskStatusMessagesTests
 {
     [Fact]
-    public void A_failed_check_is_the_reason_while_it_runs()
+    public void A_failed_health_check_is_the_reason_shown_for_a_running_task()
     {
         var reason = Unhealthy(TaskState.Running, "no answer.\n").Reason;
 
@@ -14,7 +14,7 @@ public sealed class TaskStatusMessagesTests
     }
 
     [Fact]
-    public void A_failed_check_comes_before_the_stop_that_it_led_to()
+    public void A_failed_health_check_takes_precedence_over_the_stop_it_caused()
     {
         var reason = Unhealthy(TaskState.Shutdown, "no answer").Reason;
 
@@ -23,15 +23,15 @@ public sealed class TaskStatusMessagesTests
     }
 
     [Fact]
-    public void A_check_that_writes_nothing_failed_all_the_same() =>
+    public void A_failed_health_check_without_output_is_still_reported() =>
         Wording.Check(Unhealthy(TaskState.Running, " \n").Reason);
 
     [Fact]
-    public void What_ended_by_itself_tells_its_own_end() =>
+    public void A_task_that_exited_on_its_own_shows_its_exit_message() =>
         Assert.Equal("Running.", Unhealthy(TaskState.Failed, "no answer").Reason);
 
     [Fact]
-    public void Of_a_long_output_the_end_is_shown()
+    public void Long_output_is_truncated_to_its_end()
     {
         var reason = Unhealthy(TaskState.Running, new string('x', 4_000) + " connection refused").Reason;
 

@@ -31,7 +31,7 @@ public sealed class HtpasswdFileTests
     [InlineData("plain", "geheim", false)]
     [InlineData("no-password", "", false)]
     [InlineData("nobody", "geheim", false)]
-    public async Task A_name_is_admitted_with_its_password_alone(string name, string password, bool expected)
+    public async Task A_user_is_accepted_only_with_the_right_password(string name, string password, bool expected)
     {
         var file = new HtpasswdFile(File);
         var header = CreateHeader($"{name}:{password}");
@@ -46,11 +46,11 @@ public sealed class HtpasswdFileTests
     [InlineData("Basic %%%")]
     [InlineData("Basic YXByMQ==")]
     [InlineData("Bearer YXByMTpnZWhlaW0=")]
-    public async Task Other_headers_admit_nobody(string header) =>
+    public async Task Invalid_authorization_headers_are_rejected(string header) =>
         Assert.False(await new HtpasswdFile(File).AuthenticateAsync(header, Ct));
 
     [Fact]
-    public async Task Guesses_wait_for_their_turn_and_keep_no_known_user_waiting()
+    public async Task Password_guesses_are_queued_without_delaying_known_users()
     {
         var file = new HtpasswdFile($"ana:{BCrypt.Net.BCrypt.HashPassword("right", workFactor: 10)}");
         Assert.True(await file.AuthenticateAsync(CreateHeader("ana:right"), Ct));

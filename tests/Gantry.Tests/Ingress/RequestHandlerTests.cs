@@ -64,7 +64,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_request_that_no_task_has_seen_goes_to_another_one_whatever_it_is()
+    public async Task Any_request_that_reached_no_task_is_retried_on_another_task()
     {
         var port = Task("127.0.0.3", 0, "hello");
         Use(new IngressRoute(port), "127.0.0.2", "127.0.0.3");
@@ -74,7 +74,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Without_a_ready_task_the_service_is_named()
+    public async Task Without_a_ready_task_the_error_names_the_service()
     {
         Use(new IngressRoute(80));
 
@@ -95,7 +95,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_acme_server_gets_its_answer_whatever_the_host_is()
+    public async Task An_ACME_challenge_is_answered_for_any_host()
     {
         _handler.Use(
             IngressRouteTable.Empty,
@@ -114,7 +114,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Clients_over_their_limit_are_refused_and_a_new_configuration_does_not_forgive_them()
+    public async Task Clients_over_the_rate_limit_are_refused_even_after_a_configuration_change()
     {
         var port = Task("127.0.0.2", 0, "hello");
         var route = new IngressRoute(port) { RateLimit = new RateLimit(1, TimeSpan.FromHours(1)) };
@@ -150,7 +150,11 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     [Theory]
     [InlineData("10.0.0.0/8", "X-Forwarded-For: 127.0.0.1\r\n", "X-Forwarded-Proto: http\r\n")]
     [InlineData("127.0.0.0/8", "X-Forwarded-For: 192.0.2.9\r\n", "X-Forwarded-Proto: https\r\n")]
-    public async Task Only_trusted_proxies_may_say_for_whom_they_ask(string trusted, string client, string scheme)
+    public async Task Forwarded_headers_are_accepted_only_from_trusted_proxies(
+        string trusted,
+        string client,
+        string scheme
+    )
     {
         var port = Task("127.0.0.2", 0, Echo);
         var config = CreateConfig([new IngressRoute(port)], "127.0.0.2") with { TrustedProxies = [trusted] };
@@ -167,7 +171,7 @@ public sealed class RequestHandlerTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_body_that_turns_out_to_be_too_large_is_the_clients_mistake()
+    public async Task A_body_that_exceeds_the_limit_while_streaming_is_a_client_error()
     {
         var port = Task("127.0.0.2", 0, Echo);
         Use(new IngressRoute(port) { MaxBodyBytes = 3 }, "127.0.0.2");

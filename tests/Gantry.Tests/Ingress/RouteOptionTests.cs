@@ -72,7 +72,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
     [InlineData("ann:wrong", true, 401)]
     [InlineData("", true, 401)]
     [InlineData("ann:geheim", false, 401)]
-    public async Task Basic_auth_admits_the_users_of_its_secret_and_nobody_before_that_has_arrived(
+    public async Task Basic_auth_accepts_the_users_in_its_secret_and_nobody_until_the_secret_arrives(
         string login,
         bool hasSecret,
         int status
@@ -110,7 +110,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_task_gets_the_clients_host_with_the_new_path_and_headers_and_its_own_headers_are_changed()
+    public async Task The_host_is_preserved_while_the_path_and_the_request_and_response_headers_are_rewritten()
     {
         Use(
             _route with
@@ -129,7 +129,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Forward_auth_decides_who_passes_and_who_they_are_and_nobody_passes_without_it()
+    public async Task Forward_auth_decides_access_and_identity_and_fails_closed()
     {
         var auth = await ListenAsync(IPAddress.Parse(Second), HttpProtocols.Http1, http =>
         {
@@ -207,7 +207,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task During_maintenance_clients_read_its_text()
+    public async Task Clients_get_the_maintenance_message_during_maintenance()
     {
         Use(_route with { Maintenance = "Back at noon." }, First);
 
@@ -233,7 +233,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_task_with_the_fewest_open_requests_gets_the_next()
+    public async Task The_task_with_the_fewest_open_requests_gets_the_next_request()
     {
         Use(_route with { Policy = LoadBalancingPolicy.LeastRequests }, First, Second);
         using var open = await _http.GetAsync(
@@ -280,7 +280,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_task_that_does_not_begin_its_answer_or_falls_silent_is_given_up()
+    public async Task A_request_times_out_if_the_task_never_responds_or_stalls()
     {
         Use(_route with { ResponseTimeout = Short }, First);
         Assert.Equal(504, (await GetAsync("/never")).Status);
@@ -304,7 +304,7 @@ public sealed class RouteOptionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_web_socket_goes_on_over_a_new_configuration()
+    public async Task A_WebSocket_survives_a_configuration_change()
     {
         Use(_route, First);
         using var socket = new ClientWebSocket();

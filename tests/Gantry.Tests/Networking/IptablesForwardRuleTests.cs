@@ -5,7 +5,7 @@ namespace Gantry.Tests.Networking;
 public sealed class IptablesForwardRuleTests
 {
     [Fact]
-    public void The_rule_goes_before_the_engines_return_and_behind_what_keeps_somebody_out()
+    public void The_rule_is_inserted_before_the_engine_return_rule_and_after_blocking_rules()
     {
         Assert.Equal(1, IptablesForwardRule.FindInsertPosition(["-A DOCKER-USER -j RETURN"]));
         Assert.Equal(
@@ -24,7 +24,7 @@ public sealed class IptablesForwardRuleTests
     /// moby#12294: <c>iptables -F</c> keeps the engine's chains and the policy, but not the rule that calls them.
     /// </summary>
     [Fact]
-    public void The_engines_chain_counts_only_while_it_is_called()
+    public void The_engine_chain_counts_only_while_a_rule_jumps_to_it()
     {
         Assert.True(
             IptablesForwardRule.CallsEngineChain(["-A FORWARD -j DOCKER-USER", "-A FORWARD -j DOCKER-FORWARD"])

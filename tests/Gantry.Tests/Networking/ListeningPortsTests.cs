@@ -28,7 +28,7 @@ public sealed class ListeningPortsTests : IDisposable
     [InlineData(null, 53, "udp", "another process on 127.0.0.53:53")]
     [InlineData("127.0.0.1", 53, "udp", null)]
     [InlineData(null, 5000, "udp", null)]
-    public async Task Tells_who_holds_a_port(string? hostIp, int port, string protocol, string? expected)
+    public async Task Reports_the_holder_of_a_port(string? hostIp, int port, string protocol, string? expected)
     {
         Write(
             "tcp",
@@ -61,7 +61,7 @@ public sealed class ListeningPortsTests : IDisposable
     }
 
     [Fact]
-    public async Task Finds_a_listener_of_this_very_host_unless_it_is_excepted()
+    public async Task Finds_a_local_listener_unless_it_is_excluded()
     {
         using var listener = new TcpListener(IPAddress.Loopback, 0);
         listener.Start();

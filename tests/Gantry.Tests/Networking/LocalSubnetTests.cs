@@ -16,7 +16,7 @@ public sealed class LocalSubnetTests
         """;
 
     [Fact]
-    public void What_is_behind_a_gateway_is_not_connected() =>
+    public void A_subnet_behind_a_gateway_is_not_directly_connected() =>
         Assert.Equal(
             [
                 new LocalSubnet("br-e06833048e8d", IPNetwork.Parse("10.128.0.128/25")),
@@ -27,5 +27,6 @@ public sealed class LocalSubnetTests
         );
 
     [Fact]
-    public void This_machine_can_be_read() => Assert.All(LocalSubnet.ReadAll(), c => Assert.NotEmpty(c.Interface));
+    public void The_subnets_of_the_local_machine_can_be_read() =>
+        Assert.All(LocalSubnet.ReadAll(), c => Assert.NotEmpty(c.Interface));
 }

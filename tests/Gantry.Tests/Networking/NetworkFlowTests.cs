@@ -25,7 +25,7 @@ public sealed class NetworkFlowTests
     [InlineData("192.0.2.2:5353", "192.0.2.2:5353", 0, true, "began before the port was published")]
     [InlineData("203.0.113.1:5353", "203.0.113.1:5353", 0, false, "to somebody else's port of that number")]
     [InlineData("192.0.2.2:5353", "172.17.0.2:53", 0, false, "translated by somebody else")]
-    public void A_flow_is_stale_when_a_first_packet_would_go_elsewhere(
+    public void A_flow_is_stale_when_a_new_connection_would_be_routed_elsewhere(
         string destination,
         string answering,
         uint mark,
@@ -58,7 +58,7 @@ public sealed class NetworkFlowTests
         "its service has gone, and may return with the same address"
     )]
     [InlineData("10.255.0.1:53", "10.9.0.9:53", ServiceVirtualAddresses.Mark, false, "another server's service")]
-    public void A_flow_to_another_node_is_stale_like_one_that_stays_here(
+    public void A_flow_to_another_node_becomes_stale_like_a_local_flow(
         string destination,
         string answering,
         uint mark,
@@ -85,7 +85,7 @@ public sealed class NetworkFlowTests
     }
 
     [Fact]
-    public void A_message_that_is_cut_anywhere_is_no_flow_or_a_whole_one()
+    public void A_truncated_message_never_yields_a_partial_flow()
     {
         // What `conntrack -L` shows as udp src=127.0.0.1 dst=127.0.0.1 sport=4660 dport=5353, mark 0x10000000.
         byte[] tuple =

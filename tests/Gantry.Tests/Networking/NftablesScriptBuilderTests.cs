@@ -163,11 +163,11 @@ public sealed class NftablesScriptBuilderTests
     [InlineData(null, 80, "[fd00::2]:80")]
     [InlineData(null, 0, "10.1.0.2:80")]
     [InlineData(null, 80, "10.1.0.2:0")]
-    public void What_no_kernel_could_do_is_refused(string? hostIp, int port, string backend) =>
+    public void Rules_that_the_kernel_cannot_apply_are_refused(string? hostIp, int port, string backend) =>
         Assert.Throws<ArgumentException>(() => Write([], Route(hostIp, port, PortProtocol.Sctp, backend)));
 
     [Fact]
-    public void An_SCTP_port_is_led_to_its_backends_and_refused_without_a_reset_where_it_has_none()
+    public void An_SCTP_port_routes_to_its_backends_or_rejects_without_a_reset_if_it_has_none()
     {
         var script = Write(
             [],

@@ -14,7 +14,7 @@ public sealed class PortRouteMappingResultTests
     [InlineData("0.0.0.0", null)]
     [InlineData("::", null)]
     [InlineData("127.0.0.1", "127.0.0.1")]
-    public void The_address_of_everywhere_is_no_address(string? hostIp, string? read)
+    public void A_wildcard_host_address_is_treated_as_no_address(string? hostIp, string? read)
     {
         var result = Read(Route(hostIp: hostIp));
 
@@ -27,7 +27,7 @@ public sealed class PortRouteMappingResultTests
     [InlineData("my-host", "tcp", 80, "'my-host' is not a valid host IP address")]
     [InlineData(null, "icmp", 80, "'icmp' is not a valid protocol for a port. Use tcp, udp or sctp.")]
     [InlineData(null, "tcp", 70000, "ports must be from 1 to 65535")]
-    public void A_route_that_cannot_be_is_named_and_costs_the_others_nothing(
+    public void An_invalid_route_is_reported_without_affecting_the_others(
         string? hostIp,
         string protocol,
         int port,
@@ -42,7 +42,7 @@ public sealed class PortRouteMappingResultTests
     }
 
     [Fact]
-    public void Two_lines_of_a_service_that_mean_the_same_port_are_one_route()
+    public void Duplicate_ports_of_a_service_become_one_route()
     {
         var result = Read(Route(backend: 80), Route(hostIp: "0.0.0.0", backend: 8080), Route(backend: 80));
 
@@ -54,7 +54,7 @@ public sealed class PortRouteMappingResultTests
     }
 
     [Fact]
-    public void A_port_that_another_service_has_stays_with_the_first()
+    public void The_first_service_keeps_a_contested_port()
     {
         var result = Read(Route(), Route(service: "api"));
 
@@ -66,7 +66,7 @@ public sealed class PortRouteMappingResultTests
     }
 
     [Fact]
-    public void A_port_that_a_process_holds_is_left_to_it_and_named()
+    public void A_port_held_by_a_process_is_skipped_and_reported()
     {
         var result = PortRouteMappingResult.Create(
             [Route(), Route(hostIp: "0.0.0.0", backend: 8080), Route(service: "api", port: 81)],
@@ -87,7 +87,7 @@ public sealed class PortRouteMappingResultTests
     }
 
     [Fact]
-    public void A_backend_without_a_usable_address_answers_nobody()
+    public void A_backend_without_a_usable_address_gets_no_traffic()
     {
         var route = Route() with
         {

@@ -22,11 +22,11 @@ public sealed class RemoteScriptTests
 
     [Theory]
     [MemberData(nameof(Names))]
-    public void The_binary_carries_each_and_each_stops_at_the_first_failure(string name) =>
+    public void Every_script_is_embedded_and_stops_at_the_first_failure(string name) =>
         Assert.Contains("\nset -eu\n", RemoteScript.ReadResource(name), StringComparison.Ordinal);
 
     [Fact]
-    public void The_binary_carries_the_unit_as_it_is_packaged() =>
+    public void The_embedded_unit_file_matches_the_packaged_one() =>
         Assert.Equal(
             File.ReadAllText(
                 Path.Combine(Architecture.SourceTreeTests.Root(), "packaging", "systemd", "gantry-worker.service")
@@ -35,7 +35,7 @@ public sealed class RemoteScriptTests
         );
 
     [Fact]
-    public void An_argument_stays_one_word_whatever_is_in_it_and_only_what_needs_root_goes_through_sudo()
+    public void Arguments_are_quoted_and_sudo_is_used_only_where_root_is_needed()
     {
         Assert.EndsWith(
             @" gantry 'it'\''s; $(id)' ''",
@@ -55,7 +55,7 @@ public sealed class RemoteScriptTests
     }
 
     [Fact]
-    public void What_was_found_is_read_from_between_whatever_else_the_shell_says()
+    public void Script_results_are_parsed_despite_other_shell_output()
     {
         const string message =
             "Welcome!\nos=Linux\narch=x86_64\nsystem=Debian GNU/Linux 12 (bookworm)\nroot=sudo\ninstaller=apt-get\ntools=yes\nengine=\nnode=nnnnnnnnnnnnnnnn\n";

@@ -12,14 +12,14 @@ public sealed class SshSettingsTests
     [InlineData("stricthostkeychecking off")]
     [InlineData("StrictHostKeyChecking=accept-new")]
     [InlineData("Compression")]
-    public void No_option_has_a_key_accepted_unseen(string option) =>
+    public void No_option_accepts_an_unverified_host_key(string option) =>
         Assert.Equal(
             ExitCode.Usage,
             Assert.Throws<CliException>(() => new SshSettings(null, [option], CanAsk: true).Validate()).ExitCode
         );
 
     [Fact]
-    public void Without_a_terminal_ssh_asks_nobody_and_the_users_own_known_hosts_decide()
+    public void Without_a_terminal_ssh_does_not_prompt_and_uses_the_known_hosts_of_the_user()
     {
         var arguments = string.Join(
             ' ',
@@ -37,7 +37,7 @@ public sealed class SshSettingsTests
     }
 
     [Fact]
-    public void A_key_that_is_named_is_the_only_one_that_is_accepted()
+    public void Only_the_specified_host_key_is_accepted()
     {
         var arguments = string.Join(
             ' ',
@@ -63,7 +63,7 @@ public sealed class SshSettingsTests
     }
 
     [Fact]
-    public void A_fingerprint_is_as_ssh_keygen_writes_it() =>
+    public void A_fingerprint_matches_the_ssh_keygen_format() =>
         Assert.Equal(
             "SHA256:qrRw7A2GSw/VSMLtATiigxr/M1pJPm3S9wVpDTElHKg",
             SshHostKeyReader.ComputeFingerprint(

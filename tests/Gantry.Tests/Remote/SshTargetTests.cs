@@ -12,7 +12,7 @@ public sealed class SshTargetTests
     [InlineData("a@b@192.0.2.7:22", "a@b", "192.0.2.7", 22)]
     [InlineData("2001:db8::7", null, "2001:db8::7", null)]
     [InlineData("root@[2001:db8::7]:2222", "root", "2001:db8::7", 2222)]
-    public void A_machine_has_a_host_and_perhaps_a_user_and_a_port(string text, string? user, string host, int? port) =>
+    public void A_target_has_a_host_and_an_optional_user_and_port(string text, string? user, string host, int? port) =>
         Assert.Equal(new SshTarget(user, host, port), SshTarget.Parse(text));
 
     [Theory]
@@ -26,6 +26,6 @@ public sealed class SshTargetTests
     [InlineData("-l@one")]
     [InlineData("root@-one")]
     [InlineData("one two")]
-    public void What_ssh_would_take_for_something_else_is_refused(string text) =>
+    public void A_target_that_ssh_would_misinterpret_is_refused(string text) =>
         Assert.Equal(ExitCode.Usage, Assert.Throws<CliException>(() => SshTarget.Parse(text)).ExitCode);
 }

@@ -18,7 +18,7 @@ public sealed class LocalNodeIdResolverTests : IDisposable
     [Theory]
     [InlineData("")]
     [InlineData("\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0\0")]
-    public void A_server_whose_file_was_lost_with_the_power_is_the_node_that_its_store_knows(string left)
+    public void A_lost_node_id_file_is_recovered_from_the_store(string left)
     {
         File.WriteAllText(Path, left);
         var tx = SampleObjects.Draft();
@@ -42,7 +42,7 @@ public sealed class LocalNodeIdResolverTests : IDisposable
     }
 
     [Fact]
-    public void A_new_folder_is_a_new_node_that_stays_the_same()
+    public void A_new_data_folder_gets_a_new_stable_node_id()
     {
         var tx = SampleObjects.Draft();
         var earlier = new SampleObjects().Node("earlier") with { IsManager = true };
@@ -57,7 +57,7 @@ public sealed class LocalNodeIdResolverTests : IDisposable
     }
 
     [Fact]
-    public void A_damaged_file_is_named_with_what_to_do()
+    public void A_damaged_node_id_file_is_reported_with_a_fix()
     {
         File.WriteAllText(Path, "nonsense");
 

@@ -16,7 +16,7 @@ public sealed class NodeCredentialsProviderTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_token_of_a_CA_that_is_new_to_the_node_lets_it_join_again_as_the_same()
+    public async Task A_token_for_a_new_CA_lets_a_node_rejoin_with_the_same_identity()
     {
         await using var rig = await LinkRig.StartAsync();
         var folder = rig.NewFolder();

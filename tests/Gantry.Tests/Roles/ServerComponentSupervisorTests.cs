@@ -8,7 +8,7 @@ namespace Gantry.Tests.Roles;
 public sealed class ServerComponentSupervisorTests
 {
     [Fact]
-    public async Task A_part_that_breaks_is_told_of_and_begins_again()
+    public async Task A_failed_component_is_reported_and_restarted()
     {
         using var stopping = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         var log = new ToldErrors();
@@ -27,7 +27,7 @@ public sealed class ServerComponentSupervisorTests
     }
 
     [Fact]
-    public async Task A_part_that_has_done_its_work_is_left_alone()
+    public async Task A_completed_component_is_not_restarted()
     {
         var log = new ToldErrors();
         using var part = new Frail(breaks: 0) { EndsAtOnce = true };

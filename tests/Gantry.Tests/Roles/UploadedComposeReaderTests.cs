@@ -6,7 +6,7 @@ namespace Gantry.Tests.Roles;
 public sealed class UploadedComposeReaderTests
 {
     [Fact]
-    public void A_warning_takes_one_line_and_leaves_it_to_the_reader_to_call_it_one()
+    public void A_warning_is_one_line_without_a_severity_prefix()
     {
         var outcome = UploadedComposeReader.Read(
             "s",

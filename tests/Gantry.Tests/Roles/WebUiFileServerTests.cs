@@ -12,7 +12,7 @@ public sealed class WebUiFileServerTests
     [InlineData("/")]
     [InlineData("/stacks/shop")]
     [InlineData("/nodes/one.example.com")]
-    public async Task A_page_runs_only_our_scripts_and_stands_in_no_other_page(string path)
+    public async Task A_page_allows_only_its_own_scripts_and_cannot_be_framed(string path)
     {
         var http = new DefaultHttpContext
         {
@@ -39,7 +39,7 @@ public sealed class WebUiFileServerTests
     }
 
     [Fact]
-    public async Task The_frame_shows_at_once_and_files_travel_compressed_and_only_once()
+    public async Task The_page_shell_shows_immediately_and_files_are_compressed_and_cached()
     {
         var shell = Encoding.UTF8.GetString(((MemoryStream)(await GetAsync("/")).Body).ToArray());
         Assert.Contains("<nav class=\"rail\">", shell, StringComparison.Ordinal);

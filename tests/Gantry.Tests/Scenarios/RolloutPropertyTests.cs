@@ -29,7 +29,7 @@ public sealed class RolloutPropertyTests
     [InlineData("")]
     [InlineData("strategy: canary, steps: [{percent: 30, pause: 3s}, {percent: 60, pause: 2s}]")]
     [InlineData("strategy: blue-green, keep_old: 4s")]
-    public async Task An_update_and_its_rollback_do_so_too_when_the_manager_restarts_after_each_step(string release)
+    public async Task An_update_and_its_rollback_stay_in_bounds_and_finish_despite_manager_restarts(string release)
     {
         var restarts = new List<Service>();
         for (var seed = 0; seed < Updates / 3; seed++)
@@ -40,7 +40,7 @@ public sealed class RolloutPropertyTests
     }
 
     [Fact]
-    public async Task Each_of_many_tasks_that_fail_at_once_is_on_the_record_with_its_exit_code()
+    public async Task Tasks_that_fail_simultaneously_are_each_recorded_with_their_exit_code()
     {
         await using var cluster = await ScenarioCluster.StartAsync(Ct);
         await cluster.RunAsync("nodes 1", "", Ct);

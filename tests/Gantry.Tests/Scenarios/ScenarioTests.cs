@@ -26,7 +26,7 @@ public sealed class ScenarioTests
 
     [Theory]
     [MemberData(nameof(Files))]
-    public async Task The_cluster_does_what_the_scenario_tells(string scenario)
+    public async Task The_cluster_behaves_as_the_scenario_specifies(string scenario)
     {
         var path = Path.Combine(Folder(), scenario + ".txt");
         var text = await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken);
@@ -39,7 +39,7 @@ public sealed class ScenarioTests
     // With transaction limits as small as etcd's, work continues in the next transaction and the output is the same.
     [Theory]
     [MemberData(nameof(Files))]
-    public async Task A_backend_of_small_transactions_tells_the_same(string scenario)
+    public async Task A_backend_with_small_transactions_gives_the_same_result(string scenario)
     {
         var ct = TestContext.Current.CancellationToken;
         var text = await File.ReadAllTextAsync(Path.Combine(Folder(), scenario + ".txt"), ct);
@@ -54,7 +54,7 @@ public sealed class ScenarioTests
     // String hashes differ between processes, so a dependency on hash order shows only across processes. The test
     // therefore starts a second process, which only writes its trace.
     [Fact]
-    public async Task One_story_told_in_two_processes_is_the_same_to_the_letter()
+    public async Task A_scenario_gives_identical_output_in_two_processes()
     {
         var ct = TestContext.Current.CancellationToken;
         var trace = await TraceAsync(ct);
@@ -90,7 +90,7 @@ public sealed class ScenarioTests
             ArgumentList =
             {
                 "--filter-method",
-                $"*.{nameof(One_story_told_in_two_processes_is_the_same_to_the_letter)}",
+                $"*.{nameof(A_scenario_gives_identical_output_in_two_processes)}",
                 "--no-ansi",
             },
             RedirectStandardOutput = true,

@@ -5,7 +5,7 @@ namespace Gantry.Tests.Testing;
 public sealed class IsolatedEnvironmentTests
 {
     [Fact]
-    public async Task A_process_that_a_test_starts_sees_nothing_of_the_user()
+    public async Task A_test_process_is_isolated_from_the_user_environment()
     {
         var ct = TestContext.Current.CancellationToken;
         using var process = Process.Start(new ProcessStartInfo("env", ["-0"]) { RedirectStandardOutput = true })!;

@@ -15,7 +15,7 @@ public sealed class TableRowsTests
     private readonly SlowBrowserTime _time = new();
 
     [Fact]
-    public async Task A_long_list_that_changes_is_always_shown_as_if_it_were_sorted_anew()
+    public async Task A_changing_long_list_always_matches_a_full_sort()
     {
         var random = new Random(1);
         List<Item> items = [.. Enumerable.Range(0, Items).Select(id => new Item(id, "new"))];
@@ -75,7 +75,7 @@ public sealed class TableRowsTests
     }
 
     [Fact]
-    public async Task A_hidden_page_whose_pauses_take_a_second_makes_few()
+    public async Task A_hidden_page_with_throttled_timers_yields_rarely()
     {
         _time.PauseLength = 1_000;
 
@@ -85,7 +85,7 @@ public sealed class TableRowsTests
     }
 
     [Fact]
-    public async Task A_short_list_is_there_at_once()
+    public async Task A_short_list_is_shown_immediately()
     {
         await ArrangeAsync([.. Enumerable.Range(0, 100).Select(id => new Item(id, "new"))], null, "new");
 
@@ -93,7 +93,7 @@ public sealed class TableRowsTests
     }
 
     [Fact]
-    public async Task A_long_list_of_the_server_is_read_with_pauses_too()
+    public async Task Reading_a_long_list_from_the_server_yields_to_the_browser()
     {
         var list = new ListResponse<RegistryItem>(
             [

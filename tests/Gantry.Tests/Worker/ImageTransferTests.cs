@@ -120,7 +120,7 @@ public sealed class ImageTransferTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_image_is_on_its_way_before_the_engine_has_written_all_of_it()
+    public async Task An_image_transfer_starts_before_the_engine_finishes_saving_it()
     {
         var (sender, receiver) = DuplexStream.CreatePair();
         var archive = new Pipe();
@@ -143,7 +143,7 @@ public sealed class ImageTransferTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Nodes_that_need_an_image_at_the_same_time_read_what_the_engine_saves_once()
+    public async Task Concurrent_transfers_of_an_image_share_one_engine_save()
     {
         var saved = new List<Pipe>();
         var archives = new SharedImageArchives(
@@ -198,7 +198,7 @@ public sealed class ImageTransferTests : IAsyncDisposable
     /// Engines with another image store give the same image another id, but a compromised node could send anything.
     /// </summary>
     [Fact]
-    public async Task An_image_with_another_id_runs_only_if_it_has_the_content_that_is_on_record()
+    public async Task An_image_with_another_id_runs_only_if_it_has_the_content_that_is_recorded()
     {
         _other.Engine.AddLocalImage(Image, new SimulatedImage());
         var sent = (await _other.Engine.Images.FindAsync(Image, Ct))!;

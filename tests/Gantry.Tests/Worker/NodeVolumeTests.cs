@@ -53,7 +53,7 @@ public sealed class NodeVolumeTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task After_a_failure_the_next_one_is_the_first_and_so_it_is_when_the_volume_was_created_anew()
+    public async Task The_next_mount_is_exclusive_again_after_a_failure_or_after_the_volume_is_recreated()
     {
         await Volumes.EnsureAsync("data", mustBePlain: false, onWaiting: Assert.Fail, Ct);
         await Assert.ThrowsAsync<InvalidOperationException>(() =>

@@ -21,7 +21,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task What_was_backed_up_is_there_again_after_a_restore_and_no_container_is_left()
+    public async Task A_restore_recovers_the_backed_up_data_and_leaves_no_container()
     {
         Assert.Null(await RestoreAsync(await CreateSealedArchiveAsync("a", "b")));
 
@@ -96,7 +96,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task Containers_are_paused_while_their_volume_is_read_and_run_on_even_if_the_reader_leaves(
+    public async Task Containers_are_paused_during_a_volume_read_and_resume_even_if_the_reader_disconnects(
         bool readerLeaves
     )
     {
@@ -119,7 +119,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_a_worker_left_paused_is_resumed_by_the_next_one()
+    public async Task Containers_left_paused_by_a_worker_are_resumed_by_the_next_worker()
     {
         var db = await RunUserAsync();
         _worker.Engine.Gate.Fault = call =>
@@ -145,7 +145,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_volume_of_somebody_else_is_neither_read_nor_written_for_a_deployer()
+    public async Task A_deployer_can_neither_read_nor_write_a_foreign_volume()
     {
         await _worker.Engine.Volumes.CreateAsync(new Gantry.Worker.Docker.Wire.CreateVolumeRequest(Volume), Ct);
         Assert.Null(await RestoreAsync(await CreateSealedArchiveAsync("a")));

@@ -13,7 +13,7 @@ public sealed class CaRotationTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Whoever_trusts_the_CA_before_alone_and_whoever_trusts_the_next_alone_verifies_the_manager()
+    public async Task Clients_that_trust_only_the_old_or_only_the_new_CA_can_verify_the_manager()
     {
         await using var rig = await LinkRig.StartAsync();
         var before = rig.Authority.CertificatePem;
@@ -33,7 +33,7 @@ public sealed class CaRotationTests
     }
 
     [Fact]
-    public async Task A_node_hears_of_the_next_CA_in_its_session_and_goes_on_in_it_with_a_certificate_of_that()
+    public async Task A_node_gets_a_certificate_from_the_new_CA_without_ending_its_session()
     {
         await using var rig = await LinkRig.StartAsync();
         var folder = rig.NewFolder();
@@ -72,7 +72,7 @@ public sealed class CaRotationTests
     }
 
     [Fact]
-    public async Task The_end_waits_for_a_node_that_is_away_and_takes_it_in_when_it_comes_back()
+    public async Task Rotation_waits_for_an_offline_node_and_includes_it_when_it_returns()
     {
         await using var rig = await LinkRig.StartAsync();
         var (folder, away) = (rig.NewFolder(), rig.NewFolder());
@@ -97,7 +97,7 @@ public sealed class CaRotationTests
     }
 
     [Fact]
-    public async Task A_certificate_of_the_CA_before_is_good_until_the_end_and_refused_after_it_on_connections_that_are_open_too()
+    public async Task An_old_CA_certificate_works_until_rotation_ends_and_is_then_refused_even_on_open_connections()
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
@@ -125,7 +125,7 @@ public sealed class CaRotationTests
     }
 
     [Fact]
-    public async Task A_machine_that_knows_the_CA_before_alone_is_told_what_to_do_after_the_end()
+    public async Task A_machine_that_trusts_only_the_old_CA_gets_instructions_after_rotation_ends()
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
@@ -148,7 +148,7 @@ public sealed class CaRotationTests
     }
 
     [Fact]
-    public async Task A_node_that_missed_the_rotation_joins_again_with_a_new_token_and_is_the_same()
+    public async Task A_node_that_missed_the_rotation_rejoins_with_a_new_token_and_keeps_its_identity()
     {
         await using var rig = await LinkRig.StartAsync();
         var folder = rig.NewFolder();
@@ -175,7 +175,7 @@ public sealed class CaRotationTests
     }
 
     [Fact]
-    public async Task Tokens_of_before_work_until_the_end_and_those_made_meanwhile_name_the_next_CA()
+    public async Task Old_tokens_work_until_rotation_ends_and_new_tokens_name_the_new_CA()
     {
         await using var rig = await LinkRig.StartAsync();
         var (one, other) = (await rig.CreateTokenAsync(), await rig.CreateTokenAsync());
@@ -208,7 +208,7 @@ public sealed class CaRotationTests
     }
 
     [Fact]
-    public async Task A_request_with_the_certificate_of_before_that_comes_late_does_not_take_a_node_back()
+    public async Task A_late_request_with_the_old_certificate_does_not_revert_the_rotation_of_a_node()
     {
         await using var rig = await LinkRig.StartAsync();
         var folder = rig.NewFolder();
@@ -225,7 +225,7 @@ public sealed class CaRotationTests
     }
 
     [Fact]
-    public async Task Assignments_and_commands_that_are_open_go_on_when_the_certificate_is_renewed()
+    public async Task Open_assignment_and_exec_streams_survive_certificate_renewal()
     {
         await using var rig = await LinkRig.StartAsync();
         var folder = rig.NewFolder();
@@ -254,7 +254,7 @@ public sealed class CaRotationTests
     }
 
     [Fact]
-    public async Task Removing_the_last_node_that_is_missing_ends_the_rotation()
+    public async Task Removing_the_last_pending_node_ends_the_rotation()
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
@@ -266,7 +266,7 @@ public sealed class CaRotationTests
     }
 
     [Fact]
-    public async Task A_rotation_that_is_under_way_is_not_begun_again_and_one_that_is_over_can_be_repeated()
+    public async Task A_new_rotation_starts_only_after_the_current_one_has_finished()
     {
         await using var rig = await LinkRig.StartAsync();
         await rig.JoinClusterAsync();
@@ -283,7 +283,7 @@ public sealed class CaRotationTests
     }
 
     [Fact]
-    public async Task A_nodes_certificate_is_good_for_as_long_as_the_cluster_says_and_is_renewed_after_two_thirds()
+    public async Task A_node_certificate_has_the_configured_lifetime_and_is_renewed_after_two_thirds_of_it()
     {
         await using var rig = await LinkRig.StartAsync();
         await rig.Store.UpdateAsync(

@@ -9,7 +9,7 @@ public sealed class ContextFollowsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public async Task A_context_takes_over_the_next_CA_by_itself_during_the_rotation_and_after_it(bool isOver)
+    public async Task A_context_adopts_the_new_CA_automatically_during_and_after_rotation(bool isOver)
     {
         await using var rig = await LinkRig.StartAsync();
         await rig.JoinClusterAsync("holds-it-open");

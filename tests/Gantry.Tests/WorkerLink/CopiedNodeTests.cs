@@ -16,7 +16,7 @@ public sealed class CopiedNodeTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_stream_ends_with_the_session_of_its_worker_though_a_machine_that_lost_power_never_closes_it()
+    public async Task A_stream_ends_with_its_worker_session_even_if_the_peer_never_closes_it()
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
@@ -34,7 +34,7 @@ public sealed class CopiedNodeTests
     }
 
     [Fact]
-    public async Task A_copy_is_refused_while_the_first_machine_is_there_and_both_are_named_once()
+    public async Task A_clone_is_refused_while_the_original_is_connected_and_both_are_reported_once()
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
@@ -58,7 +58,7 @@ public sealed class CopiedNodeTests
     }
 
     [Fact]
-    public async Task A_worker_that_was_restarted_gets_in_at_once()
+    public async Task A_restarted_worker_is_accepted_immediately()
     {
         await using var rig = await LinkRig.StartAsync(new ManualTime(TimeProvider.System.GetUtcNow()));
         var node = await rig.JoinClusterAsync();
@@ -74,7 +74,7 @@ public sealed class CopiedNodeTests
     }
 
     [Fact]
-    public async Task A_worker_whose_line_was_cut_dials_again_and_gets_in_at_once()
+    public async Task A_disconnected_worker_reconnects_and_is_accepted_immediately()
     {
         await using var rig = await LinkRig.StartAsync(new ManualTime(TimeProvider.System.GetUtcNow()));
         var node = await rig.JoinClusterAsync();
@@ -87,7 +87,7 @@ public sealed class CopiedNodeTests
     }
 
     [Fact]
-    public async Task A_machine_that_lost_its_power_gets_in_once_its_old_line_is_seen_to_be_dead()
+    public async Task After_a_power_loss_a_machine_is_accepted_once_its_old_connection_is_found_dead()
     {
         var time = new ManualTime(TimeProvider.System.GetUtcNow());
         await using var rig = await LinkRig.StartAsync(time);

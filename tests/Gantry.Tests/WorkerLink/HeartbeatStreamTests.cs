@@ -14,7 +14,7 @@ public sealed class HeartbeatStreamTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_node_that_was_removed_is_told_so_at_its_next_sign_of_life()
+    public async Task A_removed_node_learns_of_its_removal_at_its_next_heartbeat()
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
@@ -31,7 +31,7 @@ public sealed class HeartbeatStreamTests
     }
 
     [Fact]
-    public async Task A_node_that_did_not_follow_the_CA_is_heard_no_more_after_the_end()
+    public async Task Heartbeats_from_a_node_with_the_old_CA_are_refused_after_rotation_ends()
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
@@ -49,7 +49,7 @@ public sealed class HeartbeatStreamTests
     }
 
     [Fact]
-    public async Task A_flood_of_them_ends_the_line()
+    public async Task A_heartbeat_flood_closes_the_connection()
     {
         var time = new ManualTime(TimeProvider.System.GetUtcNow());
         await using var rig = await LinkRig.StartAsync(time);
@@ -67,7 +67,7 @@ public sealed class HeartbeatStreamTests
     }
 
     [Fact]
-    public async Task Which_CAs_hold_is_said_at_first_and_when_it_changes()
+    public async Task Trusted_CAs_are_sent_initially_and_on_change()
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
@@ -86,7 +86,7 @@ public sealed class HeartbeatStreamTests
     }
 
     [Fact]
-    public async Task How_often_a_node_is_to_be_heard_is_said_again_when_it_changes()
+    public async Task The_heartbeat_interval_is_resent_when_it_changes()
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
@@ -114,11 +114,11 @@ public sealed class HeartbeatStreamTests
     }
 
     [Fact]
-    public void A_sign_of_life_is_never_longer_than_64_bytes() =>
+    public void A_heartbeat_is_never_longer_than_64_bytes() =>
         Assert.InRange(JsonWithoutDefaults.WriteBytes(new Heartbeat(long.MaxValue, long.MaxValue)).Length, 1, 64);
 
     [Fact]
-    public async Task What_is_no_sign_of_life_ends_the_line_with_words()
+    public async Task An_invalid_heartbeat_closes_the_connection_with_an_error_message()
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
@@ -131,7 +131,7 @@ public sealed class HeartbeatStreamTests
     }
 
     [Fact]
-    public async Task A_manager_that_is_heard_otherwise_may_answer_late_and_hears_the_node_meanwhile()
+    public async Task Heartbeats_continue_and_tolerate_late_replies_while_other_manager_traffic_arrives()
     {
         var time = new ManualTime();
         using var connection = new ManagerConnection(
@@ -157,7 +157,7 @@ public sealed class HeartbeatStreamTests
     }
 
     [Fact]
-    public async Task A_manager_that_is_silent_for_five_seconds_is_given_up()
+    public async Task The_stream_times_out_after_five_seconds_without_manager_contact()
     {
         var time = new ManualTime();
         using var connection = new ManagerConnection(

@@ -13,7 +13,7 @@ public sealed class JoinTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_machine_joins_with_a_token_and_speaks()
+    public async Task A_machine_joins_with_a_token_and_connects()
     {
         await using var rig = await LinkRig.StartAsync();
 
@@ -27,7 +27,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public async Task A_token_lets_in_as_many_machines_as_it_says()
+    public async Task A_token_admits_machines_up_to_its_use_limit()
     {
         await using var rig = await LinkRig.StartAsync();
         var token = await rig.CreateTokenAsync();
@@ -51,7 +51,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public async Task A_machine_that_did_not_hear_the_answer_asks_again_and_is_the_same_node()
+    public async Task A_join_retried_after_a_lost_response_yields_the_same_node()
     {
         await using var rig = await LinkRig.StartAsync();
         var (token, folder) = (await rig.CreateTokenAsync(), rig.NewFolder());
@@ -76,7 +76,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public async Task The_key_in_the_data_folder_is_the_node_whatever_it_is_called()
+    public async Task A_node_is_identified_by_its_key_regardless_of_its_name()
     {
         await using var rig = await LinkRig.StartAsync();
         var folder = rig.NewFolder();
@@ -114,7 +114,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public async Task A_token_that_nobody_made_is_refused_and_fills_no_events()
+    public async Task An_unknown_token_is_refused_without_flooding_the_event_log()
     {
         await using var rig = await LinkRig.StartAsync();
 
@@ -130,7 +130,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public async Task A_token_past_its_time_is_refused_and_the_clock_is_named()
+    public async Task An_expired_token_is_refused_with_a_hint_about_the_clock()
     {
         var time = new ManualTime(TimeProvider.System.GetUtcNow());
         await using var rig = await LinkRig.StartAsync(time);
@@ -154,7 +154,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public async Task A_workers_token_makes_no_manager()
+    public async Task A_worker_token_cannot_join_a_manager()
     {
         await using var rig = await LinkRig.StartAsync();
         var token = await rig.CreateTokenAsync();
@@ -190,7 +190,7 @@ public sealed class JoinTests
     }
 
     [Fact]
-    public async Task Names_in_a_signing_request_mean_nothing()
+    public async Task Names_in_a_signing_request_are_ignored()
     {
         await using var rig = await LinkRig.StartAsync();
         var token = await rig.CreateTokenAsync();

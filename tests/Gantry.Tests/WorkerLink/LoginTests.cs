@@ -17,7 +17,7 @@ public sealed class LoginTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_node_gets_the_login_of_a_registry_that_a_task_of_its_own_comes_from()
+    public async Task A_node_gets_the_login_for_a_registry_that_its_tasks_use()
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
@@ -30,7 +30,7 @@ public sealed class LoginTests
     }
 
     [Fact]
-    public async Task A_node_that_runs_nothing_from_a_registry_is_refused_its_login_and_put_on_record()
+    public async Task A_request_for_a_registry_login_that_the_node_does_not_need_is_refused_and_audited()
     {
         await using var rig = await LinkRig.StartAsync();
         var (node, other) = (await rig.JoinClusterAsync("web"), await rig.JoinClusterAsync("other"));

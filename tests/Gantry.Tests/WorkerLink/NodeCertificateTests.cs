@@ -19,7 +19,7 @@ public sealed class NodeCertificateTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Nobody_without_a_certificate_gets_assignments()
+    public async Task Assignments_require_a_client_certificate()
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
@@ -32,7 +32,7 @@ public sealed class NodeCertificateTests
     }
 
     [Fact]
-    public async Task A_certificate_that_somebody_made_for_himself_is_refused()
+    public async Task A_self_signed_certificate_is_refused()
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
@@ -65,7 +65,7 @@ public sealed class NodeCertificateTests
     }
 
     [Fact]
-    public async Task The_servers_own_certificate_is_no_nodes()
+    public async Task The_server_certificate_is_not_accepted_as_a_node_certificate()
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
@@ -102,7 +102,7 @@ public sealed class NodeCertificateTests
     }
 
     [Fact]
-    public async Task A_certificate_that_has_ended_is_refused_and_the_clock_is_named()
+    public async Task An_expired_certificate_is_refused_with_a_hint_about_the_clock()
     {
         var time = new ManualTime(TimeProvider.System.GetUtcNow());
         await using var rig = await LinkRig.StartAsync(time);
@@ -118,7 +118,7 @@ public sealed class NodeCertificateTests
     }
 
     [Fact]
-    public async Task A_node_that_was_removed_is_out_at_once()
+    public async Task A_removed_node_loses_access_immediately()
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
@@ -138,7 +138,7 @@ public sealed class NodeCertificateTests
     }
 
     [Fact]
-    public async Task A_node_that_asks_for_anothers_assignments_is_refused_and_put_on_record()
+    public async Task A_request_for_the_assignments_of_another_node_is_refused_and_audited()
     {
         await using var rig = await LinkRig.StartAsync();
         var (one, other) = (await rig.JoinClusterAsync("one"), await rig.JoinClusterAsync("other"));
@@ -206,7 +206,7 @@ public sealed class NodeCertificateTests
     }
 
     [Fact]
-    public async Task A_node_that_speaks_for_another_is_refused_and_put_on_record()
+    public async Task A_node_that_impersonates_another_is_refused_and_audited()
     {
         await using var rig = await LinkRig.StartAsync();
         var (one, other) = (await rig.JoinClusterAsync("one"), await rig.JoinClusterAsync("other"));
@@ -221,7 +221,7 @@ public sealed class NodeCertificateTests
     }
 
     [Fact]
-    public async Task Of_a_report_only_the_tasks_of_other_nodes_are_ignored_and_put_on_record()
+    public async Task Only_report_entries_for_tasks_of_other_nodes_are_ignored_and_audited()
     {
         await using var rig = await LinkRig.StartAsync();
         var (one, other) = (await rig.JoinClusterAsync("one"), await rig.JoinClusterAsync("other"));
@@ -281,7 +281,7 @@ public sealed class NodeCertificateTests
     [InlineData("/v1/nodes")]
     [InlineData("/v1/stacks")]
     [InlineData("/v1/join-tokens")]
-    public async Task A_nodes_certificate_opens_nothing_of_the_control_API(string path)
+    public async Task A_node_certificate_grants_no_access_to_the_control_API(string path)
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
@@ -327,7 +327,10 @@ public sealed class NodeCertificateTests
     [Theory]
     [InlineData(3, 4)]
     [InlineData(0, 0)]
-    public async Task A_worker_of_another_version_is_told_what_to_install_and_its_node_says_so(int least, int most)
+    public async Task A_worker_with_a_version_mismatch_gets_install_instructions_and_its_node_shows_the_problem(
+        int least,
+        int most
+    )
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
@@ -347,7 +350,7 @@ public sealed class NodeCertificateTests
     }
 
     [Fact]
-    public async Task A_node_that_floods_the_manager_has_to_wait_and_the_others_do_not_notice()
+    public async Task A_node_that_floods_the_manager_is_throttled_without_affecting_others()
     {
         var time = new ManualTime(TimeProvider.System.GetUtcNow());
         await using var rig = await LinkRig.StartAsync(time);
@@ -381,7 +384,7 @@ public sealed class NodeCertificateTests
     }
 
     [Fact]
-    public async Task A_flood_does_not_keep_off_the_record_what_a_node_reaches_for_after_it()
+    public async Task Forbidden_requests_are_still_audited_after_a_flood()
     {
         var time = new ManualTime(TimeProvider.System.GetUtcNow());
         await using var rig = await LinkRig.StartAsync(time);
@@ -409,7 +412,7 @@ public sealed class NodeCertificateTests
     }
 
     [Fact]
-    public async Task A_report_that_would_move_a_task_backwards_is_not_taken_and_counted()
+    public async Task A_report_that_would_move_a_task_backwards_is_rejected_and_counted()
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();

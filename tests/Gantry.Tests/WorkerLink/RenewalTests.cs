@@ -13,7 +13,7 @@ public sealed class RenewalTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_certificate_is_renewed_by_itself_after_two_thirds_of_its_life_and_the_session_goes_on()
+    public async Task A_certificate_renews_after_two_thirds_of_its_lifetime_and_the_session_continues()
     {
         var time = new ManualTime(TimeProvider.System.GetUtcNow());
         await using var rig = await LinkRig.StartAsync(time);
@@ -47,7 +47,7 @@ public sealed class RenewalTests
     }
 
     [Fact]
-    public async Task Many_certificates_in_one_session_cut_nothing_that_is_open_and_leave_few_connections()
+    public async Task Repeated_renewals_in_one_session_interrupt_no_streams_and_leave_few_connections()
     {
         await using var rig = await LinkRig.StartAsync();
         var folder = rig.NewFolder();

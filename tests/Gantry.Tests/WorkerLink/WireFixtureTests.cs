@@ -29,7 +29,7 @@ public sealed class WireFixtureTests
     [Theory]
     [InlineData("v1")]
     [InlineData("v2")]
-    public async Task A_message_of_another_release_says_what_it_said_then(string version)
+    public async Task A_message_from_another_release_keeps_its_meaning(string version)
     {
         // A new version's fixture is written once, by UPDATE=1, and never again.
         if (Environment.GetEnvironmentVariable("UPDATE") == "1" && !Directory.Exists(Fixture(version)))
@@ -42,7 +42,7 @@ public sealed class WireFixtureTests
     }
 
     [Fact]
-    public void Every_message_that_crosses_the_network_has_one()
+    public void Every_wire_message_has_a_fixture()
     {
         var sent = typeof(ModelJsonContext)
             .CustomAttributes.Where(a => a.AttributeType == typeof(JsonSerializableAttribute))
@@ -60,7 +60,7 @@ public sealed class WireFixtureTests
     [Theory]
     [InlineData("v1")]
     [InlineData("v2")]
-    public async Task A_piece_of_a_terminal_is_read_as_it_was_sent(string version)
+    public async Task A_terminal_frame_survives_a_round_trip(string version)
     {
         await using var sent = File.OpenRead(Path.Combine(Fixture(version), "ExecFrame.bin"));
 

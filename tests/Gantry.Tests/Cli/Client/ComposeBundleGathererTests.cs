@@ -12,7 +12,7 @@ public sealed class ComposeBundleGathererTests : IDisposable
     public void Dispose() => _project.Dispose();
 
     [Fact]
-    public async Task Takes_the_files_that_the_text_names_and_the_variables_that_they_name()
+    public async Task Gathers_referenced_files_and_the_variables_they_use()
     {
         _project.Write(
             "compose.yaml",
@@ -44,7 +44,7 @@ public sealed class ComposeBundleGathererTests : IDisposable
     }
 
     [Fact]
-    public async Task Takes_the_home_folder_where_a_variable_begins_with_it()
+    public async Task Gathers_the_home_folder_when_a_variable_value_starts_with_it()
     {
         _project.Write("compose.yaml", "services: {web: {image: a, volumes: ['${CONFIG}/web:/config']}}");
         _project.Write(".env", "CONFIG=~/.meet\n");
@@ -59,7 +59,7 @@ public sealed class ComposeBundleGathererTests : IDisposable
     }
 
     [Fact]
-    public async Task Takes_what_files_of_extends_name_in_turn()
+    public async Task Gathers_references_of_extended_files_recursively()
     {
         _project.Write("compose.yaml", "services: {web: {extends: {file: 'base/${KIND}.yaml', service: web}}}");
         _project.Write(
@@ -92,7 +92,7 @@ public sealed class ComposeBundleGathererTests : IDisposable
     }
 
     [Fact]
-    public async Task Takes_included_files_with_their_env_files_and_what_they_name_in_turn()
+    public async Task Gathers_included_files_with_their_env_files_and_references()
     {
         _project.Write("compose.yaml", "include: ['${PART}/app.yaml', own.yaml]\nservices: {web: {image: w}}");
         _project.Write(".env", "PART=app\nOWN=o\n");
@@ -135,7 +135,7 @@ public sealed class ComposeBundleGathererTests : IDisposable
     }
 
     [Fact]
-    public async Task Takes_the_seccomp_profiles_that_services_name()
+    public async Task Gathers_the_seccomp_profiles_that_services_reference()
     {
         _project.Write(
             "compose.yaml",
@@ -161,7 +161,7 @@ public sealed class ComposeBundleGathererTests : IDisposable
     [InlineData("services: {web: {image: x, label_file: /etc/passwd}}")]
     [InlineData("services: {web: {image: x, security_opt: ['seccomp=folder/outside.yaml']}}")]
     [InlineData("services: {web: {extends: {file: link.yaml, service: web}}}")]
-    public async Task What_an_included_file_names_outside_the_project_stays_there(string text)
+    public async Task Files_outside_the_project_that_an_included_file_references_are_not_gathered(string text)
     {
         using var elsewhere = new TempFolder();
         elsewhere.Write("outside.yaml", "services: {web: {image: x}}");
@@ -259,7 +259,7 @@ public sealed class ComposeBundleGathererTests : IDisposable
     [InlineData("compose.yaml", "compose.yml")]
     [InlineData("compose.yml", "docker-compose.yml")]
     [InlineData("docker-compose.yml", "docker-compose.yaml")]
-    public async Task Of_several_default_files_the_first_is_taken_and_the_user_told(string taken, string left)
+    public async Task The_first_of_several_default_files_is_used_and_the_user_is_informed(string taken, string left)
     {
         _project.Write(taken, "services: {web: {image: x}}");
         _project.Write(left, "services: {web: {image: y}}");
@@ -300,7 +300,7 @@ public sealed class ComposeBundleGathererTests : IDisposable
     }
 
     [Fact]
-    public async Task Without_any_name_the_folders_is_taken()
+    public async Task The_stack_name_defaults_to_the_folder_name()
     {
         _project.Write("My App/compose.yaml", "services: {web: {image: x}}");
         var run = new CliRun(home: _project.Path) { WorkingDirectory = Path.Combine(_project.Path, "My App") };
@@ -323,7 +323,7 @@ public sealed class ComposeBundleGathererTests : IDisposable
     [InlineData("/etc/hostname")]
     [InlineData("link.env")]
     [InlineData("folder/outside.env")]
-    public async Task Files_outside_the_project_stay_where_they_are(string path)
+    public async Task Files_outside_the_project_are_not_gathered(string path)
     {
         using var elsewhere = new TempFolder();
         elsewhere.Write("outside.env", "A=1");
@@ -344,7 +344,7 @@ public sealed class ComposeBundleGathererTests : IDisposable
     }
 
     [Fact]
-    public async Task Validate_quotes_the_line_and_ends_with_7()
+    public async Task Validate_quotes_the_line_and_exits_with_7()
     {
         _project.Write("compose.yaml", "services:\n  web:\n    image: x\n    colour: red\n");
 
@@ -356,7 +356,7 @@ public sealed class ComposeBundleGathererTests : IDisposable
     }
 
     [Fact]
-    public async Task Config_prints_what_the_files_say_without_a_server()
+    public async Task Config_prints_the_configuration_without_a_server()
     {
         _project.Write("compose.yaml", "services: {web: {image: 'x:${TAG:-1}'}, debug: {image: y, profiles: [dev]}}");
         var run = new CliRun(home: _project.Path);

@@ -10,7 +10,7 @@ public sealed class ComposeProjectFileReaderTests : IDisposable
     public void Dispose() => _project.Dispose();
 
     [Fact]
-    public async Task A_file_without_an_end_is_refused()
+    public async Task An_endless_file_is_refused()
     {
         _project.Write("compose.yaml", "name: shop\nservices: {web: {image: x, env_file: /dev/zero}}\n");
 
@@ -26,7 +26,7 @@ public sealed class ComposeProjectFileReaderTests : IDisposable
     }
 
     [Fact]
-    public async Task Waiting_for_who_writes_into_a_pipe_can_be_interrupted()
+    public async Task Waiting_for_a_pipe_writer_can_be_interrupted()
     {
         using var interrupt = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         _project.Write("compose.yaml", "name: shop\nservices: {web: {image: x, env_file: pipe}}\n");
@@ -50,7 +50,7 @@ public sealed class ComposeProjectFileReaderTests : IDisposable
     }
 
     [Fact]
-    public async Task What_a_pipe_gives_is_read()
+    public async Task A_file_can_be_read_from_a_pipe()
     {
         _project.Write("compose.yaml", "name: shop\nservices: {web: {image: x, env_file: pipe}}\n");
         var pipe = Path.Combine(_project.Path, "pipe");

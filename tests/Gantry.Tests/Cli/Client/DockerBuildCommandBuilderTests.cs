@@ -116,7 +116,7 @@ public sealed class DockerBuildCommandBuilderTests
 
     [Theory]
     [MemberData(nameof(Rows))]
-    public void A_key_is_an_argument(BuildSpec build, string expected) =>
+    public void Each_build_key_maps_to_a_docker_argument(BuildSpec build, string expected) =>
         Assert.Equal(
             $"build --tag shop-web {expected}",
             string.Join(
@@ -130,7 +130,7 @@ public sealed class DockerBuildCommandBuilderTests
         );
 
     [Fact]
-    public void What_others_start_from_is_built_before_them()
+    public void Base_images_are_built_before_their_dependents()
     {
         var services = ComposeReader
             .Read(
@@ -153,7 +153,7 @@ public sealed class DockerBuildCommandBuilderTests
     }
 
     [Fact]
-    public void Every_key_has_a_row()
+    public void Every_build_key_has_a_test_case()
     {
         var reported = Rows.Select(r => ((BuildSpec)((ITheoryDataRow)r).GetData()[0]!)).ToList();
         var unsaid = typeof(BuildSpec)

@@ -16,7 +16,7 @@ public sealed class DockerLoginReaderTests : IDisposable
     }
 
     [Fact]
-    public async Task Reads_logins_for_the_asked_hosts_alone()
+    public async Task Reads_logins_only_for_the_requested_hosts()
     {
         var (hub, other) = (Encode("ana:pa:ss"), Encode("ben:x"));
         Configure(
@@ -47,7 +47,7 @@ public sealed class DockerLoginReaderTests : IDisposable
     }
 
     [Fact]
-    public async Task A_helper_that_knows_nothing_is_no_trouble()
+    public async Task A_credential_helper_without_a_matching_login_is_not_an_error()
     {
         Helper("docker-credential-keys", "echo 'credentials not found in native keychain'; exit 1");
         Configure("""{"credsStore":"keys"}""");
@@ -61,7 +61,7 @@ public sealed class DockerLoginReaderTests : IDisposable
     [InlineData("""{"credsStore":"../evil"}""", "../evil")]
     [InlineData("""{"auths":{"r.example":{"auth":"%%%"}}}""", "r.example")]
     [InlineData("{ no json", ".docker/config.json")]
-    public async Task Trouble_is_a_warning(string config, string warning)
+    public async Task A_failure_to_read_logins_is_a_warning(string config, string warning)
     {
         Configure(config);
 

@@ -18,7 +18,7 @@ public sealed class SecretFileReaderTests : IDisposable
     public void Dispose() => _project.Dispose();
 
     [Fact]
-    public async Task They_go_along_by_content_and_what_no_service_uses_stays()
+    public async Task Secret_file_contents_are_sent_only_if_a_service_uses_them()
     {
         byte[] key = [0x00, 0xFF, 0xFE, 0x80];
         _project.Write("compose.yaml", Compose);
@@ -42,7 +42,7 @@ public sealed class SecretFileReaderTests : IDisposable
     }
 
     [Fact]
-    public async Task One_that_is_missing_or_outside_is_refused_by_its_name()
+    public async Task A_secret_file_that_is_missing_or_outside_the_project_is_refused_by_name()
     {
         _project.Write(
             "project/compose.yaml",
@@ -64,7 +64,7 @@ public sealed class SecretFileReaderTests : IDisposable
     }
 
     [Fact]
-    public async Task Validate_looks_for_them_and_reads_none()
+    public async Task Validate_checks_that_secret_files_exist_without_reading_them()
     {
         _project.Write(
             "compose.yaml",

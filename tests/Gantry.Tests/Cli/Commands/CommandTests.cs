@@ -104,7 +104,7 @@ public sealed class CommandTests
     [InlineData("top --service web", "GET /v1/usage/tasks?service=web")]
     [InlineData("top shop", "GET /v1/usage/tasks?stack=shop")]
     [InlineData("ps --node n1", "GET /v1/tasks?node=n1")]
-    public async Task A_command_line_makes_its_request(string line, string call, string body = "")
+    public async Task Each_command_line_sends_the_expected_request(string line, string call, string body = "")
     {
         await using var server = new ScriptedServer();
         await server.WriteComposeAsync();
@@ -182,7 +182,7 @@ public sealed class CommandTests
     [InlineData("cluster inspect -o wide", "cluster c1\n")]
     [InlineData("plan shop --format {{.Plan.Stack}}:{{.Revision}}", "shop:1.7\n")]
     [InlineData("version -o yaml", "client: ")]
-    public async Task The_form_that_is_asked_for_is_all_that_is_printed(string line, string begin)
+    public async Task Only_the_requested_output_format_is_printed(string line, string begin)
     {
         await using var server = new ScriptedServer();
         server
@@ -261,7 +261,7 @@ public sealed class CommandTests
     [Theory]
     [InlineData("", "aaaaaaaa ")]
     [InlineData(" --no-trunc", "aaaaaaaaaaaaaaaa ")]
-    public async Task Ids_are_shortened_unless_they_must_not_be(string option, string expected)
+    public async Task Ids_are_truncated_unless_truncation_is_disabled(string option, string expected)
     {
         await using var server = new ScriptedServer();
         server.Json(

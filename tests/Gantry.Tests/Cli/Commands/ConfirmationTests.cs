@@ -10,7 +10,7 @@ public sealed class ConfirmationTests
     [Theory]
     [InlineData("deploy shop", "PUT /v1/stacks/shop?dryRun=true")]
     [InlineData("stack rm shop", "DELETE /v1/stacks/shop?dryRun=true")]
-    public async Task The_plan_that_is_asked_about_has_its_warnings(string line, string call)
+    public async Task The_plan_shown_for_confirmation_includes_its_warnings(string line, string call)
     {
         await using var server = new ScriptedServer();
         await server.WriteComposeAsync();
@@ -34,7 +34,7 @@ public sealed class ConfirmationTests
     }
 
     [Fact]
-    public async Task Once_confirmed_only_new_warnings_are_told()
+    public async Task Once_confirmed_only_new_warnings_are_reported()
     {
         await using var server = new ScriptedServer();
         await server.WriteComposeAsync();
@@ -95,7 +95,7 @@ public sealed class ConfirmationTests
 
     // As the server tells what is wrong in a compose file: the line, with a caret below the place.
     [Fact]
-    public async Task A_warning_of_several_lines_keeps_them()
+    public async Task A_multiline_warning_keeps_its_line_breaks()
     {
         await using var server = new ScriptedServer();
         await server.WriteComposeAsync();

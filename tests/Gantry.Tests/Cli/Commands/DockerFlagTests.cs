@@ -31,7 +31,7 @@ public sealed class DockerFlagTests
     }
 
     [Fact]
-    public async Task Json_of_several_services_has_theirs_alone()
+    public async Task JSON_output_for_several_services_contains_only_their_tasks()
     {
         await using var server = WithServices();
 
@@ -88,7 +88,7 @@ public sealed class DockerFlagTests
     [InlineData("exec -d shop_web.1 sleep 9", true)]
     [InlineData("exec --detach shop_web.1 sleep 9", true)]
     [InlineData("exec shop_web.1 sleep -d", false)]
-    public async Task A_command_can_be_left_alone(string line, bool isDetached)
+    public async Task An_exec_can_be_detached(string line, bool isDetached)
     {
         await using var server = new ScriptedServer();
         var start = CaptureExecRequest(server);
@@ -100,7 +100,7 @@ public sealed class DockerFlagTests
     }
 
     [Fact]
-    public async Task Variables_of_a_command_come_from_files_the_line_and_the_shell()
+    public async Task Exec_variables_come_from_env_files_flags_and_the_shell()
     {
         await using var server = new ScriptedServer();
         var start = CaptureExecRequest(server);
@@ -131,7 +131,7 @@ public sealed class DockerFlagTests
         "events -f type=task.failed",
         "error: Unknown argument 'type=task.failed' for 'gantry events'.\nhint: -f means --follow here. To filter, use --filter type=task.failed.\n"
     )]
-    public async Task What_cannot_be_meant_is_refused_with_what_to_write(string line, string error)
+    public async Task Invalid_arguments_are_refused_with_a_suggested_fix(string line, string error)
     {
         await using var server = new ScriptedServer();
 

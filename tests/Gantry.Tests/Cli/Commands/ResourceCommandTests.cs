@@ -49,7 +49,7 @@ public sealed class ResourceCommandTests
     }
 
     [Fact]
-    public async Task The_size_of_a_volume_is_that_on_all_its_nodes()
+    public async Task Volume_size_is_summed_over_all_nodes()
     {
         await using var server = new ScriptedServer();
         server

@@ -16,7 +16,7 @@ public sealed class SeveralThingsTests
     [InlineData("stack rm a b c --yes", "DELETE /v1/stacks/{0}")]
     [InlineData("registry rm a b c", "DELETE /v1/registries/{0}")]
     [InlineData("service inspect a b c", "GET /v1/services/{0}")]
-    public async Task One_that_fails_is_named_and_the_others_have_their_turn(string line, string call)
+    public async Task A_failed_target_is_reported_and_the_others_are_still_processed(string line, string call)
     {
         await using var server = new ScriptedServer();
         foreach (var name in (string[])["a", "c"])
@@ -42,7 +42,7 @@ public sealed class SeveralThingsTests
     [Theory]
     [InlineData("not_found", 404, "not_found", 404, 9)]
     [InlineData("not_found", 404, "conflict", 409, 1)]
-    public async Task When_all_fail_the_code_is_the_one_they_share(
+    public async Task When_all_targets_fail_their_common_exit_code_is_returned(
         string first,
         int firstStatus,
         string second,
@@ -61,7 +61,7 @@ public sealed class SeveralThingsTests
     }
 
     [Fact]
-    public async Task A_server_that_is_gone_is_not_asked_again()
+    public async Task An_unreachable_server_is_not_retried_for_the_remaining_targets()
     {
         var result = await new CliRun { ["GANTRY_HOST"] = "unix:///nowhere/x.sock" }.RunAsync(
             "stack",

@@ -41,7 +41,10 @@ public sealed class WatchOptionTests
     [InlineData("ps shop --watch -o json --filter state=pending", "put bbbbbbbbbbbbbbbb")]
     [InlineData("ps shop --watch -o json --filter state=running", "put aaaaaaaaaaaaaaaa", "removed aaaaaaaaaaaaaaaa")]
     [InlineData("task inspect shop_web.1 --watch", "put aaaaaaaaaaaaaaaa", "removed aaaaaaaaaaaaaaaa")]
-    public async Task In_json_only_those_that_are_wanted_are_told_of_to_their_end(string line, params string[] expected)
+    public async Task A_JSON_watch_reports_only_the_selected_tasks_until_their_removal(
+        string line,
+        params string[] expected
+    )
     {
         await using var server = CreateTaskServer("GET /v1/tasks?stack=shop&previous=true", "GET /v1/tasks?all=true");
         server.Json("GET /v1/tasks/shop_web.1", First, ApiJsonContext.Default.TaskItem);
@@ -57,7 +60,7 @@ public sealed class WatchOptionTests
     }
 
     [Fact]
-    public async Task Nodes_are_watched_from_their_list_on()
+    public async Task A_node_watch_starts_from_the_node_list()
     {
         await using var server = new ScriptedServer();
         var drained = Canned.Node("node-1") with { Availability = Gantry.Model.Nodes.NodeAvailability.Drain };
@@ -82,7 +85,7 @@ public sealed class WatchOptionTests
     }
 
     [Fact]
-    public async Task Deployments_are_watched_on_a_terminal_by_drawing_the_list_anew()
+    public async Task A_deployment_watch_redraws_the_list_on_a_terminal()
     {
         await using var server = new ScriptedServer();
         var through = Canned.Progress(DeploymentState.Succeeded, 3);
@@ -110,7 +113,7 @@ public sealed class WatchOptionTests
     }
 
     [Fact]
-    public async Task One_of_several_that_is_not_there_is_named_and_the_others_are_watched()
+    public async Task A_missing_target_is_reported_and_the_others_are_watched()
     {
         await using var server = new ScriptedServer();
         var other = Canned.Service("db") with { Id = Gantry.Model.Ids.ServiceId.Parse("tttttttttttttttt") };

@@ -13,14 +13,14 @@ public sealed class ClosedOutputTests
     [InlineData("ps --host unix:///nowhere/x.sock", 11)]
     [InlineData("stak", 2)]
     [InlineData("health --host unix:///nowhere/x.sock", 1)]
-    public async Task A_reader_that_left_changes_no_outcome(string line, int code)
+    public async Task A_closed_output_pipe_does_not_change_the_outcome(string line, int code)
     {
         Assert.Equal((code, ""), await RunAsync(Nowhere, "$G " + line + " >&$w", keepsError: code == 0));
         Assert.Equal((code, ""), await RunAsync(Nowhere, "$G " + line + " >&$w 2>&1", keepsError: true));
     }
 
     [Fact]
-    public async Task Following_ends_in_order_when_the_reader_leaves()
+    public async Task Following_ends_cleanly_when_the_output_pipe_closes()
     {
         await using var server = new ScriptedServer();
         server.On("GET /v1/stacks", async (_, stream, ct) =>

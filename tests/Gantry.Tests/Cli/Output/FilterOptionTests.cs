@@ -39,7 +39,7 @@ public sealed class FilterOptionTests
     [InlineData("node ls", "label=zone", true)]
     [InlineData("node ls", "label=zone=north", true)]
     [InlineData("node ls", "label=zone=nor", false)]
-    public async Task Ids_match_by_their_first_letters_names_by_a_part_and_all_else_as_a_whole(
+    public async Task Ids_match_by_prefix_names_by_substring_and_other_fields_exactly(
         string command,
         string filter,
         bool isShown
@@ -66,7 +66,7 @@ public sealed class FilterOptionTests
     }
 
     [Fact]
-    public async Task A_key_that_could_never_match_is_refused_with_those_that_there_are()
+    public async Task An_unknown_filter_key_is_refused_with_the_list_of_valid_keys()
     {
         await using var server = new ScriptedServer();
 
@@ -102,7 +102,7 @@ public sealed class FilterOptionTests
     }
 
     [Fact]
-    public async Task Followed_events_are_found_by_name_too_also_of_a_node_that_joined_later()
+    public async Task Followed_events_match_by_name_even_for_a_node_that_joined_later()
     {
         await using var server = new ScriptedServer()
             .Json("GET /v1/nodes", Canned.List<NodeItem>(), ApiJsonContext.Default.ListResponseNodeItem)

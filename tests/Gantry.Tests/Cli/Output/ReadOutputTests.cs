@@ -135,7 +135,7 @@ public sealed class ReadOutputTests
         "bbbbbbbb:Running 8 seconds ago\naaaaaaaa:Failed about an hour ago\ncccccccc:Pending 2 minutes ago\n"
     )]
     [InlineData("--format {{.Observed.State}}", "running\nfailed\npending\n")]
-    public async Task Other_forms_serve_scripts(string options, string expected)
+    public async Task Other_output_formats_are_suitable_for_scripts(string options, string expected)
     {
         await using var server = WithTasks();
 
@@ -178,7 +178,7 @@ public sealed class ReadOutputTests
     }
 
     [Fact]
-    public async Task Yaml_quotes_what_could_be_read_as_something_else()
+    public async Task Yaml_quotes_ambiguous_values()
     {
         await using var server = new ScriptedServer();
         server.Json(
@@ -240,7 +240,7 @@ public sealed class ReadOutputTests
     }
 
     [Fact]
-    public async Task An_explanation_says_the_sentence_first_and_the_fix_last()
+    public async Task An_explanation_prints_the_summary_first_and_the_fix_last()
     {
         await using var server = new ScriptedServer();
         var explanation = new Explanation(

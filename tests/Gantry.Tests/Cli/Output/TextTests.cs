@@ -19,7 +19,7 @@ public sealed class TextTests
     [InlineData("end\u001b[", "end")]
     [InlineData("end\u001b", "end")]
     [InlineData("a\u009b31mb", "ab")]
-    public void Nothing_that_steers_a_terminal_is_left(string text, string expected) =>
+    public void Terminal_control_characters_are_removed(string text, string expected) =>
         Assert.Equal(expected, TerminalTextSanitizer.Sanitize(text));
 
     [Theory]
@@ -33,7 +33,7 @@ public sealed class TextTests
     [InlineData(172_799, "47 hours")]
     [InlineData(172_801, "2 days")]
     [InlineData(86_400 * 20, "2 weeks")]
-    public void Ages_are_said_as_docker_says_them(double seconds, string expected) =>
+    public void Ages_are_formatted_as_in_Docker(double seconds, string expected) =>
         Assert.Equal(expected, AgeFormatter.Format(TimeSpan.FromSeconds(seconds)));
 
     [Theory]
@@ -58,7 +58,7 @@ public sealed class TextTests
     [InlineData("10x")]
     [InlineData("-5s")]
     [InlineData("99999999999s")]
-    public void What_is_no_duration_is_refused(string text) =>
+    public void An_invalid_duration_is_refused(string text) =>
         Assert.Throws<CliException>(() => TimeOptionParser.Parse("--timeout", text));
 
     [Theory]
@@ -72,7 +72,7 @@ public sealed class TextTests
     [InlineData("https://a.example", "https://a.example:4000")]
     [InlineData("https://a.example:443/", "https://a.example:443")]
     [InlineData("unix:///run/x.sock", "unix:///run/x.sock")]
-    public void Addresses_have_one_way_to_be_written(string text, string expected) =>
+    public void Addresses_are_normalized(string text, string expected) =>
         Assert.Equal(expected, ApiAddress.Parse(text).ToString());
 
     [Theory]
@@ -81,5 +81,5 @@ public sealed class TextTests
     [InlineData("tcp://a:1")]
     [InlineData("a.example")]
     [InlineData("")]
-    public void Other_addresses_are_refused(string text) => Assert.Throws<CliException>(() => ApiAddress.Parse(text));
+    public void Invalid_addresses_are_refused(string text) => Assert.Throws<CliException>(() => ApiAddress.Parse(text));
 }

@@ -10,7 +10,7 @@ public sealed class ConfigComparisonTests(ITestOutputHelper output)
     [Theory]
     [InlineData("stack_config", 910)]
     [InlineData("docker_compose_1_29", 1_081)]
-    public void Services_are_those_of_the_oracle(string oracle, int leastEqual)
+    public void Services_match_the_reference_implementation(string oracle, int leastEqual)
     {
         var (equal, found) = Compare(oracle, (ours, theirs, isCompose) =>
             (theirs["services"] as YamlNode.Mapping)?.Entries.Select(s =>
@@ -25,7 +25,7 @@ public sealed class ConfigComparisonTests(ITestOutputHelper output)
     [Theory]
     [InlineData("stack_config", 402)]
     [InlineData("docker_compose_1_29", 504)]
-    public void Networks_and_volumes_are_those_of_the_oracle(string oracle, int leastEqual)
+    public void Networks_and_volumes_match_the_reference_implementation(string oracle, int leastEqual)
     {
         var (equal, found) = Compare(oracle, ResourceDifferences);
 

@@ -16,7 +16,7 @@ public sealed partial class CorpusPlanTests(ITestOutputHelper output)
     private const string EmptyConstraint = "vegasbrianc/prometheus/pwd-stack.yml";
 
     [Fact]
-    public async Task Every_file_that_is_accepted_is_planned_or_lacks_an_image_or_asks_for_what_is_to_come()
+    public async Task Every_accepted_file_is_planned_unless_it_lacks_an_image_or_uses_an_unsupported_feature()
     {
         var corpus = Corpus.Find();
         Assert.SkipWhen(corpus is null, "The corpus is not here: set GANTRY_CORPUS.");

@@ -57,7 +57,7 @@ public sealed class CorpusTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void What_is_written_of_a_file_reads_as_the_same_again()
+    public void Every_written_file_survives_a_round_trip()
     {
         var corpus = Corpus.Find();
         Assert.SkipWhen(corpus is null, "The corpus is not here: set GANTRY_CORPUS.");

@@ -67,7 +67,7 @@ public sealed class UpstreamTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public void Every_case_is_asked_for_its_result()
+    public void Every_case_has_an_expected_result_or_is_listed_as_an_exception()
     {
         var cases = Texts().Keys.ToList();
         var expected = ReadExpected().Select(GetCase).Where(c => cases.Contains(c)).ToHashSet();

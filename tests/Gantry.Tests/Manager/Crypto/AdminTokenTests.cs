@@ -11,7 +11,7 @@ public sealed class AdminTokenTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Fact]
-    public void A_token_that_nobody_got_is_made_again()
+    public void An_undelivered_admin_token_is_regenerated()
     {
         var lost = AdminToken.Open(Keys).JustMade;
 
@@ -24,7 +24,7 @@ public sealed class AdminTokenTests : IDisposable
     }
 
     [Fact]
-    public void A_token_that_was_kept_opens_at_every_start_and_is_told_at_none()
+    public void A_saved_admin_token_stays_valid_across_restarts_and_is_not_shown_again()
     {
         var first = AdminToken.Open(Keys);
         first.Save();

@@ -13,7 +13,7 @@ public sealed class ClusterCaFilesTests : IDisposable
     private string Folder => Path.Combine(_data.FullName, "keys");
 
     [Fact]
-    public void A_CA_is_the_same_after_a_start()
+    public void The_CA_is_unchanged_after_a_restart()
     {
         var first = Open().Fingerprint;
 
@@ -21,7 +21,7 @@ public sealed class ClusterCaFilesTests : IDisposable
     }
 
     [Fact]
-    public void A_replacement_that_was_not_decided_yet_leaves_the_CA_as_it_was()
+    public void An_uncommitted_rotation_leaves_the_CA_unchanged()
     {
         var before = Open();
         var files = Files();
@@ -40,7 +40,7 @@ public sealed class ClusterCaFilesTests : IDisposable
     [InlineData("ca-before.pem", "ca-cross.pem")]
     [InlineData("ca-before.pem", "ca-cross.pem", "ca.key")]
     [InlineData("ca-before.pem", "ca-cross.pem", "ca.key", "ca.pem")]
-    public void A_replacement_that_was_decided_goes_on_wherever_it_stopped(params string[] written)
+    public void A_committed_rotation_resumes_from_any_step(params string[] written)
     {
         var before = Open();
         var first = before.Fingerprint;
@@ -64,7 +64,7 @@ public sealed class ClusterCaFilesTests : IDisposable
     }
 
     [Fact]
-    public void The_key_of_the_CA_before_is_gone_at_once_and_its_certificate_at_the_end()
+    public void The_previous_CA_key_is_deleted_immediately_and_its_certificate_when_rotation_ends()
     {
         var authority = Open();
         var key = Files()["ca.key"];
@@ -81,7 +81,7 @@ public sealed class ClusterCaFilesTests : IDisposable
     }
 
     [Fact]
-    public void Another_CA_than_the_one_that_is_named_is_not_replaced()
+    public void The_CA_is_not_replaced_if_it_differs_from_the_expected_one()
     {
         var authority = Open();
         var first = authority.Fingerprint;

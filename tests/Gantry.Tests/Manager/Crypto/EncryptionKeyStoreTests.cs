@@ -13,7 +13,7 @@ public sealed class EncryptionKeyStoreTests : IDisposable
         Directory.EnumerateFiles(Keys.Path).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal);
 
     [Fact]
-    public void A_passphrase_is_needed_from_then_on_until_it_is_removed()
+    public void Once_set_a_passphrase_is_required_until_it_is_removed()
     {
         var cipher = Keys.CreateKeys();
         var value = cipher.Seal("value"u8);
@@ -43,7 +43,7 @@ public sealed class EncryptionKeyStoreTests : IDisposable
     }
 
     [Fact]
-    public void What_a_crash_left_beside_the_protected_keys_goes_at_the_next_start()
+    public void Files_left_next_to_the_protected_keys_by_a_crash_are_deleted_on_startup()
     {
         var cipher = Keys.CreateKeys();
         var left = Directory.EnumerateFiles(Keys.Path).ToDictionary(f => f, File.ReadAllBytes);

@@ -29,7 +29,7 @@ public sealed class LoginRateLimiterTests
     }
 
     [Fact]
-    public void Many_addresses_get_one_guess_each_at_a_user_who_is_not_locked_out()
+    public void Distributed_guessing_gets_one_attempt_per_address_and_does_not_lock_out_the_user()
     {
         var limits = new LoginRateLimiter(new ManualTime());
         List<IPAddress> guessers = [.. Enumerable.Range(1, 20).Select(i => IPAddress.Parse($"192.0.2.{i}"))];
@@ -40,7 +40,7 @@ public sealed class LoginRateLimiterTests
     }
 
     [Fact]
-    public void A_right_password_does_not_count()
+    public void A_correct_password_does_not_count_toward_the_limit()
     {
         var limits = new LoginRateLimiter(new ManualTime());
         for (var i = 0; i < 100; i++)

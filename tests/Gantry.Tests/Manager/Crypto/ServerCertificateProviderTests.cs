@@ -46,7 +46,7 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Connections_see_one_certificate_until_two_thirds_of_its_life_are_over_and_then_a_new_one()
+    public async Task The_certificate_is_renewed_after_two_thirds_of_its_lifetime()
     {
         var first = await FetchCertificateAsync();
         _time.Advance(TimeSpan.FromDays(59));
@@ -77,7 +77,7 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_clock_that_was_set_back_gets_a_certificate_of_its_own_time()
+    public async Task A_currently_valid_certificate_is_issued_after_the_clock_is_set_back()
     {
         _time.Advance(TimeSpan.FromDays(30));
         await FetchCertificateAsync();
@@ -88,7 +88,7 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task TLS_1_2_and_1_3_are_spoken_whatever_the_machine_is_set_to()
+    public async Task TLS_1_2_and_1_3_are_supported_regardless_of_system_settings()
     {
         var certificate = new ServerCertificateProvider(_authority, ["localhost"], [IPAddress.Loopback], _time);
 
@@ -98,7 +98,7 @@ public sealed class ServerCertificateProviderTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_client_of_TLS_1_1_is_told_that_it_is_too_old()
+    public async Task A_TLS_1_1_client_gets_a_protocol_version_error()
     {
         // A handwritten ClientHello, because the system library may no longer support TLS 1.1 (version 3.2).
         const string hello =

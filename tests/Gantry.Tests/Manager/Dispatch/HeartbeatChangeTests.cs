@@ -78,7 +78,7 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
     [Theory]
     [InlineData(1, 30)]
     [InlineData(30, 1)]
-    public async Task A_node_that_beats_as_it_was_told_is_never_missed(int before, int after)
+    public async Task A_node_that_keeps_its_assigned_heartbeat_interval_never_times_out(int before, int after)
     {
         await BeginAsync(before);
         await BeatAsync(seconds: 100);
@@ -90,7 +90,7 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_node_that_falls_silent_before_it_hears_of_a_shorter_time_is_missed_once_its_beat_is_due()
+    public async Task A_node_unaware_of_a_shorter_interval_times_out_once_its_heartbeat_is_due()
     {
         await BeginAsync(every: 30);
         await SetAsync(every: 1);

@@ -18,7 +18,7 @@ public sealed class HeartbeatMonitorTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_begin_and_end_of_a_mass_node_loss_are_each_recorded_once_though_their_transactions_run_twice()
+    public async Task The_start_and_end_of_a_mass_node_loss_are_recorded_once_even_if_transactions_are_retried()
     {
         var backend = new PausedBackend();
         await using var store = await StateStore.OpenAsync(

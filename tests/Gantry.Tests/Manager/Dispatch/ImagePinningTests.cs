@@ -20,7 +20,7 @@ public sealed class ImagePinningTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
     [Fact]
-    public async Task Before_anybody_has_the_image_its_name_is_assigned()
+    public async Task An_image_is_assigned_by_name_until_a_node_reports_it()
     {
         var first = await _rig.AddTaskAsync(1, _rig.Here);
 
@@ -41,7 +41,7 @@ public sealed class ImagePinningTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task The_first_report_stands_whatever_others_found_for_the_tag()
+    public async Task The_first_reported_image_wins_over_later_reports_for_the_tag()
     {
         var (first, second) = (await _rig.AddTaskAsync(1, _rig.Here), await _rig.AddTaskAsync(2, _rig.There));
         await ReportAsync(first, Digest);
@@ -85,7 +85,7 @@ public sealed class ImagePinningTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_node_that_waits_for_the_tag_is_told_the_image()
+    public async Task A_node_that_waits_for_the_tag_is_sent_the_pinned_image()
     {
         var (first, second) = (await _rig.AddTaskAsync(1, _rig.Here), await _rig.AddTaskAsync(2, _rig.There));
         var lastSent = NodeAssignments.Build(ClusterWideAssignments.Build(_rig.Store.Current), _rig.There.Id);
@@ -99,7 +99,7 @@ public sealed class ImagePinningTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_a_registry_said_is_assigned_from_the_start_and_no_report_changes_it()
+    public async Task A_registry_digest_is_assigned_from_the_start_and_reports_do_not_change_it()
     {
         var found = SampleObjects.Revision(_rig.Service.Id, 1) with
         {
@@ -119,7 +119,7 @@ public sealed class ImagePinningTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task By_name_nothing_is_pinned_and_what_was_pinned_before_is_not_assigned()
+    public async Task Running_an_image_by_name_creates_no_pin_and_ignores_earlier_pins()
     {
         var first = await _rig.AddTaskAsync(1, _rig.Here);
         await _rig.Store.UpdateAsync(

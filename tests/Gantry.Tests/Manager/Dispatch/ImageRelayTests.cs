@@ -42,7 +42,7 @@ public sealed class ImageRelayTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_node_sends_to_three_others_at_a_time_and_those_that_have_the_image_help()
+    public async Task A_node_sends_to_three_nodes_at_a_time_and_receivers_become_senders()
     {
         var source = await AddAsync("n0", hasImage: true, needsImage: false);
         var receivers = new List<Node>();
@@ -63,7 +63,7 @@ public sealed class ImageRelayTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_sender_that_is_away_or_has_failed_before_is_replaced_by_another_one()
+    public async Task A_sender_that_is_offline_or_has_failed_before_is_replaced_by_another_one()
     {
         var (failed, away) = (
             await AddAsync("n0", hasImage: true, needsImage: false),

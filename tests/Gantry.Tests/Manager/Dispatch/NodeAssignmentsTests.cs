@@ -38,7 +38,7 @@ public sealed class NodeAssignmentsTests
     }
 
     [Fact]
-    public void Who_answers_on_a_network_is_told_again_only_where_it_changed()
+    public void Endpoints_are_resent_only_for_networks_that_changed()
     {
         var shared = ClusterWideAssignments.Build(_tx.State);
         var lastSent = NodeAssignments.Build(shared, _here.Id);
@@ -59,7 +59,7 @@ public sealed class NodeAssignmentsTests
     }
 
     [Fact]
-    public void Of_the_services_of_a_network_those_are_told_again_that_changed_or_went()
+    public void Only_changed_or_removed_services_of_a_network_are_resent()
     {
         var first = ClusterWideAssignments.Build(_tx.State);
         Run(_db, _there, "10.128.64.130");
@@ -81,7 +81,7 @@ public sealed class NodeAssignmentsTests
     }
 
     [Fact]
-    public void Of_the_subnets_of_a_network_on_other_nodes_only_those_are_told_that_came_or_went()
+    public void Only_added_or_removed_remote_subnets_are_sent()
     {
         var first = Spread("10.128.0.128/25", "10.128.64.128/25");
         var second = Spread("10.128.0.128/25", "10.128.128.128/25");
@@ -115,7 +115,7 @@ public sealed class NodeAssignmentsTests
     }
 
     [Fact]
-    public void What_happens_on_other_nodes_is_none_of_its_business()
+    public void Changes_on_other_nodes_are_not_sent_to_a_node()
     {
         var lone = Service("lone");
         var shared = ClusterWideAssignments.Build(_tx.State);
@@ -130,7 +130,7 @@ public sealed class NodeAssignmentsTests
     }
 
     [Fact]
-    public void A_task_that_should_stop_is_told_to_its_node()
+    public void A_task_stop_is_sent_to_its_node()
     {
         var task = Run(_web, _here, "10.128.0.3");
         var shared = ClusterWideAssignments.Build(_tx.State);
@@ -151,7 +151,7 @@ public sealed class NodeAssignmentsTests
     }
 
     [Fact]
-    public void Names_wait_for_their_turn_and_tasks_do_not()
+    public void DNS_updates_are_throttled_but_task_updates_are_not()
     {
         var time = new ManualTime();
         var throttle = new DnsUpdateThrottle(time);
@@ -178,7 +178,7 @@ public sealed class NodeAssignmentsTests
     }
 
     [Fact]
-    public void A_worker_of_the_release_before_is_told_all_subnets_of_a_changed_network()
+    public void A_worker_of_the_previous_release_is_sent_all_subnets_of_a_changed_network()
     {
         var time = new ManualTime();
         var updateBuilder = new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(time), time)
@@ -196,7 +196,7 @@ public sealed class NodeAssignmentsTests
     }
 
     [Fact]
-    public void Who_dials_anew_while_names_are_told_to_others_hears_its_tasks_first()
+    public void A_node_that_reconnects_during_a_DNS_update_receives_its_tasks_first()
     {
         var time = new ManualTime();
         var throttle = new DnsUpdateThrottle(time);
@@ -215,7 +215,7 @@ public sealed class NodeAssignmentsTests
     }
 
     [Fact]
-    public void A_task_that_leaves_learns_when_no_node_leads_clients_to_it_any_more()
+    public void A_stopping_task_is_notified_when_no_node_routes_to_it_any_more()
     {
         var (time, isEverywhere) = (new ManualTime(), false);
         var updateBuilder = new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(time), time, _ => isEverywhere);
@@ -235,7 +235,7 @@ public sealed class NodeAssignmentsTests
 
     // Other sessions ask from their own threads, at the moment of the same commit.
     [Fact]
-    public async Task A_node_never_counts_as_having_applied_what_it_is_just_being_told()
+    public async Task An_update_still_being_sent_does_not_count_as_applied()
     {
         const int rounds = 20_000;
         var before = ClusterWideAssignments.Build(_tx.State);

@@ -28,7 +28,7 @@ public sealed class NodeRecordUpdaterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_servers_own_node_is_known_before_its_worker_says_anything_and_is_ready_when_it_does()
+    public async Task The_local_node_is_registered_at_startup_and_becomes_ready_when_its_worker_reports()
     {
         var id = NodeId.Parse("zzzzzzzzzzzzzzzz");
 
@@ -73,7 +73,7 @@ public sealed class NodeRecordUpdaterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_servers_node_of_an_earlier_data_folder_can_be_removed_and_its_own_cannot()
+    public async Task The_server_node_of_an_earlier_data_folder_can_be_removed_but_the_current_one_cannot()
     {
         var (earlier, own) = (NodeId.Parse("yyyyyyyyyyyyyyyy"), NodeId.Parse("zzzzzzzzzzzzzzzz"));
         await Registration.AdmitOwnAsync(earlier, "here", "192.0.2.9", Ct);
@@ -97,7 +97,7 @@ public sealed class NodeRecordUpdaterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_runs_on_a_node_is_unseen_while_its_worker_has_never_heard_its_engine()
+    public async Task Tasks_on_a_node_are_unobserved_until_its_worker_reaches_the_engine()
     {
         var seen = new NodeReport(
             Rig.Here.Id,

@@ -14,7 +14,7 @@ public sealed class TaskStatusInboxTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _rig.DisposeAsync();
 
     [Fact]
-    public async Task A_move_back_is_refused_and_counted_and_the_other_reports_are_taken()
+    public async Task A_backward_transition_is_rejected_and_counted_while_other_reports_are_accepted()
     {
         var (ended, other) = (await _rig.AddTaskAsync(1, _rig.Here), await _rig.AddTaskAsync(2, _rig.Here));
         await _rig.ReportAsync((_rig.Here, ended, Now(ended, TaskState.Failed)));
@@ -29,7 +29,7 @@ public sealed class TaskStatusInboxTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_another_node_says_of_a_task_is_not_taken()
+    public async Task A_task_status_from_the_wrong_node_is_ignored()
     {
         var task = await _rig.AddTaskAsync(1, _rig.Here);
 
@@ -39,7 +39,7 @@ public sealed class TaskStatusInboxTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_the_engine_leaves_out_is_told_once_for_a_node_and_revision_however_many_tasks_have_it()
+    public async Task An_engine_warning_is_recorded_once_per_node_and_revision()
     {
         var (first, second, elsewhere) = (
             await _rig.AddTaskAsync(1, _rig.Here),
@@ -66,7 +66,7 @@ public sealed class TaskStatusInboxTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_the_engine_leaves_out_stays_known_when_a_restarted_worker_does_not_know_it()
+    public async Task Engine_warnings_are_kept_when_a_restarted_worker_omits_them()
     {
         var task = await _rig.AddTaskAsync(1, _rig.Here);
         await _rig.ReportAsync((_rig.Here, task, CreateWarningStatus(task)));
@@ -77,7 +77,7 @@ public sealed class TaskStatusInboxTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_volume_that_a_node_has_removed_is_none_that_it_keeps()
+    public async Task A_volume_that_a_node_removed_is_no_longer_recorded_on_that_node()
     {
         await _rig.Store.UpdateAsync(
             tx =>

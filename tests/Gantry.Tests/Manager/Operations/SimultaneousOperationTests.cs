@@ -75,7 +75,7 @@ public sealed class SimultaneousOperationTests : IDisposable
 
     [Theory]
     [MemberData(nameof(Names))]
-    public async Task No_second_operation_breaks_a_rule_together_with_the_first(string first)
+    public async Task Concurrent_operations_cannot_jointly_violate_an_invariant(string first)
     {
         foreach (var second in Operations.Keys)
         {
@@ -94,7 +94,7 @@ public sealed class SimultaneousOperationTests : IDisposable
     }
 
     [Fact]
-    public async Task Nobody_gets_an_answer_from_a_change_that_is_not_saved()
+    public async Task No_response_is_based_on_an_unsaved_change()
     {
         var (disk, flush) = (new SlowDiskBackend(), new TaskCompletionSource());
         await using var store = await OpenAsync(disk);

@@ -137,7 +137,7 @@ public sealed class StackHostPrivilegeDetectorTests
 
     [Theory]
     [MemberData(nameof(Reaching))]
-    public async Task Who_may_only_change_stacks_may_not_reach_into_the_nodes(string compose, string field)
+    public async Task Stack_write_access_does_not_grant_host_access(string compose, string field)
     {
         await using var rig = await ApiRig.StartAsync();
         rig.Rights = AccessLevel.Write;
@@ -215,7 +215,7 @@ public sealed class StackHostPrivilegeDetectorTests
     [InlineData("cap_add=NET_ADMIN", "cap_add: [NET_ADMIN, SYS_ADMIN]", false)]
     [InlineData("external.networks=proxy", "networks: [proxy]", true)]
     [InlineData("external.networks=other", "networks: [proxy]", false)]
-    public async Task A_rule_of_a_group_allows_its_members_what_it_names_and_nothing_else(
+    public async Task A_group_rule_grants_its_members_only_the_listed_privileges(
         string rule,
         string setting,
         bool isAllowed
@@ -267,7 +267,7 @@ public sealed class StackHostPrivilegeDetectorTests
     }
 
     [Fact]
-    public async Task A_stack_of_containers_alone_is_anybodys()
+    public async Task A_stack_without_host_access_needs_no_extra_privileges()
     {
         await using var rig = await ApiRig.StartAsync();
         rig.Rights = AccessLevel.Write;
@@ -287,7 +287,7 @@ public sealed class StackHostPrivilegeDetectorTests
     [InlineData("POST", "/v1/configs/script/rollback", "{}")]
     [InlineData("GET", "/v1/volumes/shop_v/archive", null)]
     [InlineData("GET", "/v1/volumes/shop_v/restore", null)]
-    public async Task What_runs_in_a_container_that_reaches_into_its_node_is_not_theirs_to_decide(
+    public async Task A_deployer_cannot_change_what_runs_in_a_container_with_host_access(
         string method,
         string path,
         string? body
@@ -334,7 +334,7 @@ public sealed class StackHostPrivilegeDetectorTests
     )]
     [InlineData("POST", "/v1/services/shop_plain/run-once", """{"command":["sh"]}""", HttpStatusCode.OK)]
     [InlineData("GET", "/v1/tasks/shop_plain.1/exec", null, HttpStatusCode.BadRequest)]
-    public async Task What_does_not_reach_out_beside_it_stays_theirs(
+    public async Task A_deployer_can_still_manage_unprivileged_services_in_a_privileged_stack(
         string method,
         string path,
         string? body,
@@ -362,7 +362,7 @@ public sealed class StackHostPrivilegeDetectorTests
     [InlineData("localhost:5000/mine", false)]
     [InlineData("[::1]:5000/mine", false)]
     [InlineData("[::ffff:127.0.0.1]:5000/mine", false)]
-    public async Task They_send_the_nodes_only_to_registries_that_are_in_use_and_not_on_loopback(
+    public async Task A_deployer_can_use_only_registries_that_are_already_in_use_and_not_on_loopback(
         string image,
         bool isAllowed
     )
@@ -394,7 +394,7 @@ public sealed class StackHostPrivilegeDetectorTests
     [InlineData("new.example/mine", false, HttpStatusCode.UnprocessableEntity)]
     [InlineData("sha256:5000/mine", true, HttpStatusCode.UnprocessableEntity)]
     [InlineData("sha256:0123456789abcdef0123456789abcdef0123456789abcdef0123456789abcdef", true, HttpStatusCode.OK)]
-    public async Task An_image_from_the_client_is_named_by_its_id_and_so_by_no_registry(
+    public async Task An_uploaded_image_is_referenced_by_id_and_involves_no_registry(
         string image,
         bool isBuilt,
         HttpStatusCode expected
@@ -432,7 +432,7 @@ public sealed class StackHostPrivilegeDetectorTests
     [InlineData("services: {web: {image: a, volumes: ['/etc:/h']}}")]
     [InlineData("services: {web: {image: a, logging: {driver: fluentd}}}")]
     [InlineData("services: {web: {image: 'localhost:5000/a'}}")]
-    public async Task Nobody_returns_to_what_they_may_not_deploy(string earlier)
+    public async Task A_user_cannot_roll_back_to_a_revision_they_may_not_deploy(string earlier)
     {
         await using var rig = await ApiRig.StartAsync();
         foreach (var compose in (string[])[earlier, Web("environment: {A: b}")])
@@ -455,7 +455,7 @@ public sealed class StackHostPrivilegeDetectorTests
     }
 
     [Fact]
-    public async Task Nodes_are_told_what_was_granted_at_a_deploy_and_not_what_came_later()
+    public async Task Nodes_receive_the_privileges_granted_at_deploy_time_and_not_later_ones()
     {
         await using var rig = await ApiRig.StartAsync();
         foreach (var compose in (string[])[Web("pid: host"), Web("volumes: ['/srv:/h']")])
@@ -497,7 +497,7 @@ public sealed class StackHostPrivilegeDetectorTests
     [InlineData("{external: true, name: other_v}")]
     [InlineData("{external: true, name: kept_v}")]
     [InlineData("{name: kept_v}")]
-    public async Task A_volume_that_is_a_folder_of_the_node_stays_one_when_others_name_it(string volume)
+    public async Task A_host_folder_volume_still_counts_as_host_access_when_others_reference_it(string volume)
     {
         await using var rig = await ApiRig.StartAsync();
         var folder = new Dictionary<string, string>
@@ -533,7 +533,7 @@ public sealed class StackHostPrivilegeDetectorTests
     }
 
     [Fact]
-    public async Task Nodes_are_told_which_volumes_and_networks_must_be_plain_until_an_operator_deploys_the_same()
+    public async Task Nodes_must_enforce_plain_volumes_and_networks_until_an_operator_deploys_the_same_file()
     {
         await using var rig = await ApiRig.StartAsync();
         foreach (
@@ -560,7 +560,7 @@ public sealed class StackHostPrivilegeDetectorTests
     }
 
     [Fact]
-    public async Task What_an_administrator_deploys_with_access_to_the_node_is_on_record()
+    public async Task An_administrator_deploy_with_host_access_is_audited()
     {
         await using var rig = await ApiRig.StartAsync();
         var ana = ("Authorization", await UserTests.CreateTokenAsync(rig, "ana", "admin"));
@@ -577,7 +577,7 @@ public sealed class StackHostPrivilegeDetectorTests
     [InlineData("pid")]
     [InlineData("ipc")]
     [InlineData("network_mode")]
-    public async Task Nobody_shares_a_namespace_with_a_container_that_is_named_by_itself(string key)
+    public async Task Sharing_a_namespace_by_container_name_is_refused_even_for_administrators(string key)
     {
         await using var rig = await ApiRig.StartAsync();
         foreach (
@@ -629,7 +629,7 @@ public sealed class StackHostPrivilegeDetectorTests
     [InlineData("user: '1000'", false)]
     [InlineData("user: '1000', security_opt: [no-new-privileges, 'no-new-privileges:false']", false)]
     [InlineData("user: '1000', security_opt: [no-new-privileges], pre_stop: [{command: [x], user: root}]", false)]
-    public async Task Where_the_cluster_forbids_root_it_needs_a_rule(string setting, bool isAllowed)
+    public async Task Running_as_root_needs_a_rule_if_the_cluster_forbids_root(string setting, bool isAllowed)
     {
         await using var rig = await ApiRig.StartAsync();
         var dora = ("Authorization", await UserTests.CreateTokenAsync(rig, "dora", "deployer"));
@@ -673,7 +673,7 @@ public sealed class StackHostPrivilegeDetectorTests
     }
 
     [Fact]
-    public async Task A_network_that_a_node_has_is_judged_as_it_is_whatever_the_file_says()
+    public async Task An_existing_network_is_checked_by_its_actual_settings_instead_of_the_file()
     {
         await using var rig = await ApiRig.StartAsync();
         var options = new Dictionary<string, string> { ["com.docker.network.driver.mtu"] = "1400" };

@@ -9,7 +9,7 @@ namespace Gantry.Tests.Manager.State;
 public sealed class MemoryStateStoreTests() : StateStoreContract(TestedBackend.Memory())
 {
     [Fact]
-    public async Task What_builds_on_a_lost_change_is_lost_with_it()
+    public async Task Changes_that_depend_on_a_lost_change_are_discarded_too()
     {
         var ct = TestContext.Current.CancellationToken;
         var shared = new MemoryBackend();

@@ -18,7 +18,7 @@ public sealed class MonotonicClockTests
     }
 
     [Fact]
-    public void Says_what_the_machine_says()
+    public void The_clock_follows_system_time()
     {
         _machine.Advance(Hour);
 
@@ -27,7 +27,7 @@ public sealed class MonotonicClockTests
     }
 
     [Fact]
-    public void Set_back_it_goes_on_a_little_slower_until_the_machine_has_caught_up()
+    public void After_a_backward_jump_the_clock_runs_slower_until_system_time_catches_up()
     {
         _machine.SetClock(-Hour);
 
@@ -43,7 +43,7 @@ public sealed class MonotonicClockTests
     [InlineData(1)]
     [InlineData(90_000)]
     [InlineData(-90_000)]
-    public void Set_forward_or_back_by_very_much_it_follows_and_says_since_when(int hours)
+    public void The_clock_follows_a_forward_or_very_large_backward_jump_and_records_when(int hours)
     {
         _machine.SetClock(hours * Hour);
 
@@ -55,7 +55,7 @@ public sealed class MonotonicClockTests
     [InlineData(1, 1)]
     [InlineData(-1, 0)]
     [InlineData(13, 0)]
-    public void A_manager_that_was_restarted_goes_on_after_the_newest_time_that_is_stored_unless_that_was_wrong_by_far(
+    public void After_a_restart_the_clock_resumes_from_the_newest_stored_time_unless_that_is_far_off(
         int storedAhead,
         int ahead
     )

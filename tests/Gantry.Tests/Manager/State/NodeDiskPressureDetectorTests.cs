@@ -15,6 +15,6 @@ public sealed class NodeDiskPressureDetectorTests
     [Theory]
     [InlineData(0, 100)]
     [InlineData(100, 0)]
-    public void One_of_which_a_number_is_not_known_is_not(long used, long size) =>
+    public void A_disk_with_unknown_size_or_usage_is_not_full(long used, long size) =>
         Assert.False(NodeDiskPressureDetector.IsFull(wasFull: true, used, size));
 }

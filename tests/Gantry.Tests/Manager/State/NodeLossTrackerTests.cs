@@ -8,10 +8,7 @@ public sealed class NodeLossTrackerTests
     [InlineData(0, true)]
     [InlineData(10, false)]
     [InlineData(3600, true)]
-    public void A_node_that_comes_and_goes_has_settled_in_time_also_when_the_clock_was_set_back_since(
-        int secondsAhead,
-        bool hasSettled
-    )
+    public void A_flapping_node_settles_on_time_even_after_the_clock_is_set_back(int secondsAhead, bool hasSettled)
     {
         var node = new SampleObjects().Node("n1") with
         {

@@ -41,7 +41,7 @@ public sealed class ResourceUsageSeriesStoreTests
     }
 
     [Fact]
-    public void What_a_node_says_of_another_node_s_task_does_not_count()
+    public void Usage_reported_for_a_task_of_another_node_is_ignored()
     {
         var (first, second, web) = (Add("n1"), Add("n2"), AddService("web"));
         Report(first, 0.5, [Add(web, second)]);

@@ -93,7 +93,7 @@ public sealed class ResourceUsageSeriesTests
     }
 
     [Fact]
-    public void After_the_clock_was_set_back_nothing_is_left_of_the_future()
+    public void Future_samples_are_dropped_after_the_clock_is_set_back()
     {
         _series.Add(Start + TimeSpan.FromHours(20), Cores(1));
         _series.Add(Start, Cores(2));

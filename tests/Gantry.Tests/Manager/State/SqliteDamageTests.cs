@@ -12,7 +12,7 @@ public sealed class SqliteDamageTests : IDisposable
     public void Dispose() => _file.Dispose();
 
     [Fact]
-    public async Task A_log_without_its_file_is_refused()
+    public async Task A_WAL_without_its_database_file_is_refused()
     {
         await _file.FillAsync();
         await _file.CrashAsync(_ => { });
@@ -22,7 +22,7 @@ public sealed class SqliteDamageTests : IDisposable
     }
 
     [Fact]
-    public async Task A_row_that_is_gone_is_noticed()
+    public async Task A_deleted_row_is_detected()
     {
         await _file.FillAsync();
         _file.Change(database => database.Execute("DELETE FROM objects WHERE key = 's3'"));
@@ -71,7 +71,7 @@ public sealed class SqliteDamageTests : IDisposable
     }
 
     [Fact]
-    public async Task A_log_that_was_cut_anywhere_opens_to_what_was_committed_up_to_there()
+    public async Task A_truncated_WAL_recovers_the_commits_before_the_cut()
     {
         var states = new List<string>();
         await _file.FillAsync();

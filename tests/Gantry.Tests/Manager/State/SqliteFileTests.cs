@@ -48,7 +48,7 @@ public sealed class SqliteFileTests : IDisposable
     }
 
     [Fact]
-    public async Task A_newer_schema_is_refused_and_left_as_it_is()
+    public async Task A_newer_schema_is_refused_and_left_unchanged()
     {
         await _file.FillAsync();
         _file.Change(database => database.Execute($"PRAGMA user_version={Schema.Version + 1}"));
@@ -59,7 +59,7 @@ public sealed class SqliteFileTests : IDisposable
     }
 
     [Fact]
-    public async Task A_newer_schema_in_the_log_of_a_crash_is_refused_and_left_as_it_is()
+    public async Task A_newer_schema_in_the_WAL_after_a_crash_is_refused_and_not_modified()
     {
         await _file.FillAsync();
         await _file.CrashAsync(database => database.Execute($"PRAGMA user_version={Schema.Version + 1}"));
@@ -70,7 +70,7 @@ public sealed class SqliteFileTests : IDisposable
     }
 
     [Fact]
-    public async Task A_database_of_another_program_is_refused_and_left_as_it_is()
+    public async Task A_database_of_another_program_is_refused_and_left_unchanged()
     {
         await _file.FillAsync();
         _file.Change(database => database.Execute("PRAGMA application_id=7"));
@@ -82,7 +82,7 @@ public sealed class SqliteFileTests : IDisposable
     [InlineData(0)]
     [InlineData(5)]
     [InlineData(5_000)]
-    public async Task What_is_no_database_is_refused_and_left_as_it_is(int length)
+    public async Task A_file_that_is_not_a_database_is_refused_and_not_modified(int length)
     {
         Directory.CreateDirectory(_file.Folder);
         await File.WriteAllBytesAsync(_file.Path, new byte[length], Ct);
@@ -91,7 +91,7 @@ public sealed class SqliteFileTests : IDisposable
     }
 
     [Fact]
-    public async Task A_store_opens_after_a_crash_with_all_that_was_acknowledged_and_goes_on()
+    public async Task After_a_crash_the_store_has_all_acknowledged_commits_and_accepts_new_ones()
     {
         await _file.FillAsync();
         string truth;
@@ -114,7 +114,7 @@ public sealed class SqliteFileTests : IDisposable
     }
 
     [Fact]
-    public async Task The_log_does_not_grow_without_end()
+    public async Task The_WAL_size_is_bounded()
     {
         await using var store = await _file.OpenAsync();
         var text = new string('x', 1_000_000);

@@ -19,7 +19,7 @@ public abstract class StateStoreContract(TestedBackend backend) : OpenStore(back
     }
 
     [Fact]
-    public async Task Every_noun_is_there_again_after_a_restart_with_its_revision()
+    public async Task Every_object_type_survives_a_restart_with_its_revision()
     {
         var service = Made.Service("web");
         var node = Made.Node("n1");
@@ -58,7 +58,7 @@ public abstract class StateStoreContract(TestedBackend backend) : OpenStore(back
     }
 
     [Fact]
-    public async Task What_was_removed_stays_away_after_a_restart()
+    public async Task Removed_objects_stay_removed_after_a_restart()
     {
         await WriteAsync(tx =>
         {
@@ -73,7 +73,7 @@ public abstract class StateStoreContract(TestedBackend backend) : OpenStore(back
     }
 
     [Fact]
-    public async Task A_transaction_sees_what_it_wrote_and_nobody_else_does()
+    public async Task Uncommitted_writes_are_visible_only_to_their_transaction()
     {
         var service = Made.Service("web");
         var node = Made.Node("n1");
@@ -92,7 +92,7 @@ public abstract class StateStoreContract(TestedBackend backend) : OpenStore(back
     }
 
     [Fact]
-    public async Task An_enumeration_goes_on_undisturbed_while_its_transaction_writes()
+    public async Task An_enumeration_is_unaffected_by_writes_in_its_transaction()
     {
         var service = Made.Service("web");
         await WriteAsync(tx =>
@@ -111,7 +111,7 @@ public abstract class StateStoreContract(TestedBackend backend) : OpenStore(back
     }
 
     [Fact]
-    public async Task Putting_what_is_already_so_is_no_commit()
+    public async Task Putting_an_unchanged_object_creates_no_commit()
     {
         var stack = SampleObjects.Stack("shop");
         await WriteAsync(tx => tx.Put(stack));
@@ -123,7 +123,7 @@ public abstract class StateStoreContract(TestedBackend backend) : OpenStore(back
     }
 
     [Fact]
-    public async Task A_task_never_moves_back()
+    public async Task A_task_state_never_moves_backward()
     {
         var task = Made.Task(Made.Service("web"), slot: 1, Made.Ids.CreateNodeId(), TaskState.Running);
         await WriteAsync(tx => tx.Put(task));
@@ -149,7 +149,7 @@ public abstract class StateStoreContract(TestedBackend backend) : OpenStore(back
     }
 
     [Fact]
-    public async Task A_transaction_says_when_it_is_full_while_a_quarter_is_left_for_the_step_that_is_under_way()
+    public async Task A_transaction_reports_full_while_a_quarter_remains_for_the_current_step()
     {
         var tx = Store.Begin();
         for (var n = 0; !tx.IsFull; n++)
@@ -167,7 +167,7 @@ public abstract class StateStoreContract(TestedBackend backend) : OpenStore(back
     }
 
     [Fact]
-    public async Task A_committed_transaction_takes_nothing_more()
+    public async Task A_committed_transaction_rejects_further_writes()
     {
         var tx = Store.Begin();
         tx.Put(SampleObjects.Stack("shop"));

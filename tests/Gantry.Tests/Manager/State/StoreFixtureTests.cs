@@ -50,7 +50,7 @@ public sealed class StoreFixtureTests : IDisposable
     [Theory]
     [InlineData("v1")]
     [InlineData("v2")]
-    public async Task A_store_of_an_earlier_release_is_as_it_was_until_it_is_written_on(string version)
+    public async Task A_store_from_an_earlier_release_is_unmodified_until_the_first_write(string version)
     {
         var released = System.IO.Path.Combine(Fixture(version), "gantry.db");
         File.Copy(released, _folder.File("gantry.db"));

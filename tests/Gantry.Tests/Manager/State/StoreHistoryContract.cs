@@ -8,7 +8,7 @@ namespace Gantry.Tests.Manager.State;
 public abstract class StoreHistoryContract(TestedBackend backend) : OpenStore(backend)
 {
     [Fact]
-    public async Task A_watch_tells_every_commit_in_order_with_old_and_new()
+    public async Task A_watch_delivers_every_commit_in_order_with_old_and_new_values()
     {
         var start = Store.Current.Revision;
         await WriteAsync(tx =>
@@ -31,7 +31,7 @@ public abstract class StoreHistoryContract(TestedBackend backend) : OpenStore(ba
     }
 
     [Fact]
-    public async Task A_watch_waits_for_what_comes()
+    public async Task A_watch_waits_for_new_commits()
     {
         await using var watch = Store.WatchAsync(Store.Current.Revision, Ct).GetAsyncEnumerator(Ct);
         var next = watch.MoveNextAsync();
@@ -47,7 +47,7 @@ public abstract class StoreHistoryContract(TestedBackend backend) : OpenStore(ba
     }
 
     [Fact]
-    public async Task A_watch_from_a_foreign_or_future_revision_is_told_to_list_again()
+    public async Task A_watch_from_a_foreign_or_future_revision_must_relist()
     {
         var current = Store.Current.Revision;
 
@@ -140,7 +140,7 @@ public abstract class StoreHistoryContract(TestedBackend backend) : OpenStore(ba
     }
 
     [Fact]
-    public async Task A_watcher_misses_nothing_when_events_are_removed_and_after_a_restart_is_sent_to_list_again()
+    public async Task A_watcher_misses_nothing_when_events_are_removed_and_must_relist_after_a_restart()
     {
         var seenRevision = Store.Current.Revision;
         await WriteEventsAsync("a");

@@ -7,7 +7,7 @@ namespace Gantry.Tests.Manager.State;
 public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(backend)
 {
     [Fact]
-    public async Task Of_two_writers_of_one_object_the_second_is_refused_by_name()
+    public async Task The_second_writer_of_an_object_gets_a_conflict_that_names_the_object()
     {
         await WriteAsync(tx => tx.Put(SampleObjects.Stack("shop")));
         var (first, second) = (Store.Begin(), Store.Begin());
@@ -25,7 +25,7 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
     }
 
     [Fact]
-    public async Task Writers_of_different_objects_do_not_meet()
+    public async Task Writers_of_different_objects_do_not_conflict()
     {
         var (first, second) = (Store.Begin(), Store.Begin());
         first.Put(SampleObjects.Stack("blog"));
@@ -42,7 +42,7 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
     }
 
     [Fact]
-    public async Task What_a_transaction_relied_on_must_not_have_changed()
+    public async Task A_transaction_conflicts_if_an_object_it_relied_on_has_changed()
     {
         await WriteAsync(tx => tx.Put(SampleObjects.Stack("shop")));
         var tx = Store.Begin();
@@ -56,7 +56,7 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
     }
 
     [Fact]
-    public async Task What_must_be_absent_may_not_appear_meanwhile()
+    public async Task A_transaction_conflicts_if_an_object_required_to_be_absent_appears()
     {
         var tx = Store.Begin();
         tx.ExpectAbsent(StoredObjectKey.FromStack("shop"));
@@ -83,7 +83,7 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
     }
 
     [Fact]
-    public async Task An_update_that_loses_runs_again_on_the_newer_state()
+    public async Task A_conflicting_update_is_retried_on_the_newer_state()
     {
         await WriteAsync(tx => tx.Put(SampleObjects.Stack("shop", revision: 0)));
 
@@ -102,7 +102,7 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
     }
 
     [Fact]
-    public async Task A_refused_move_is_counted_once_though_its_update_runs_twice()
+    public async Task An_invalid_transition_is_counted_once_even_if_its_update_is_retried()
     {
         var ended = Made.Task(Made.Service("web"), slot: 1, Made.Ids.CreateNodeId(), TaskState.Failed);
         await WriteAsync(tx => tx.Put(SampleObjects.Stack("shop", revision: 0)));
@@ -125,7 +125,7 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
     }
 
     [Fact]
-    public async Task An_update_that_always_loses_throws_the_conflict_in_the_end()
+    public async Task An_update_that_always_conflicts_eventually_throws()
     {
         await WriteAsync(tx => tx.Put(SampleObjects.Stack("shop", revision: 0)));
         var attempts = 0;
@@ -165,7 +165,7 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
     }
 
     [Fact]
-    public async Task Writers_at_once_lose_nothing_and_each_has_a_revision_of_its_own()
+    public async Task Concurrent_writers_lose_nothing_and_get_distinct_revisions()
     {
         var start = Store.Current.Revision.Number;
 
@@ -183,7 +183,7 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
     }
 
     [Fact]
-    public async Task The_next_change_is_prepared_on_what_is_still_on_its_way()
+    public async Task The_next_change_builds_on_commits_still_in_flight()
     {
         var service = Made.Service("web");
         var task = Made.Task(service, slot: 1, node: null, TaskState.Pending);
@@ -214,7 +214,7 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
     }
 
     [Fact]
-    public async Task Updates_in_a_pipeline_survive_others_that_write_the_same()
+    public async Task Pipelined_updates_survive_concurrent_writes_to_the_same_object()
     {
         await WriteAsync(tx => tx.Put(SampleObjects.Stack("shop", revision: 0)));
 

@@ -10,7 +10,7 @@ public sealed class TaskTableTests
     [Theory]
     [InlineData(1)]
     [InlineData(2)]
-    public void Each_version_keeps_the_tasks_that_it_has(int seed)
+    public void Each_table_version_keeps_its_own_tasks(int seed)
     {
         var random = new Random(seed);
         var samples = new SampleObjects(seed);
@@ -52,7 +52,7 @@ public sealed class TaskTableTests
     }
 
     [Fact]
-    public async Task Numbers_are_given_once_though_several_ask_at_once()
+    public async Task Numbers_are_assigned_once_under_concurrent_requests()
     {
         var ids = IdGenerator.CreateSeeded(1);
         var added = Enumerable.Range(0, 20_000).Select(_ => ids.CreateTaskId().Value).ToList();

@@ -7,7 +7,7 @@ public sealed class WatchCacheTests
     private static readonly ClusterRevision Start = new(1, 10);
 
     [Fact]
-    public void A_watcher_that_falls_behind_the_window_is_told_to_list_again()
+    public void A_watcher_that_falls_behind_the_window_must_relist()
     {
         var window = new WatchCache(Start);
         Assert.Empty(window.GetChangesAfter(Start, Start));
@@ -38,7 +38,7 @@ public sealed class WatchCacheTests
     }
 
     [Fact]
-    public void Nothing_is_shown_before_the_state_shows_it()
+    public void Changes_newer_than_the_current_revision_are_not_returned()
     {
         var window = new WatchCache(Start);
         window.Add(new ChangeSet(Start.Next, [], []));

@@ -111,7 +111,7 @@ public sealed class AttackTests
 
     /// <summary>S03: asks every route for what belongs to a stack in which the caller has no role.</summary>
     [Fact]
-    public async Task A_role_in_one_stack_opens_nothing_of_another_on_any_route()
+    public async Task A_role_in_one_stack_grants_no_access_to_another_stack_on_any_route()
     {
         await using var rig = await DryRunTests.PrepareRigAsync();
         (await rig.SendAsync(HttpMethod.Put, "/v1/users/eve", """{"roles":["admin:other"]}"""))
@@ -154,7 +154,7 @@ public sealed class AttackTests
     [InlineData("TRACE /v1/stacks/shop", 405)]
     [InlineData("NOPE /v1/stacks/shop", 405)]
     [InlineData("POST /v1/stacks/shop", 405)]
-    public async Task A_path_written_otherwise_leads_nowhere_else(string request, int status)
+    public async Task Alternative_path_spellings_do_not_reach_other_routes(string request, int status)
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
@@ -178,7 +178,7 @@ public sealed class AttackTests
     [InlineData("services")]
     [InlineData("tasks")]
     [InlineData("deployments")]
-    public async Task A_stream_tells_a_role_in_one_stack_nothing_of_another(string list)
+    public async Task A_stream_does_not_leak_other_stacks_to_a_stack_scoped_role(string list)
     {
         await using var rig = await ApiRig.StartAsync();
         using var stream = await rig.SendAsync(
@@ -249,7 +249,7 @@ public sealed class AttackTests
 
     /// <summary>S14, S15 and S16: browsers send cookies along with what other sites' pages ask for.</summary>
     [Fact]
-    public async Task A_cookie_changes_something_only_for_our_own_page()
+    public async Task A_cookie_authorizes_changes_only_from_the_same_origin()
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
@@ -287,7 +287,7 @@ public sealed class AttackTests
 
     /// <summary>S18: each request on a connection is authorized independently.</summary>
     [Fact]
-    public async Task After_a_refused_upgrade_the_connection_is_nobodys()
+    public async Task A_connection_is_not_authenticated_after_a_refused_upgrade()
     {
         await using var rig = await ApiRig.StartAsync();
 
@@ -306,7 +306,7 @@ public sealed class AttackTests
     [InlineData("Content-Length: 7\r\nTransfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n\r\n", "400")]
     [InlineData("Content-Length: 2\n\r\n{}", "400")]
     [InlineData("Transfer-Encoding: nope\r\n\r\n{}", "400")]
-    public async Task A_body_without_a_clear_end_is_refused_and_nothing_after_it_is_read(string body, string status)
+    public async Task A_body_with_ambiguous_framing_is_refused_and_nothing_after_it_is_read(string body, string status)
     {
         await using var rig = await ApiRig.StartAsync();
 
@@ -321,7 +321,7 @@ public sealed class AttackTests
     /// S16: a page whose host name was pointed at this server is not trusted, whatever its source address.
     /// </summary>
     [Fact]
-    public async Task A_request_under_another_name_is_not_trusted()
+    public async Task A_request_for_an_unknown_host_name_is_not_trusted()
     {
         await using var rig = await ApiRig.StartAsync();
         var session = await SessionAsync(rig);
@@ -414,7 +414,7 @@ public sealed class AttackTests
 
     /// <summary>S50: every change is recorded with its author.</summary>
     [Fact]
-    public async Task Every_change_leaves_an_event_with_the_name_of_who_made_it()
+    public async Task Every_change_records_an_event_with_its_actor()
     {
         await using var rig = await DryRunTests.PrepareRigAsync();
         List<string> silent = [];
@@ -444,7 +444,7 @@ public sealed class AttackTests
 
     /// <summary>S50: denied requests are recorded too.</summary>
     [Fact]
-    public async Task A_refused_request_leaves_an_event_with_the_name_of_who_sent_it()
+    public async Task A_refused_request_records_an_event_with_its_sender()
     {
         await using var rig = await ApiRig.StartAsync();
         (await rig.SendAsync(HttpMethod.Put, "/v1/users/vera", """{"roles":["viewer"]}"""))

@@ -106,7 +106,7 @@ public sealed class ControlApiDependenciesTests
     }
 
     [Fact]
-    public async Task The_answer_to_a_deploy_tells_what_it_does()
+    public async Task A_deploy_response_lists_its_changes()
     {
         await using var rig = await ApiRig.StartAsync();
 
@@ -121,7 +121,7 @@ public sealed class ControlApiDependenciesTests
     }
 
     [Fact]
-    public async Task The_answer_to_a_deploy_leaves_out_what_it_does_for_those_who_do_not_read_it()
+    public async Task A_deploy_response_omits_its_changes_on_request()
     {
         await using var rig = await ApiRig.StartAsync();
 
@@ -178,7 +178,7 @@ public sealed class ControlApiDependenciesTests
     [InlineData("POST", "/v1/stacks/shop/stop?dryRun=true", false)]
     [InlineData("POST", "/v1/services/web/restart?dryRun=1", false)]
     [InlineData("DELETE", "/v1/services/web?dryRun=true", false)]
-    public async Task A_dry_run_tells_what_would_change_and_changes_nothing(string method, string path, bool hasBody)
+    public async Task A_dry_run_reports_changes_without_applying_them(string method, string path, bool hasBody)
     {
         await using var rig = await ApiRig.StartAsync();
         await DeployShopAsync(rig);
@@ -200,7 +200,7 @@ public sealed class ControlApiDependenciesTests
     }
 
     [Fact]
-    public async Task A_stacks_etag_guards_it_against_what_somebody_else_did()
+    public async Task A_stack_etag_guards_against_concurrent_changes()
     {
         await using var rig = await ApiRig.StartAsync();
         await DeployShopAsync(rig);
@@ -217,7 +217,7 @@ public sealed class ControlApiDependenciesTests
     }
 
     [Fact]
-    public async Task A_stacks_etag_is_another_one_after_any_change()
+    public async Task A_stack_etag_changes_with_every_change()
     {
         await using var rig = await ApiRig.StartAsync();
         await DeployShopAsync(rig);
@@ -237,7 +237,7 @@ public sealed class ControlApiDependenciesTests
     }
 
     [Fact]
-    public async Task A_stack_that_was_made_anew_is_not_the_one_that_was_read()
+    public async Task A_recreated_stack_does_not_match_the_old_etag()
     {
         await using var rig = await ApiRig.StartAsync();
         await DeployShopAsync(rig);
@@ -263,7 +263,7 @@ public sealed class ControlApiDependenciesTests
     [Theory]
     [InlineData("*", HttpStatusCode.PreconditionFailed)]
     [InlineData("\"1\", \"2\"", HttpStatusCode.BadRequest)]
-    public async Task What_If_Match_says_of_a_stack_that_is_not_there_holds(string condition, HttpStatusCode expected)
+    public async Task If_Match_is_enforced_for_a_nonexistent_stack(string condition, HttpStatusCode expected)
     {
         await using var rig = await ApiRig.StartAsync();
 
@@ -274,7 +274,7 @@ public sealed class ControlApiDependenciesTests
     }
 
     [Fact]
-    public async Task A_services_etag_guards_it_against_what_somebody_else_did()
+    public async Task A_service_etag_guards_against_concurrent_changes()
     {
         await using var rig = await ApiRig.StartAsync();
         await DeployShopAsync(rig);
@@ -298,7 +298,7 @@ public sealed class ControlApiDependenciesTests
     }
 
     [Fact]
-    public async Task A_reading_is_never_older_than_the_change_before_it()
+    public async Task A_read_always_reflects_the_preceding_write()
     {
         await using var rig = await ApiRig.StartAsync();
         await DeployShopAsync(rig);
@@ -312,7 +312,7 @@ public sealed class ControlApiDependenciesTests
     }
 
     [Fact]
-    public async Task A_repeated_request_with_its_key_is_done_once()
+    public async Task A_request_repeated_with_the_same_idempotency_key_is_executed_once()
     {
         await using var rig = await ApiRig.StartAsync();
         await DeployShopAsync(rig);
@@ -385,7 +385,7 @@ public sealed class ControlApiDependenciesTests
     [Theory]
     [InlineData("")]
     [InlineData("?dryRun=true")]
-    public async Task A_deploy_says_which_overrides_give_way(string query)
+    public async Task A_deploy_reports_the_overrides_it_drops(string query)
     {
         await using var rig = await ApiRig.StartAsync();
         await DeployShopAsync(rig);

@@ -20,7 +20,7 @@ public sealed class DriftTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Every_plan_and_every_deploy_warns_of_it_and_none_fails_for_it()
+    public async Task Every_plan_and_deploy_warns_about_drift_without_failing()
     {
         await using var rig = await CreateRigAsync(PlainNetwork, PlainVolume);
 
@@ -56,7 +56,7 @@ public sealed class DriftTests
     }
 
     [Fact]
-    public async Task Reads_show_it_until_it_is_made_anew()
+    public async Task Reads_show_drift_until_the_resource_is_recreated()
     {
         await using var rig = await CreateRigAsync(PlainNetwork, PlainVolume);
         (await rig.DeployAsync("shop", Web)).Dispose();
@@ -85,7 +85,7 @@ public sealed class DriftTests
     }
 
     [Fact]
-    public async Task A_range_of_the_file_that_came_too_late_is_told()
+    public async Task A_subnet_configured_after_network_creation_is_reported_as_drift()
     {
         await using var rig = await CreateRigAsync(PlainNetwork, PlainVolume);
 
@@ -105,7 +105,7 @@ public sealed class DriftTests
     }
 
     [Fact]
-    public async Task A_volume_of_somebody_else_is_theirs_to_remove()
+    public async Task The_drift_warning_for_a_foreign_volume_suggests_docker_volume_rm()
     {
         await using var rig = await CreateRigAsync(
             PlainNetwork,

@@ -91,7 +91,7 @@ public sealed partial class DryRunTests
     };
 
     [Fact]
-    public async Task No_change_that_is_only_asked_for_as_a_dry_run_moves_the_store()
+    public async Task A_dry_run_never_changes_the_store()
     {
         await using var rig = await PrepareRigAsync();
 
@@ -134,7 +134,7 @@ public sealed partial class DryRunTests
     }
 
     [Fact]
-    public async Task Every_route_that_changes_something_says_that_it_takes_a_dry_run()
+    public async Task Every_mutating_route_declares_dry_run_support()
     {
         await using var rig = await ApiRig.StartAsync();
 
@@ -164,7 +164,7 @@ public sealed partial class DryRunTests
     }
 
     [Fact]
-    public async Task A_dry_run_of_a_login_is_not_tried()
+    public async Task A_dry_run_of_a_login_does_not_contact_the_registry()
     {
         await using var rig = await ApiRig.StartAsync();
         var tries = 0;

@@ -23,7 +23,7 @@ public sealed class IdempotencyCacheTests
     public IdempotencyCacheTests() => _requests = new IdempotencyCache(_time);
 
     [Fact]
-    public async Task Within_ten_minutes_the_same_answer_comes_again_and_nothing_is_done()
+    public async Task A_repeat_within_ten_minutes_returns_the_cached_response_without_executing()
     {
         var first = await ChangeAsync("k");
         _time.Advance(TenMinutes);
@@ -33,7 +33,7 @@ public sealed class IdempotencyCacheTests
     }
 
     [Fact]
-    public async Task After_ten_minutes_the_key_is_new()
+    public async Task A_key_expires_after_ten_minutes()
     {
         var first = await ChangeAsync("k");
         _time.Advance(TenMinutes + TimeSpan.FromSeconds(1));
@@ -43,7 +43,7 @@ public sealed class IdempotencyCacheTests
     }
 
     [Fact]
-    public async Task After_ten_minutes_the_key_may_stand_for_another_request()
+    public async Task After_ten_minutes_a_key_can_be_reused_for_another_request()
     {
         await ChangeAsync("k", path: "/one");
         _time.Advance(TenMinutes + TimeSpan.FromSeconds(1));
@@ -54,7 +54,7 @@ public sealed class IdempotencyCacheTests
     }
 
     [Fact]
-    public async Task Two_at_once_make_one_change_and_get_one_answer()
+    public async Task Concurrent_duplicates_execute_once_and_share_the_response()
     {
         var gate = new TaskCompletionSource<ApiResponse>();
         var first = _requests.ExecuteOnceAsync(Request("k"), () => CountAsync(gate.Task));
@@ -68,7 +68,7 @@ public sealed class IdempotencyCacheTests
     }
 
     [Fact]
-    public async Task When_the_first_of_two_fails_both_hear_it_and_the_key_may_try_again()
+    public async Task Concurrent_duplicates_share_a_failure_and_the_key_can_be_retried()
     {
         var gate = new TaskCompletionSource<ApiResponse>();
         var first = _requests.ExecuteOnceAsync(Request("k"), () => CountAsync(gate.Task));
@@ -83,7 +83,7 @@ public sealed class IdempotencyCacheTests
     }
 
     [Fact]
-    public async Task A_second_that_leaves_does_not_take_the_first_with_it()
+    public async Task Cancelling_a_duplicate_does_not_cancel_the_original_request()
     {
         var gate = new TaskCompletionSource<ApiResponse>();
         using var stopCts = new CancellationTokenSource();
@@ -98,7 +98,7 @@ public sealed class IdempotencyCacheTests
     }
 
     [Fact]
-    public async Task When_the_client_of_the_first_disconnects_its_retry_makes_the_change()
+    public async Task A_retry_makes_the_change_if_the_original_client_disconnects()
     {
         using var stopCts = new CancellationTokenSource();
         var never = new TaskCompletionSource<ApiResponse>();
@@ -121,7 +121,7 @@ public sealed class IdempotencyCacheTests
     }
 
     [Fact]
-    public async Task Callers_have_keys_of_their_own()
+    public async Task Keys_are_scoped_per_caller()
     {
         await ChangeAsync("k", caller: "ann");
         await ChangeAsync("k", caller: "bob");
@@ -130,7 +130,7 @@ public sealed class IdempotencyCacheTests
     }
 
     [Fact]
-    public async Task Of_very_many_the_oldest_are_forgotten()
+    public async Task The_oldest_keys_are_evicted_at_the_count_limit()
     {
         for (var i = 0; i <= MaxKept + 1; i++)
             await ChangeAsync($"k{i}");
@@ -144,7 +144,7 @@ public sealed class IdempotencyCacheTests
     }
 
     [Fact]
-    public async Task Of_very_large_answers_the_oldest_are_forgotten()
+    public async Task The_oldest_responses_are_evicted_at_the_size_limit()
     {
         foreach (var key in (string[])["a", "b", "c"])
             await ChangeAsync(key, bytes: MaxBytes / 2);
@@ -158,7 +158,7 @@ public sealed class IdempotencyCacheTests
     }
 
     [Fact]
-    public async Task An_answer_that_comes_when_its_key_is_forgotten_takes_no_room_from_others()
+    public async Task A_response_for_an_evicted_key_uses_no_cache_space()
     {
         var gate = new TaskCompletionSource<ApiResponse>();
         var slow = _requests.ExecuteOnceAsync(Request("slow"), () => CountAsync(gate.Task));

@@ -8,7 +8,7 @@ namespace Gantry.Tests.Manager.Transport;
 public sealed class NameTests
 {
     [Fact]
-    public async Task A_task_is_found_by_its_name_whatever_has_a_dot_in_it()
+    public async Task A_task_is_found_by_name_when_any_part_contains_a_dot()
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.Store.UpdateAsync(tx => Rename(tx, "vm1.example.com"), TestContext.Current.CancellationToken);
@@ -48,7 +48,7 @@ public sealed class NameTests
     [InlineData("services: {-web: {image: a}}", "'-web'")]
     [InlineData("services: {web..a: {image: a}}", "'web..a'")]
     [InlineData("services: {web.: {image: a}}", "'web.'")]
-    public async Task Names_that_nobody_could_tell_apart_are_refused(string compose, string named)
+    public async Task Indistinguishable_names_are_refused(string compose, string named)
     {
         await using var rig = await ApiRig.StartAsync();
 
@@ -60,7 +60,7 @@ public sealed class NameTests
     }
 
     [Fact]
-    public async Task Several_things_that_stand_against_a_deploy_are_told_one_by_one()
+    public async Task Multiple_reasons_for_refusing_a_deploy_are_listed_separately()
     {
         await using var rig = await ApiRig.StartAsync();
 

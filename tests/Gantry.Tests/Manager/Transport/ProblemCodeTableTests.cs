@@ -10,7 +10,7 @@ namespace Gantry.Tests.Manager.Transport;
 public sealed partial class ProblemCodeTableTests
 {
     [Fact]
-    public void Every_problem_of_the_source_is_in_the_table_with_its_status_and_the_other_way_round()
+    public void The_table_lists_exactly_the_problem_codes_in_the_source_with_their_statuses()
     {
         var listed = TableRow()
             .Matches(File.ReadAllText(Document()))

@@ -23,7 +23,7 @@ public sealed class ProblemTests
     [InlineData("GET", "/v1/stacks?token=secret", null, 401, "unauthorized")]
     [InlineData("POST", "/v1/nodes/n1/update", """{"availability":"asleep"}""", 422, "refused")]
     [InlineData("GET", "/v1/tasks/zzz/exec", null, 404, "not_found")]
-    public async Task What_goes_wrong_is_said_in_one_form(
+    public async Task All_errors_use_the_same_problem_format(
         string method,
         string path,
         string? body,
@@ -47,7 +47,7 @@ public sealed class ProblemTests
     [InlineData("null")]
     [InlineData("""{"replicas":"three"}""")]
     [InlineData("""{"replicas":99999999999}""")]
-    public async Task A_body_that_is_not_what_the_route_takes_is_a_bad_request_without_a_trace(string body)
+    public async Task An_invalid_body_is_a_bad_request_without_a_stack_trace(string body)
     {
         await using var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("shop", "services: {web: {image: web:1}}")).Dispose();
@@ -84,7 +84,7 @@ public sealed class ProblemTests
     [Theory]
     [InlineData("/v1/login")]
     [InlineData("/v1/link/join")]
-    public async Task Whoever_has_no_credentials_cannot_fill_the_memory(string path)
+    public async Task An_unauthenticated_client_cannot_exhaust_memory(string path)
     {
         await using var rig = await ApiRig.StartAsync();
 
@@ -99,7 +99,7 @@ public sealed class ProblemTests
     }
 
     [Fact]
-    public async Task A_name_that_can_mean_two_things_is_answered_with_both()
+    public async Task An_ambiguous_name_is_answered_with_both_matches()
     {
         await using var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("one", "services: {web: {image: web:1}}")).Dispose();
@@ -151,7 +151,7 @@ public sealed class ProblemTests
     }
 
     [Fact]
-    public async Task A_route_that_does_not_say_who_may_use_it_is_not_served()
+    public async Task A_route_without_an_access_policy_is_not_served()
     {
         await using var app = WebApplication.CreateSlimBuilder().Build();
         app.MapGet("/v1/secret", (RequestDelegate)(_ => Task.CompletedTask));

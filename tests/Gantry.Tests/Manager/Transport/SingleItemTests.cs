@@ -35,7 +35,7 @@ public sealed class SingleItemTests
     [InlineData("/v1/volumes/nosuch", "No volume 'nosuch' found.")]
     [InlineData("/v1/networks/nosuch", "No network 'nosuch' found.")]
     [InlineData("/v1/registries/nosuch", "No login for registry 'nosuch' found.")]
-    public async Task What_is_not_there_is_not_found(string path, string sentence)
+    public async Task A_missing_object_returns_not_found(string path, string sentence)
     {
         await using var rig = await ApiRig.StartAsync();
 
@@ -47,7 +47,7 @@ public sealed class SingleItemTests
     }
 
     [Fact]
-    public async Task A_nodes_etag_guards_it_against_what_somebody_else_decided()
+    public async Task A_node_etag_guards_against_concurrent_changes()
     {
         await using var rig = await ApiRig.StartAsync();
         var etag = await rig.GetETagAsync("/v1/nodes/n1");
@@ -78,7 +78,7 @@ public sealed class SingleItemTests
     }
 
     [Fact]
-    public async Task A_nodes_etag_stays_while_only_its_usage_moves()
+    public async Task A_node_etag_is_unaffected_by_usage_changes()
     {
         await using var rig = await ApiRig.StartAsync();
         var etag = await rig.GetETagAsync("/v1/nodes/n1");
@@ -98,7 +98,7 @@ public sealed class SingleItemTests
     [InlineData("POST", "/v1/services/web/update", """{"image":"web:2"}""")]
     [InlineData("POST", "/v1/services/web/restart", null)]
     [InlineData("DELETE", "/v1/services/web", null)]
-    public async Task A_services_etag_guards_every_change_of_it(string method, string path, string? body)
+    public async Task A_service_etag_guards_every_change_to_the_service(string method, string path, string? body)
     {
         await using var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("shop", "services: {web: {image: web:1, deploy: {replicas: 2}}}")).Dispose();
@@ -130,7 +130,7 @@ public sealed class SingleItemTests
     }
 
     [Fact]
-    public async Task A_stopped_stack_starts_with_the_etag_that_it_has_since()
+    public async Task A_stopped_stack_can_be_started_with_its_current_etag()
     {
         await using var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("shop", "services: {web: {image: web:1, deploy: {replicas: 2}}}")).Dispose();
@@ -152,7 +152,7 @@ public sealed class SingleItemTests
     }
 
     [Fact]
-    public async Task A_registrys_etag_guards_its_login()
+    public async Task A_registry_etag_guards_its_login()
     {
         await using var rig = await ApiRig.StartAsync();
         rig.Worker = _ => new MemoryStream();
@@ -186,7 +186,7 @@ public sealed class SingleItemTests
     [InlineData("POST", "/v1/services/shop_web/restart", "{}")]
     [InlineData("DELETE", "/v1/services/shop_web", null)]
     [InlineData("POST", "/v1/services/shop_web/scale", """{"replicas":2}""")]
-    public async Task A_condition_that_is_not_read_stops_the_change(string method, string path, string? body)
+    public async Task An_unsupported_precondition_header_is_a_bad_request(string method, string path, string? body)
     {
         await using var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("shop", "services: {web: {image: web:1}}")).Dispose();
@@ -198,7 +198,7 @@ public sealed class SingleItemTests
     }
 
     [Fact]
-    public async Task A_login_that_was_forgotten_is_answered_without_its_password()
+    public async Task The_response_to_removing_a_login_omits_the_password()
     {
         await using var rig = await ApiRig.StartAsync();
         rig.Worker = _ => new MemoryStream();

@@ -33,7 +33,7 @@ public sealed class StreamTests
     }
 
     [Fact]
-    public async Task A_worker_that_is_away_is_said_in_place_of_its_lines()
+    public async Task An_unreachable_worker_is_reported_in_place_of_its_log_lines()
     {
         await using var rig = await CreateDeployedRigAsync();
         var first = rig.Store.Current.Tasks.Single(t => t.Slot == 1).Id;
@@ -47,7 +47,7 @@ public sealed class StreamTests
     }
 
     [Fact]
-    public async Task No_task_waits_for_the_answer_of_another()
+    public async Task Logs_of_all_tasks_are_requested_concurrently()
     {
         await using var rig = await CreateDeployedRigAsync();
         var requested = new ConcurrentQueue<Stream>();
@@ -67,7 +67,7 @@ public sealed class StreamTests
     }
 
     [Fact]
-    public async Task Following_goes_on_with_the_tasks_that_come()
+    public async Task Following_logs_picks_up_new_tasks()
     {
         await using var rig = await CreateDeployedRigAsync();
         rig.Worker = request => request.Logs!.Follow ? Lines([($"live of {request.TaskId}", 9)]) : Lines([]);
@@ -138,7 +138,7 @@ public sealed class StreamTests
     }
 
     [Fact]
-    public async Task The_output_of_a_task_whose_container_is_gone_is_gone()
+    public async Task Logs_of_a_removed_container_are_reported_as_gone()
     {
         await using var rig = await CreateDeployedRigAsync();
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":1}""")).Dispose();
@@ -186,7 +186,7 @@ public sealed class StreamTests
     }
 
     [Fact]
-    public async Task Following_a_dead_task_ends_with_what_it_wrote()
+    public async Task Following_a_dead_task_returns_its_output_and_ends()
     {
         await using var rig = await CreateDeployedRigAsync();
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":1}""")).Dispose();
@@ -229,7 +229,7 @@ public sealed class StreamTests
     }
 
     [Fact]
-    public async Task A_commands_streams_and_exit_code_go_through()
+    public async Task Exec_streams_and_the_exit_code_are_forwarded()
     {
         await using var rig = await CreateDeployedRigAsync();
         var (near, far) = DuplexStream.CreatePair();
@@ -259,7 +259,7 @@ public sealed class StreamTests
     }
 
     [Fact]
-    public async Task A_server_that_stops_cuts_logs_commands_and_watches_at_once()
+    public async Task Server_shutdown_closes_log_exec_and_watch_streams_immediately()
     {
         await using var rig = await CreateDeployedRigAsync();
         rig.Worker = _ => DuplexStream.CreatePair().One;

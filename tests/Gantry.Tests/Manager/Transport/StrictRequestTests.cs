@@ -82,7 +82,7 @@ public sealed class StrictRequestTests
     )]
     [InlineData("POST", "/v1/services/web/update", """{"force":"yes"}""", "force|true or false")]
     [InlineData("POST", "/v1/nodes/n1/update", """{"availability":7}""", "availability|a string")]
-    public async Task What_is_not_known_is_refused_by_name_and_nothing_is_done(
+    public async Task Unknown_input_is_refused_by_name_and_nothing_changes(
         string method,
         string path,
         string? body,
@@ -105,7 +105,7 @@ public sealed class StrictRequestTests
     [InlineData(null)]
     [InlineData("{}")]
     [InlineData(" {} \n")]
-    public async Task A_change_that_takes_no_body_takes_an_empty_one(string? body)
+    public async Task A_route_without_a_request_body_accepts_an_empty_one(string? body)
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
@@ -119,7 +119,7 @@ public sealed class StrictRequestTests
     [InlineData("/v1/tasks?stack=nosuch")]
     [InlineData("/v1/services?stack=nosuch")]
     [InlineData("/v1/usage/tasks?stack=nosuch")]
-    public async Task A_list_of_a_stack_that_is_not_there_is_not_found(string path)
+    public async Task Listing_a_nonexistent_stack_returns_not_found(string path)
     {
         await using var rig = await ApiRig.StartAsync();
 
@@ -164,7 +164,7 @@ public sealed class StrictRequestTests
     [InlineData("type=STACK.", "stack.stopping")]
     [InlineData("type=service.created,nothing.at.all&stack=shop", "service.created")]
     [InlineData("type=service.&service=shop_web", "service.created")]
-    public async Task Events_are_filtered_before_they_are_counted(string query, string newest)
+    public async Task Events_are_filtered_before_the_limit_is_applied(string query, string newest)
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();

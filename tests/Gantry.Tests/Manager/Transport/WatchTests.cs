@@ -13,7 +13,7 @@ public sealed class WatchTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_watch_begins_with_the_list_and_goes_on_with_what_changes()
+    public async Task A_watch_sends_the_list_and_then_changes()
     {
         await using var rig = await ApiRig.StartAsync();
         await using var events = await OpenAsync(rig, "/v1/stacks?watch=true");
@@ -79,7 +79,7 @@ public sealed class WatchTests
     }
 
     [Fact]
-    public async Task A_watch_goes_on_after_the_last_event_that_came_without_the_list()
+    public async Task A_watch_resumes_after_the_last_event_without_resending_the_list()
     {
         await using var rig = await ApiRig.StartAsync();
         var seen = rig.Store.Current.Revision.ToString();
@@ -102,7 +102,7 @@ public sealed class WatchTests
     }
 
     [Fact]
-    public async Task Changes_of_one_commit_are_come_back_to_until_the_last_of_them_was_read()
+    public async Task Resuming_within_a_commit_replays_all_its_changes()
     {
         await using var rig = await ApiRig.StartAsync();
         await using var events = await OpenAsync(rig, "/v1/tasks?watch=true");
@@ -134,7 +134,7 @@ public sealed class WatchTests
     }
 
     [Fact]
-    public async Task Events_of_one_commit_are_come_back_to_until_the_last_of_them_was_read()
+    public async Task Resuming_within_a_commit_replays_all_its_events()
     {
         await using var rig = await ApiRig.StartAsync();
         await using var events = await OpenAsync(rig, "/v1/events?watch=true");
@@ -157,7 +157,7 @@ public sealed class WatchTests
     }
 
     [Fact]
-    public async Task What_is_gone_is_said_to_be_removed()
+    public async Task A_deleted_object_is_reported_as_removed()
     {
         await using var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("shop", "services: {web: {image: web:1}}")).Dispose();
@@ -181,7 +181,7 @@ public sealed class WatchTests
     }
 
     [Fact]
-    public async Task A_foreign_revision_is_gone()
+    public async Task A_watch_from_a_foreign_revision_returns_Gone()
     {
         await using var rig = await ApiRig.StartAsync();
 
@@ -197,7 +197,7 @@ public sealed class WatchTests
     }
 
     [Fact]
-    public async Task What_is_no_revision_is_refused_instead_of_beginning_anew()
+    public async Task An_invalid_revision_is_refused_instead_of_restarting_the_watch()
     {
         await using var rig = await ApiRig.StartAsync();
 
@@ -213,7 +213,7 @@ public sealed class WatchTests
     }
 
     [Fact]
-    public async Task A_watched_deployment_takes_no_revision_to_go_on_from()
+    public async Task A_deployment_watch_does_not_accept_a_resume_revision()
     {
         await using var rig = await ApiRig.StartAsync();
         var deployed = await ApiRig.ReadAsync(

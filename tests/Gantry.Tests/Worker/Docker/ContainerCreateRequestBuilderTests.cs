@@ -26,7 +26,7 @@ public sealed class ContainerCreateRequestBuilderTests
     public static TheoryData<string, string, string> Table => [.. ContainerBodyRows.All];
 
     [Fact]
-    public void Every_member_of_the_spec_has_a_row() =>
+    public void Every_spec_member_has_a_test_case() =>
         Assert.Equal(
             Members(typeof(ContainerSpec), "").Order(StringComparer.Ordinal),
             ContainerBodyRows.All.Select(r => r.Member).Distinct().Order(StringComparer.Ordinal)
@@ -34,7 +34,7 @@ public sealed class ContainerCreateRequestBuilderTests
 
     [Theory]
     [MemberData(nameof(Table))]
-    public void A_member_of_the_spec_changes_this_of_the_body(string member, string spec, string body)
+    public void Each_spec_member_changes_the_expected_request_fields(string member, string spec, string body)
     {
         var specified = JsonNode.Parse(spec)!.AsObject();
         Assert.Contains(member, Paths(specified, ""));
@@ -51,7 +51,7 @@ public sealed class ContainerCreateRequestBuilderTests
     }
 
     [Fact]
-    public void A_spec_that_says_nothing_leaves_all_but_restarts_and_the_time_to_stop_to_the_image_and_the_engine()
+    public void A_minimal_spec_leaves_all_but_restart_policy_and_stop_timeout_to_image_and_engine_defaults()
     {
         const string Written = """
             {

@@ -6,7 +6,7 @@ namespace Gantry.Tests.Worker.Docker;
 public sealed class EngineRecordTests
 {
     [Fact]
-    public void The_engine_s_address_is_the_flag_else_the_variable_else_the_default()
+    public void The_engine_address_comes_from_the_flag_then_the_variable_then_the_default()
     {
         Assert.Equal("/a.sock", EngineAddress.From("unix:///a.sock", "unix:///b.sock").SocketPath);
         Assert.Equal("/b.sock", EngineAddress.From(flag: null, "unix:///b.sock").SocketPath);
@@ -17,7 +17,7 @@ public sealed class EngineRecordTests
     [InlineData("tcp://10.0.0.1:2375")]
     [InlineData("/var/run/docker.sock")]
     [InlineData("unix://docker.sock")]
-    public void An_address_that_is_no_unix_socket_is_refused_with_its_source(string text)
+    public void An_address_that_is_not_a_unix_socket_is_refused_with_its_source(string text)
     {
         var e = Assert.Throws<FormatException>(() => EngineAddress.From(flag: null, text));
 
@@ -35,7 +35,7 @@ public sealed class EngineRecordTests
     }
 
     [Fact]
-    public void A_moment_is_written_in_seconds_and_nanoseconds()
+    public void A_timestamp_is_written_in_seconds_and_nanoseconds()
     {
         Assert.Equal("5.000000007", new EngineTimestamp(5_000_000_007).ToString());
         Assert.Equal(
@@ -54,7 +54,7 @@ public sealed class EngineRecordTests
     }
 
     [Fact]
-    public void A_login_travels_as_url_safe_base64_json_and_never_prints_its_password()
+    public void A_login_is_encoded_as_url_safe_base64_json_and_never_prints_its_password()
     {
         var login = new EngineRegistryAuth("registry.test:5000", "anna", "p?>~");
 
@@ -70,7 +70,7 @@ public sealed class EngineRecordTests
     }
 
     [Fact]
-    public async Task Frames_are_cut_by_their_headers()
+    public async Task Frames_are_split_by_their_headers()
     {
         byte[] bytes = [1, 0, 0, 0, 0, 0, 0, 2, .. "ab"u8, 2, 0, 0, 0, 0, 0, 0, 1, .. "c"u8, 1, 0, 0, 0, 0, 0, 0, 0];
 
@@ -93,7 +93,7 @@ public sealed class EngineRecordTests
     [InlineData(new byte[] { 104, 101, 108, 108, 111, 32, 119, 111 }, "is not in Docker's stream format")]
     [InlineData(new byte[] { 1, 0, 0, 0, 255, 255, 255, 255 }, "is not in Docker's stream format")]
     [InlineData(new byte[] { 3, 0, 0, 0, 0, 0, 0, 3, 98, 97, 100 }, "Docker closed the stream: bad")]
-    public async Task Output_that_makes_no_sense_is_an_engine_exception(byte[] bytes, string reason)
+    public async Task Malformed_output_throws_an_engine_exception(byte[] bytes, string reason)
     {
         var e = await Assert.ThrowsAsync<EngineException>(() => ReadAsync(bytes, tty: false));
 

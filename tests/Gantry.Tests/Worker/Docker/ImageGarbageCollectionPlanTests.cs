@@ -18,10 +18,10 @@ public sealed class ImageGarbageCollectionPlanTests
     private static readonly PulledImage Pulled = new("sha256:1", ["team/app:v1", "team/app@sha256:a"], Yesterday);
 
     [Fact]
-    public void What_we_pulled_and_nobody_needed_for_a_day_goes() => Assert.Equal([Image], Plan([Pulled]).ToRemove);
+    public void A_pulled_image_unused_for_a_day_is_removed() => Assert.Equal([Image], Plan([Pulled]).ToRemove);
 
     [Fact]
-    public void What_was_needed_within_a_day_stays_unless_the_disk_is_full()
+    public void An_image_used_within_a_day_is_kept_unless_the_disk_is_full()
     {
         var recent = Pulled with { LastUsed = Yesterday + TimeSpan.FromSeconds(1) };
 
@@ -30,10 +30,11 @@ public sealed class ImageGarbageCollectionPlanTests
     }
 
     [Fact]
-    public void What_we_did_not_pull_stays_whatever_happens() => Assert.Empty(Plan([], isDiskFull: true).ToRemove);
+    public void An_image_that_Gantry_did_not_pull_is_never_removed() =>
+        Assert.Empty(Plan([], isDiskFull: true).ToRemove);
 
     [Fact]
-    public void What_any_container_uses_stays_also_a_stopped_and_a_foreign_one()
+    public void An_image_used_by_any_container_is_kept_even_for_a_stopped_or_foreign_container()
     {
         var foreign = new ContainerSummary
         {
@@ -54,7 +55,7 @@ public sealed class ImageGarbageCollectionPlanTests
     [InlineData("team/app@sha256:a")]
     [InlineData("team/app:v1@sha256:a")]
     [InlineData("sha256:1")]
-    public void What_a_kept_revision_names_stays(string reference)
+    public void An_image_referenced_by_a_retained_revision_is_kept(string reference)
     {
         var plan = Plan([Pulled], keep: [reference], isDiskFull: true);
 
@@ -63,7 +64,7 @@ public sealed class ImageGarbageCollectionPlanTests
     }
 
     [Fact]
-    public void An_image_that_others_have_tagged_is_theirs_now() =>
+    public void An_image_tagged_by_others_is_no_longer_managed() =>
         Assert.Empty(
             Plan([Pulled], images: [Image with { RepoTags = ["team/app:v1", "mine:1"] }], isDiskFull: true).ToRemove
         );
@@ -72,7 +73,7 @@ public sealed class ImageGarbageCollectionPlanTests
     public void Images_that_are_gone_are_forgotten() => Assert.Equal(["sha256:1"], Plan([Pulled], images: []).Gone);
 
     [Fact]
-    public void The_longest_unused_goes_first()
+    public void The_least_recently_used_image_is_removed_first()
     {
         var other = new ImageSummary { Id = "sha256:0", RepoTags = ["other:1"] };
         var older = new PulledImage("sha256:0", ["other:1"], Yesterday - TimeSpan.FromDays(1));
@@ -94,7 +95,7 @@ public sealed class ImageGarbageCollectionPlanTests
         Assert.Equal(familiar, ImageReferenceParser.ToFamiliarName(reference));
 
     [Fact]
-    public void All_names_of_an_image_go_or_the_image_itself_when_it_has_none()
+    public void An_image_is_removed_by_all_its_names_or_by_id_if_it_has_none()
     {
         Assert.Equal(["team/app:v1"], ImageGarbageCollectionPlan.GetNamesToRemove(Image));
         Assert.Equal(

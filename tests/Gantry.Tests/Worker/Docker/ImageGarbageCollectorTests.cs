@@ -23,7 +23,7 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task An_image_goes_a_day_after_the_last_that_needed_it()
+    public async Task An_image_is_removed_a_day_after_its_last_use()
     {
         await RunAndRemoveAsync("sim:v1");
         _imageCollector.SetRetainedImages(["sim:v1"]);
@@ -58,7 +58,7 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Before_the_manager_has_said_what_to_keep_nothing_goes()
+    public async Task No_image_is_removed_before_the_manager_sends_the_keep_list()
     {
         await RunAndRemoveAsync("sim:v1");
         _worker.Time.Advance(TimeSpan.FromDays(3));
@@ -70,7 +70,7 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_image_that_was_here_before_stays_though_a_task_pulled_it_again()
+    public async Task A_preexisting_image_is_kept_even_if_a_task_pulled_it_again()
     {
         _worker.Engine.AddLocalImage("sim:v1");
         await RunAndRemoveAsync("sim:v1", PullPolicy.Always);
@@ -84,7 +84,7 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_full_disk_loses_unused_images_only_until_it_is_not_full_any_more()
+    public async Task Unused_images_are_removed_only_until_the_disk_is_no_longer_full()
     {
         await RunAndRemoveAsync("sim:v1");
         _worker.Time.Advance(TimeSpan.FromMinutes(1));

@@ -18,7 +18,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_range_and_the_gateway_of_an_external_network_are_the_engines()
+    public async Task The_range_and_gateway_of_an_external_network_come_from_the_engine()
     {
         await MakeAsync("ext", "10.55.77.0/24", "10.55.77.9");
         _worker.Node.Networks.Assign([External("ext")]);
@@ -30,7 +30,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_external_network_that_was_made_again_is_learned_again()
+    public async Task A_recreated_external_network_is_inspected_again()
     {
         await MakeAsync("ext", "10.55.77.0/24", "10.55.77.1");
         _worker.Node.Networks.Assign([External("ext")]);
@@ -46,7 +46,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_overlay_network_is_a_bridge_on_the_engine_and_as_the_file_says_for_the_manager()
+    public async Task An_overlay_network_is_created_as_a_bridge_but_reported_as_declared()
     {
         _worker.Node.Networks.Assign([
             new AssignedNetwork(new NetworkSpec("shop_default") { Driver = "overlay" }, "shop", "10.128.0.0/25", []),
@@ -110,7 +110,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_task_on_an_external_network_that_does_not_exist_fails_by_its_name()
+    public async Task A_task_on_a_missing_external_network_fails_with_the_network_name()
     {
         var status = await EndAsync("nowhere");
 
@@ -118,7 +118,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_task_on_an_external_network_without_a_bridge_of_this_node_fails_by_its_name()
+    public async Task A_task_on_an_external_network_without_a_local_bridge_fails_with_the_network_name()
     {
         await MakeAsync("lan", "10.55.77.0/24", "10.55.77.1", driver: "macvlan");
 
@@ -152,7 +152,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_range_that_an_interface_of_the_machine_has_is_refused_until_another_is_given()
+    public async Task A_range_used_by_a_host_interface_is_refused_until_another_is_assigned()
     {
         _worker.Interfaces.Add("10.128.0.0/24");
         var network = new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", []);
@@ -173,7 +173,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_network_whose_range_was_given_up_while_the_engine_made_it_gets_no_containers_but_the_next_range()
+    public async Task A_network_whose_range_was_withdrawn_during_creation_gets_the_next_range_before_use()
     {
         _worker.Interfaces.Add("10.128.0.0/25");
         var network = new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", []);
@@ -198,7 +198,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_address_that_a_file_fixes_for_one_task_is_given_to_no_other()
+    public async Task A_static_address_of_one_task_is_not_assigned_to_another()
     {
         var network = new AssignedNetwork(
             new NetworkSpec("shop_default") { Subnet = "10.74.1.0/29" },
@@ -271,7 +271,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Tasks_that_start_together_have_the_engine_asked_once_for_their_network()
+    public async Task Tasks_that_start_together_share_one_engine_request_for_their_network()
     {
         var requested = 0;
         _worker.Engine.Gate.Duration = _ => TimeSpan.FromMilliseconds(20);
@@ -297,7 +297,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_range_that_the_engine_refuses_is_told_to_the_manager_by_its_network()
+    public async Task A_range_that_the_engine_refuses_is_reported_to_the_manager_with_its_network()
     {
         await MakeAsync("theirs", "10.128.0.0/24", "10.128.0.1");
         var task = OnNetwork("shop_default");
@@ -309,7 +309,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_refused_range_is_tried_again_where_no_other_can_be_had()
+    public async Task A_refused_range_is_retried_if_no_other_is_available()
     {
         _worker.Interfaces.Add("10.128.0.0/24");
         var network = new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", [])
@@ -327,7 +327,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_the_engine_has_is_told_as_it_was_made_and_not_as_it_is_asked_for_since()
+    public async Task Existing_resources_are_reported_as_created_and_not_as_currently_requested()
     {
         var actual = new NetworkSpec("shop_back")
         {
@@ -352,7 +352,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Options_that_an_engine_adds_of_its_own_are_not_told_of_a_network_of_an_earlier_release()
+    public async Task Options_added_by_the_engine_are_not_reported_for_a_network_of_an_earlier_release()
     {
         var labels = new Dictionary<string, string>
         {

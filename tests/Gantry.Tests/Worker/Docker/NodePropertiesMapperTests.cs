@@ -21,7 +21,7 @@ public sealed class NodePropertiesMapperTests
     )!;
 
     [Fact]
-    public void Its_labels_and_generic_resources_are_the_nodes()
+    public void Engine_labels_and_generic_resources_become_node_properties()
     {
         Assert.Equal(
             ["a:b=c", "bare:", "disk:ssd"],
@@ -31,7 +31,7 @@ public sealed class NodePropertiesMapperTests
     }
 
     [Fact]
-    public void An_engine_that_names_nothing_has_nothing()
+    public void An_engine_without_labels_or_resources_yields_none()
     {
         var silent = JsonSerializer.Deserialize(
             """{"Labels":null,"GenericResources":null}""",
@@ -43,7 +43,7 @@ public sealed class NodePropertiesMapperTests
     }
 
     [Fact]
-    public void Gpus_are_the_folders_of_the_driver_and_unknown_where_only_the_runtime_tells_of_them()
+    public void GPUs_are_counted_from_driver_folders_and_unknown_if_only_the_runtime_is_present()
     {
         using var folder = new TempFolder();
         var withRuntime = Info with { Runtimes = new Dictionary<string, EmptyObject> { ["nvidia"] = new() } };
@@ -58,7 +58,7 @@ public sealed class NodePropertiesMapperTests
     }
 
     [Fact]
-    public void Facts_that_were_stored_and_are_told_again_are_the_same_facts()
+    public void Stored_node_properties_equal_the_same_properties_reported_again()
     {
         var properties = ReportedNodeProperties.Unknown with
         {

@@ -18,7 +18,7 @@ public sealed class PullProgressSummaryTests
     }
 
     [Fact]
-    public void What_people_would_read_twice_is_said_once()
+    public void An_unchanged_progress_message_is_not_repeated()
     {
         _summary.Add(Line("a", 1 * MiB, 10 * MiB));
 
@@ -27,7 +27,7 @@ public sealed class PullProgressSummaryTests
     }
 
     [Fact]
-    public void Remarks_and_layers_without_a_size_say_nothing()
+    public void Status_lines_and_layers_without_a_size_produce_no_message()
     {
         Assert.Null(_summary.Add(new PullProgress { Status = "Pulling from library/busybox" }));
         Assert.Null(
@@ -44,7 +44,7 @@ public sealed class PullProgressSummaryTests
     }
 
     [Fact]
-    public void A_layer_that_has_only_a_size_is_not_begun() =>
+    public void A_layer_with_only_a_size_counts_as_not_started() =>
         Assert.Equal("Pulling web:1: 0 of 10 MiB.", _summary.Add(Line("a", null, 10 * MiB)));
 
     private static PullProgress Line(string layer, long? current, long total) =>

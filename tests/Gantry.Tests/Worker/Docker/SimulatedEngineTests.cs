@@ -15,7 +15,7 @@ public sealed class SimulatedEngineTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Containers_end_when_their_time_has_come()
+    public async Task Containers_exit_at_their_scheduled_time()
     {
         var id = await RunAsync("sim:exit-3-after-5s");
 
@@ -31,7 +31,7 @@ public sealed class SimulatedEngineTests
     }
 
     [Fact]
-    public async Task Running_out_of_memory_is_told_by_state_and_event()
+    public async Task Running_out_of_memory_is_reported_by_state_and_event()
     {
         var id = await RunAsync("sim:oom-after-1s");
 
@@ -74,7 +74,7 @@ public sealed class SimulatedEngineTests
     }
 
     [Fact]
-    public async Task A_pull_takes_its_time_and_the_image_is_here_only_then()
+    public async Task An_image_is_available_only_after_its_pull_duration()
     {
         await using var pull = _engine
             .Images.PullAsync("team/sim:pull-10s", platform: null, login: null, Ct)
@@ -107,7 +107,7 @@ public sealed class SimulatedEngineTests
     }
 
     [Fact]
-    public void A_behaviour_that_does_not_exist_is_refused_with_the_ones_that_do()
+    public void An_unknown_behaviour_is_refused_with_the_list_of_valid_ones()
     {
         var e = Assert.Throws<FormatException>(() => SimulatedImage.FromReference("sim:dances-after-5s"));
 
@@ -116,7 +116,7 @@ public sealed class SimulatedEngineTests
     }
 
     [Fact]
-    public async Task An_engine_that_is_down_is_unreachable_and_its_containers_live_on()
+    public async Task A_stopped_engine_is_unreachable_and_its_containers_keep_running()
     {
         var id = await RunAsync("sim:exit-3-after-5s");
         var waiting = _engine.Containers.WaitAsync(id, Ct);
@@ -137,7 +137,7 @@ public sealed class SimulatedEngineTests
     }
 
     [Fact]
-    public async Task A_machine_that_fails_takes_its_containers_with_it()
+    public async Task A_machine_failure_kills_its_containers()
     {
         var id = await RunAsync("sim:runs");
 
@@ -149,7 +149,7 @@ public sealed class SimulatedEngineTests
     }
 
     [Fact]
-    public async Task An_engine_that_hangs_runs_into_the_deadline_and_goes_on_afterwards()
+    public async Task A_hung_engine_times_out_and_resumes_afterwards()
     {
         _engine.Gate.Hang();
         var ping = _engine.PingAsync(Ct);
@@ -166,7 +166,7 @@ public sealed class SimulatedEngineTests
     }
 
     [Fact]
-    public async Task Calls_take_the_time_and_the_faults_that_they_are_given()
+    public async Task Calls_apply_the_configured_latency_and_faults()
     {
         _engine.AddLocalImage("sim:runs");
         _engine.Gate.Duration = call => call.Operation == "create container" ? TimeSpan.FromSeconds(1) : TimeSpan.Zero;

@@ -11,7 +11,7 @@ public sealed class UsageTests : IDisposable
     private readonly string _root = Directory.CreateTempSubdirectory("gantry-usage-").FullName;
 
     [Fact]
-    public void Version_1_is_read_from_a_tree_a_controller()
+    public void Cgroup_v1_is_read_from_one_hierarchy_per_controller()
     {
         Write(
             "proc/self/mountinfo",
@@ -47,7 +47,7 @@ public sealed class UsageTests : IDisposable
     }
 
     [Fact]
-    public void Version_1_without_a_limit_has_none_and_shared_controllers_are_found()
+    public void Cgroup_v1_handles_an_unset_limit_and_shared_controllers()
     {
         Write(
             "proc/self/mountinfo",
@@ -82,7 +82,7 @@ public sealed class UsageTests : IDisposable
     }
 
     [Fact]
-    public void Version_2_is_read_from_the_engine_s_group_even_when_an_init_system_moved_below_it()
+    public void Cgroup_v2_is_read_from_the_engine_group_even_if_init_moved_to_a_child_group()
     {
         Write("proc/self/mountinfo", $"30 23 0:26 / {_root}/cg rw,nosuid shared:4 - cgroup2 cgroup2 rw,nsdelegate\n");
         Write("proc/77/cgroup", $"0::/system.slice/docker-{Id}.scope/init.scope\n");
@@ -107,7 +107,7 @@ public sealed class UsageTests : IDisposable
     }
 
     [Fact]
-    public void A_pid_that_is_gone_or_another_s_by_now_has_no_usage()
+    public void An_exited_or_reused_pid_has_no_usage()
     {
         Write("proc/self/mountinfo", $"30 23 0:26 / {_root}/cg rw - cgroup2 cgroup2 rw\n");
         Write("proc/78/cgroup", "0::/user.slice\n");
@@ -117,7 +117,7 @@ public sealed class UsageTests : IDisposable
     }
 
     [Fact]
-    public void A_host_has_its_cpus_its_memory_and_a_busy_share_between_two_samples()
+    public void Host_usage_includes_CPUs_memory_and_utilization_between_two_samples()
     {
         WriteHost("cpu  100 0 100 700 100 0 0 0 0 0");
         var reader = new HostUsageReader(Path.Combine(_root, "proc"));
@@ -138,7 +138,7 @@ public sealed class UsageTests : IDisposable
     }
 
     [Fact]
-    public void A_host_has_the_traffic_of_its_physical_devices_without_what_began_anew()
+    public void Host_traffic_sums_physical_devices_and_excludes_reset_counters()
     {
         var time = new ManualTime();
         WriteHost("cpu  100 0 100 700 100 0 0 0 0 0");
@@ -200,7 +200,7 @@ public sealed class UsageTests : IDisposable
     }
 
     [Fact]
-    public void Version_1_counts_disk_traffic_in_a_controller_of_its_own()
+    public void Cgroup_v1_counts_disk_traffic_in_a_separate_controller()
     {
         Write(
             "proc/self/mountinfo",
@@ -224,7 +224,7 @@ public sealed class UsageTests : IDisposable
     }
 
     [Fact]
-    public void A_busy_share_stays_between_0_and_1_though_counters_go_backwards()
+    public void CPU_utilization_stays_between_0_and_1_even_if_counters_go_backwards()
     {
         var before = CpuTimes.Parse("cpu  100 0 0 100 50 0 0 0");
 

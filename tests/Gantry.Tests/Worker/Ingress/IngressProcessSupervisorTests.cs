@@ -13,7 +13,7 @@ namespace Gantry.Tests.Worker.Ingress;
 public sealed class IngressProcessSupervisorTests
 {
     [Fact]
-    public async Task A_node_acknowledges_no_routes_that_its_ingress_lacks_unless_that_is_broken()
+    public async Task A_node_acknowledges_routes_only_once_its_ingress_has_them_unless_the_ingress_is_broken()
     {
         var time = new ManualTime();
         using var ingress = new IngressProcessSupervisor(

@@ -15,7 +15,7 @@ public sealed class IngressSecretResolverTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Each_is_fetched_once_until_it_is_another_one_of_the_same_name_and_version()
+    public async Task A_secret_is_fetched_once_unless_it_is_recreated_with_the_same_name_and_version()
     {
         var secrets = new IngressSecretResolver(FetchAsync);
         var config = IngressConfig.None with
@@ -42,7 +42,7 @@ public sealed class IngressSecretResolverTests
     }
 
     [Fact]
-    public async Task What_a_manager_refuses_is_named_and_asked_for_again()
+    public async Task A_secret_that_the_manager_refuses_is_reported_and_requested_again()
     {
         var secrets = new IngressSecretResolver(FetchAsync);
         var config = IngressConfig.None with { Passwords = [new IngressBasicAuthSecret("users", 3)] };

@@ -39,7 +39,7 @@ public sealed class WorkerStateFilesTests : IDisposable
     private string RoutesFile => Path.Combine(_folder, "routes.json");
 
     [Fact]
-    public async Task What_was_known_is_known_again_after_a_restart()
+    public async Task Worker_state_survives_a_restart()
     {
         await RememberAsync(stateFiles =>
         {
@@ -64,7 +64,7 @@ public sealed class WorkerStateFilesTests : IDisposable
     }
 
     [Fact]
-    public async Task Only_the_owner_may_read_it_and_nothing_else_is_left_beside_it()
+    public async Task The_state_file_is_private_to_its_owner_and_leaves_no_temporary_files()
     {
         await RememberAsync(stateFiles => stateFiles.Save(Known));
 
@@ -73,7 +73,7 @@ public sealed class WorkerStateFilesTests : IDisposable
     }
 
     [Fact]
-    public void Without_a_file_nothing_is_known()
+    public void A_missing_file_yields_no_state()
     {
         using var stateFiles = Open();
 
@@ -91,7 +91,7 @@ public sealed class WorkerStateFilesTests : IDisposable
     [InlineData(
         """{"networks":[{"spec":{"name":"n"},"stack":null,"subnet":"ten","services":[]}],"routes":[],"askers":[]}"""
     )]
-    public async Task A_damaged_file_is_ignored_and_written_anew(string text)
+    public async Task A_damaged_file_is_ignored_and_rewritten(string text)
     {
         await File.WriteAllTextAsync(RoutesFile, text, Ct);
         using (var damaged = Open())

@@ -20,7 +20,7 @@ public sealed class Ipv6PortForwarderTests : IDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_client_with_IPv6_talks_to_a_service_with_IPv4_also_after_it_has_closed_its_half()
+    public async Task An_IPv6_client_reaches_an_IPv4_service_even_after_a_half_close()
     {
         await using var forwarder = new Ipv6PortForwarder(NullLogger.Instance);
         forwarder.Listen(new HashSet<int> { _port });

@@ -57,7 +57,7 @@ public sealed class ServiceDiscoveryReconcilerTests : IDisposable
     }
 
     [Fact]
-    public async Task While_the_manager_is_silent_it_rests_between_its_turns()
+    public async Task The_reconciler_idles_between_rounds_while_the_manager_is_silent()
     {
         _discovery.Restore(ServiceDiscoveryState.None);
         await _discovery.StartAsync(Ct);

@@ -12,18 +12,18 @@ public sealed class ProbeHistoryTests
     };
 
     [Fact]
-    public void One_success_makes_it_healthy() =>
+    public void One_success_makes_a_container_healthy() =>
         Assert.Equal(TaskHealth.Healthy, Replay(EverySecond, (0, true)).Health);
 
     [Fact]
-    public void It_becomes_unhealthy_with_the_last_of_so_many_failures_in_a_row()
+    public void A_container_becomes_unhealthy_after_the_configured_consecutive_failures()
     {
         Assert.Equal(TaskHealth.Starting, Replay(EverySecond, (1, false), (2, false)).Health);
         Assert.Equal(TaskHealth.Unhealthy, Replay(EverySecond, (1, false), (2, false), (3, false)).Health);
     }
 
     [Fact]
-    public void A_success_in_between_begins_the_count_anew()
+    public void A_success_resets_the_failure_count()
     {
         var counts = Replay(EverySecond, (1, false), (2, false), (3, true), (4, false), (5, false));
 
@@ -38,7 +38,7 @@ public sealed class ProbeHistoryTests
     }
 
     [Fact]
-    public void Failures_before_the_first_interval_do_not_count_since_it_was_asked_early()
+    public void Failures_of_early_probes_before_the_first_interval_do_not_count()
     {
         var counts = Replay(EverySecond, (0, false), (0.3, false), (0.6, false), (0.9, false));
 
@@ -56,7 +56,7 @@ public sealed class ProbeHistoryTests
     }
 
     [Fact]
-    public void Nobody_being_able_to_ask_says_nothing()
+    public void A_probe_that_could_not_run_does_not_affect_health()
     {
         var before = Replay(EverySecond, (0, true), (1, false));
 
@@ -73,7 +73,7 @@ public sealed class ProbeHistoryTests
     [InlineData(10, 0, 10, 1)]
     [InlineData(10, 60, 30, 1)]
     [InlineData(0.2, 60, 30, 0.2)]
-    public void While_it_starts_it_is_asked_at_least_each_second_and_at_the_end_of_its_grace(
+    public void A_starting_container_is_probed_at_least_every_second_and_when_its_start_period_ends(
         double interval,
         double startPeriod,
         double age,
@@ -90,7 +90,7 @@ public sealed class ProbeHistoryTests
     }
 
     [Fact]
-    public void While_it_starts_only_one_failure_in_each_interval_counts()
+    public void Only_one_failure_per_interval_counts_during_startup()
     {
         var slow = EverySecond with { Interval = TimeSpan.FromSeconds(10) };
         var failures = Enumerable.Range(0, 31).Select(age => ((double)age, false)).ToArray();
@@ -102,7 +102,7 @@ public sealed class ProbeHistoryTests
     }
 
     [Fact]
-    public void Once_it_is_healthy_it_is_asked_at_its_interval() =>
+    public void A_healthy_container_is_probed_at_its_interval() =>
         Assert.Equal(
             TimeSpan.FromSeconds(10),
             Replay(new HealthProbe(HealthProbeType.Tcp, 80), (0, true))
@@ -110,7 +110,7 @@ public sealed class ProbeHistoryTests
         );
 
     [Fact]
-    public void Of_several_probes_the_worst_counts()
+    public void The_worst_result_of_several_probes_wins()
     {
         var (healthy, starting) = (Replay(EverySecond, (0, true)), Replay(EverySecond, (1, false)));
         var unhealthy = Replay(EverySecond, (1, false), (2, false), (3, false));

@@ -48,7 +48,7 @@ public sealed class ProbeRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task Of_a_failing_answer_at_most_four_kilobytes_are_read()
+    public async Task At_most_four_kilobytes_of_a_failing_response_are_read()
     {
         // A body that never ends: reading all of it would never return.
         var serving = ServeAsync("HTTP/1.1 500 Oops\r\nConnection: close\r\n\r\n" + new string('x', 100_000));
@@ -61,7 +61,7 @@ public sealed class ProbeRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task Silence_longer_than_the_timeout_is_a_failure()
+    public async Task A_probe_fails_on_timeout()
     {
         var asking = ProbeAsync(new HealthProbe(HealthProbeType.Http, Port) { Timeout = TimeSpan.FromSeconds(2) });
         using var client = await _listener.AcceptTcpClientAsync(Ct);
@@ -72,7 +72,7 @@ public sealed class ProbeRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_tcp_probe_passes_when_somebody_listens()
+    public async Task A_tcp_probe_passes_when_the_port_is_listening()
     {
         Assert.True((await ProbeAsync(new HealthProbe(HealthProbeType.Tcp, Port))).HasPassed);
         var port = Port;
@@ -85,7 +85,7 @@ public sealed class ProbeRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task Without_an_address_it_is_not_ready()
+    public async Task A_container_without_an_address_is_not_ready()
     {
         var result = await _probeRunner.RunAsync(
             new HealthProbe(HealthProbeType.Http, Port),
@@ -99,11 +99,11 @@ public sealed class ProbeRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_path_that_makes_no_address_is_a_failure_and_no_crash() =>
+    public async Task A_path_that_forms_an_invalid_URL_fails_the_probe_without_a_crash() =>
         Assert.False((await ProbeAsync(new HealthProbe(HealthProbeType.Http, Port, "@x:y/"))).HasPassed);
 
     [Fact]
-    public async Task A_command_passes_with_exit_code_0_and_tells_its_output_otherwise()
+    public async Task A_command_passes_with_exit_code_0_and_otherwise_reports_its_output()
     {
         Assert.True((await ProbeAsync(new HealthProbe(HealthProbeType.Command, Command: ["true"]))).HasPassed);
 
@@ -113,7 +113,7 @@ public sealed class ProbeRunnerTests : IDisposable
     }
 
     [Fact]
-    public async Task An_engine_that_is_away_says_nothing_about_the_container()
+    public async Task An_unreachable_engine_makes_a_probe_inconclusive()
     {
         var container = await ContainerAsync();
         _engine.GoDown(withContainers: false);

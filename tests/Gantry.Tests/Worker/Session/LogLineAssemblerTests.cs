@@ -20,7 +20,7 @@ public sealed class LogLineAssemblerTests
     }
 
     [Fact]
-    public void A_time_is_cut_never_rounded_so_that_it_is_not_after_its_line()
+    public void A_timestamp_is_truncated_and_never_rounded_up()
     {
         var (timestamp, _) = Assert.Single(new LogLineAssembler(tty: false).Add(Bytes($"{Time} hello\n")));
 
@@ -31,7 +31,7 @@ public sealed class LogLineAssemblerTests
     }
 
     [Fact]
-    public void Pieces_of_a_wordline_are_one_line_even_when_cut_within_a_character()
+    public void Fragments_are_joined_into_one_line_even_when_split_within_a_character()
     {
         var lines = new LogLineAssembler(tty: false);
         var word = Bytes("aü");
@@ -43,7 +43,7 @@ public sealed class LogLineAssemblerTests
     }
 
     [Fact]
-    public void A_last_line_without_an_end_is_told_in_the_end()
+    public void An_unterminated_last_line_is_emitted_when_the_stream_ends()
     {
         var lines = new LogLineAssembler(tty: false);
         Assert.Empty(lines.Add(Bytes($"{Time} last")));
@@ -54,7 +54,7 @@ public sealed class LogLineAssemblerTests
 
     /// <summary>S41.</summary>
     [Fact]
-    public void A_line_is_cut_after_a_mebibyte_and_says_so_and_the_next_one_is_whole()
+    public void A_line_over_a_mebibyte_is_marked_truncated_and_the_next_line_is_intact()
     {
         var lines = new LogLineAssembler(tty: false);
         for (var piece = 0; piece < 128; piece++)
@@ -71,21 +71,21 @@ public sealed class LogLineAssemblerTests
 
     /// <summary>S41.</summary>
     [Fact]
-    public void Bytes_that_are_no_text_are_replaced() =>
+    public void Invalid_UTF8_bytes_are_replaced() =>
         Assert.Equal(
             "a\uFFFDb",
             Assert.Single(new LogLineAssembler(tty: false).Add([.. Bytes($"{Time} a"), 0xFF, .. Bytes("b\n")])).Text
         );
 
     [Fact]
-    public void An_empty_line_is_a_line()
+    public void An_empty_line_is_preserved()
     {
         Assert.Equal("", Assert.Single(new LogLineAssembler(tty: false).Add(Bytes($"{Time} \n"))).Text);
         Assert.Equal("", Assert.Single(new LogLineAssembler(tty: true).Add(Bytes($"{Time} \r\n"))).Text);
     }
 
     [Fact]
-    public void A_terminal_s_output_comes_in_any_pieces()
+    public void Terminal_output_may_be_split_at_any_point()
     {
         var lines = new LogLineAssembler(tty: true);
         var whole = Bytes($"{Time} one\r\n{Time} two ü\r\n{Time} three");
@@ -98,7 +98,7 @@ public sealed class LogLineAssemblerTests
 
     /// <summary>moby#37681.</summary>
     [Fact]
-    public void A_terminal_s_long_line_has_no_times_between_its_pieces()
+    public void A_long_terminal_line_has_no_timestamps_between_its_fragments()
     {
         var piece = new string('=', 16 * 1024);
         const string Written = "2029-01-01T00:00:00.000000000Z ";

@@ -21,7 +21,7 @@ public sealed class ManagerDisconnectMonitorTests : IAsyncDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_task_that_is_to_stop_without_a_manager_stops_when_it_is_due_and_the_others_stay()
+    public async Task Only_tasks_with_a_disconnect_timeout_stop_when_it_expires()
     {
         var (soon, late, never) = (Task(stopAfterSeconds: 10), Task(stopAfterSeconds: 600), _worker.NewTask());
         await RunAsync(soon, late, never);
@@ -36,7 +36,7 @@ public sealed class ManagerDisconnectMonitorTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_manager_that_is_heard_every_half_minute_is_not_missed_in_between()
+    public async Task Manager_contact_every_half_minute_does_not_count_as_a_disconnect()
     {
         var task = Task(stopAfterSeconds: 20);
         _contact.HeartbeatEvery = TimeSpan.FromSeconds(30);

@@ -34,7 +34,7 @@ public sealed class TaskUsageSamplerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Counters_that_begin_anew_give_no_rate()
+    public async Task Reset_counters_yield_no_rate()
     {
         var runner = await RunAsync();
         using var sampler = Sampler(runner);
@@ -50,7 +50,7 @@ public sealed class TaskUsageSamplerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_running_task_has_the_cpu_share_of_the_last_intervals_and_the_memory_of_now()
+    public async Task A_running_task_reports_recent_average_CPU_and_current_memory()
     {
         var runner = await RunAsync();
         using var sampler = Sampler(runner);
@@ -80,7 +80,7 @@ public sealed class TaskUsageSamplerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Before_a_second_sample_the_share_is_that_of_its_whole_life()
+    public async Task Before_a_second_sample_CPU_usage_is_the_lifetime_average()
     {
         var runner = await RunAsync();
         using var sampler = Sampler(runner);
@@ -93,7 +93,7 @@ public sealed class TaskUsageSamplerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_stream_has_a_line_a_running_task_and_none_for_what_has_ended()
+    public async Task The_stream_has_one_line_per_running_task_and_none_for_ended_tasks()
     {
         var (runner, gone) = (await RunAsync(), await RunAsync());
         using var sampler = Sampler(runner, gone);

@@ -124,7 +124,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_manager_that_is_away_is_dialled_every_second_until_it_is_back()
+    public async Task An_unreachable_manager_is_retried_every_second_until_it_is_back()
     {
         _link.Problem = "Nobody listens.";
         await _session.StartAsync(Ct);
@@ -138,7 +138,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_line_that_breaks_is_made_again_and_tasks_do_not_notice()
+    public async Task A_broken_connection_is_reestablished_without_affecting_tasks()
     {
         await StartAsync();
         var task = _worker.NewTask();
@@ -170,7 +170,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_line_that_breaks_is_made_again_though_a_call_of_the_old_one_hangs()
+    public async Task A_broken_connection_is_reestablished_even_if_a_call_on_the_old_one_hangs()
     {
         var isStoring = false;
         _link.Storing = _ =>
@@ -191,7 +191,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_happens_while_a_report_is_being_stored_is_in_the_next()
+    public async Task Changes_made_while_a_report_is_being_stored_go_in_the_next_report()
     {
         var task = _worker.NewTask("sim:exit-3-after-5s");
         var storing = new TaskCompletionSource();
@@ -214,7 +214,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Words_of_an_earlier_leader_are_not_followed()
+    public async Task Messages_from_an_earlier_leader_are_ignored()
     {
         _link.Term = 7;
         await StartAsync();
@@ -244,7 +244,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Heartbeats_come_as_often_as_the_manager_says_from_the_next_one_on()
+    public async Task A_new_heartbeat_interval_applies_from_the_next_heartbeat()
     {
         await StartAsync();
         await _worker.AdvanceUntilAsync(() => _link.Heartbeats == 1);
@@ -261,7 +261,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task How_busy_the_node_is_is_told_every_ten_seconds()
+    public async Task Node_usage_is_reported_every_ten_seconds()
     {
         await StartAsync();
         await _worker.AdvanceUntilAsync(() => _link.Node is not null);
@@ -275,7 +275,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_has_changed_of_the_node_is_told_at_the_next_look()
+    public async Task Node_property_changes_are_reported_at_the_next_poll()
     {
         await StartAsync();
         await _worker.AdvanceUntilAsync(() => _link.Node is not null);
@@ -312,7 +312,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_engine_that_answers_no_more_is_told_at_once()
+    public async Task An_unresponsive_engine_is_reported_immediately()
     {
         await StartAsync();
         await _watch.StartAsync(Ct);
@@ -326,7 +326,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Names_follow_what_the_manager_says()
+    public async Task DNS_names_follow_updates_from_the_manager()
     {
         await StartAsync();
         _link.Send(
@@ -339,7 +339,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Names_on_an_external_network_follow_the_range_that_the_engine_says()
+    public async Task DNS_names_on_an_external_network_use_the_range_reported_by_the_engine()
     {
         var created = new NetworkIpamConfig { Config = [new IpamAddressPool("10.55.77.0/24")] };
         await _worker.Engine.Networks.CreateAsync(new CreateNetworkRequest("ext") { Addressing = created }, Ct);
@@ -366,7 +366,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_answers_on_a_network_stays_as_it_is_where_nothing_is_said_of_it()
+    public async Task Endpoints_of_a_network_are_kept_when_an_update_omits_them()
     {
         await StartAsync();
         var back = new AssignedNetwork(

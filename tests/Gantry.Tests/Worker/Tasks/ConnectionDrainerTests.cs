@@ -10,7 +10,7 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
     private readonly WorkerNode _worker = new() { Connections = 1 };
 
     [Fact]
-    public async Task It_stops_once_its_connections_have_ended()
+    public async Task A_draining_task_stops_once_its_connections_have_closed()
     {
         var (runner, task) = await RunAsync();
         runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown, DrainFor = TimeSpan.FromMinutes(1) });
@@ -22,7 +22,7 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task It_stops_after_the_bound_although_a_client_keeps_its_connection()
+    public async Task A_draining_task_stops_at_the_timeout_despite_an_open_connection()
     {
         var (runner, task) = await RunAsync();
         var since = _worker.Time.GetUtcNow();
@@ -34,7 +34,7 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task It_stops_at_once_when_its_stack_is_removed_meanwhile()
+    public async Task A_draining_task_stops_immediately_when_its_stack_is_removed()
     {
         var (runner, task) = await RunAsync();
         runner.SetDesired(task with { Desired = DesiredTaskState.Shutdown, DrainFor = TimeSpan.FromHours(1) });
@@ -46,7 +46,7 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task It_stays_while_published_ports_lead_to_it()
+    public async Task A_draining_task_keeps_running_while_published_ports_route_to_it()
     {
         _worker.Connections = 0;
         var (runner, task) = await RunAsync();
@@ -61,7 +61,7 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task It_stays_while_other_nodes_lead_clients_to_it()
+    public async Task A_draining_task_keeps_running_while_other_nodes_route_to_it()
     {
         _worker.Connections = 0;
         var (runner, task) = await RunAsync();
@@ -83,7 +83,7 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
     [Theory]
     [InlineData(5, 35)]
     [InlineData(0, 0)]
-    public async Task It_stops_although_another_node_never_follows(int drain, int after)
+    public async Task A_draining_task_stops_even_if_another_node_never_updates_its_routes(int drain, int after)
     {
         var (runner, task) = await RunAsync();
         var since = _worker.Time.GetUtcNow();
@@ -102,7 +102,7 @@ public sealed class ConnectionDrainerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task It_stays_while_the_first_packet_of_a_client_is_on_its_way()
+    public async Task A_draining_task_keeps_running_while_the_first_packet_of_a_client_is_in_flight()
     {
         _worker.Connections = 0;
         _worker.IsSomebodyConnecting = true;

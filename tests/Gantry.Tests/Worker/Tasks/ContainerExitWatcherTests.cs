@@ -8,7 +8,7 @@ public sealed class ContainerExitWatcherTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Each_process_is_reported_once_it_has_ended_and_no_other()
+    public async Task Only_processes_that_have_exited_are_reported()
     {
         using var exits = new ContainerExitWatcher();
         using var one = Process.Start("sleep", "1000");

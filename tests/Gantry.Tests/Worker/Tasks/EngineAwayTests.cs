@@ -22,7 +22,7 @@ public sealed class EngineAwayTests : IAsyncDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Only_a_container_whose_process_has_gone_gives_up_its_address_until_the_engine_says_how_it_is()
+    public async Task While_the_engine_is_down_only_containers_whose_process_exited_lose_their_address()
     {
         _worker.Node.Networks.Assign([
             new AssignedNetwork(new NetworkSpec("shop_default"), "shop", "10.128.0.0/25", []),
@@ -77,7 +77,7 @@ public sealed class EngineAwayTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_engine_that_answers_pings_but_lets_two_lists_of_networks_time_out_is_away_until_it_answers_one()
+    public async Task After_two_network_list_timeouts_the_engine_is_down_despite_pings_until_a_list_succeeds()
     {
         var (isStuck, timeouts) = (true, 0);
         _worker.Engine.Gate.Fault = call =>

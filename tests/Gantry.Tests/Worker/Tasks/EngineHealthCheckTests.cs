@@ -74,7 +74,7 @@ public sealed class EngineHealthCheckTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_new_worker_does_not_call_a_task_starting_that_the_previous_one_found_healthy()
+    public async Task A_restarted_worker_does_not_report_a_healthy_task_as_starting()
     {
         var task = CreateTask(healthyAfter: TimeSpan.FromDays(1));
         var body = ContainerCreateRequestBuilder.Build(task, WorkerNode.Cluster, Image, []);

@@ -21,7 +21,7 @@ public sealed class EngineVersionTests : IAsyncDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_task_with_what_the_engine_would_ignore_fails_and_names_it()
+    public async Task A_task_with_a_setting_the_engine_would_ignore_fails_and_names_the_setting()
     {
         var task = _worker.NewTask(
             spec: new ContainerSpec("sim:runs") { Annotations = new Dictionary<string, string> { ["a"] = "b" } }
@@ -38,7 +38,7 @@ public sealed class EngineVersionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_task_runs_without_the_interval_of_its_start_that_the_engine_does_not_know()
+    public async Task A_task_runs_without_its_start_interval_if_the_engine_does_not_support_it()
     {
         var task = _worker.NewTask(
             spec: new ContainerSpec("sim:runs")
@@ -60,7 +60,7 @@ public sealed class EngineVersionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_engine_that_comes_back_is_asked_anew_what_it_is()
+    public async Task The_engine_version_is_queried_again_after_a_reconnect()
     {
         var statusCollector = new NodeStatusCollector(
             _worker.Node,
@@ -95,7 +95,7 @@ public sealed class EngineVersionTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Of_an_engine_that_was_never_heard_nothing_is_told()
+    public async Task Nothing_is_reported_about_an_engine_that_has_never_responded()
     {
         var statusCollector = new NodeStatusCollector(
             _worker.Node,

@@ -30,5 +30,5 @@ public sealed class InboundConnectionCounterTests
         Assert.Equal(expected, InboundConnectionCounter.CountInTable([Heading, Listening, line]));
 
     [Fact]
-    public void A_process_that_has_ended_has_none() => Assert.Equal(0, InboundConnectionCounter.Count(int.MaxValue));
+    public void An_exited_process_has_no_connections() => Assert.Equal(0, InboundConnectionCounter.Count(int.MaxValue));
 }

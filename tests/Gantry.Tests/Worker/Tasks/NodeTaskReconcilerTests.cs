@@ -19,7 +19,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Assigned_tasks_run_and_those_that_are_gone_leave_nothing()
+    public async Task Assigned_tasks_run_and_unassigned_tasks_are_cleaned_up()
     {
         var (one, two) = (_worker.NewTask(), _worker.NewTask());
         await StartAsync(Full(one, two));
@@ -33,7 +33,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_full_set_ends_what_it_does_not_name()
+    public async Task A_full_assignment_set_stops_tasks_that_it_omits()
     {
         var (one, two) = (_worker.NewTask(), _worker.NewTask());
         await StartAsync(Full(one, two));
@@ -78,7 +78,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Secrets_of_a_task_that_ended_while_the_worker_was_away_are_removed()
+    public async Task Secrets_of_a_task_that_ended_while_the_worker_was_offline_are_removed()
     {
         var (gone, known) = (_worker.NewTask(), _worker.NewTask());
         Directory.CreateDirectory(_worker.GetFiles(gone));
@@ -89,7 +89,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_container_of_a_task_that_nobody_knows_is_removed_only_after_a_full_set()
+    public async Task An_orphaned_container_is_removed_only_after_a_full_assignment_set()
     {
         var (orphan, known) = (_worker.NewTask(), _worker.NewTask());
         await MakeAsync(orphan);
@@ -107,7 +107,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     [InlineData(30, "stops-after-25s", 25, 0)]
     [InlineData(2, "stops-after-25s", 2, 137)]
     [InlineData(null, "stops-after-25s", 10, 137)]
-    public async Task A_container_that_nobody_knows_gets_the_grace_that_it_was_made_with(
+    public async Task An_orphaned_container_gets_the_grace_period_it_was_created_with(
         int? graceSeconds,
         string image,
         int seconds,
@@ -160,7 +160,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Secrets_of_tasks_that_ended_while_the_worker_was_away_are_removed()
+    public async Task Secrets_of_tasks_that_ended_while_the_worker_was_offline_are_removed()
     {
         _worker.Secrets[(SecretKind.Secret, "key", 1)] = [7];
         var spec = new ContainerSpec("sim:runs")
@@ -182,7 +182,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task After_a_restart_what_runs_is_adopted_and_nothing_is_made()
+    public async Task After_a_restart_running_containers_are_adopted_and_none_is_created()
     {
         var task = _worker.NewTask();
         var id = await MakeAsync(task);
@@ -202,7 +202,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Nothing_is_made_before_the_engine_could_be_asked_what_it_has()
+    public async Task Nothing_is_created_before_the_existing_containers_have_been_listed()
     {
         var task = _worker.NewTask();
         var id = await MakeAsync(task);
@@ -218,7 +218,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_lost_event_is_found_by_comparing()
+    public async Task A_resync_detects_a_missed_event()
     {
         var task = _worker.NewTask("sim:exit-3-after-5s");
         await StartAsync(Full(task));
@@ -228,7 +228,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_network_goes_with_its_last_container_and_not_ten_seconds_later()
+    public async Task A_network_is_removed_with_its_last_container_and_not_ten_seconds_later()
     {
         var task = Assert.Single(await RunOnFrontAsync(count: 1));
         Assert.Contains(Front.Spec.Name, await GetNetworksAsync());
@@ -241,7 +241,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_engine_is_asked_for_a_network_once_its_last_container_has_gone_and_not_before()
+    public async Task Network_removal_is_requested_only_after_its_last_container_is_gone()
     {
         var tasks = await RunOnFrontAsync(count: 8);
         var requested = 0;
@@ -261,7 +261,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_network_that_the_engine_keeps_is_asked_for_again_by_the_next_comparison()
+    public async Task A_failed_network_removal_is_retried_at_the_next_resync()
     {
         var task = Assert.Single(await RunOnFrontAsync(count: 1));
         var requested = 0;
@@ -282,7 +282,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_network_that_is_assigned_again_is_made_again()
+    public async Task A_network_that_is_assigned_again_is_recreated()
     {
         await RunOnFrontAsync(count: 1);
         _worker.Node.Networks.Assign([]);
@@ -298,7 +298,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Who_is_on_two_networks_is_told_as_soon_as_it_runs()
+    public async Task A_container_on_two_networks_is_registered_as_a_DNS_client_as_soon_as_it_runs()
     {
         var task = _worker.NewTask(spec: On(Front, Back));
         _worker.Node.Networks.Assign([Front, Back]);
@@ -312,7 +312,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_container_with_DNS_servers_of_its_own_is_known_by_its_one_address()
+    public async Task A_container_with_custom_DNS_servers_is_registered_by_its_single_address()
     {
         var task = _worker.NewTask(
             spec: On(Front) with
@@ -332,7 +332,7 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_container_that_must_pass_a_check_is_known_with_its_service()
+    public async Task A_container_with_a_health_check_is_registered_with_its_service()
     {
         var task = _worker.NewTask(spec: On(Front) with { Probes = [new HealthProbe(HealthProbeType.Tcp, 1)] });
         _worker.Node.Networks.Assign([Front]);

@@ -33,7 +33,7 @@ public sealed class ProbedTaskTests : IAsyncDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_running_task_is_starting_until_its_probe_passes_and_healthy_at_once_then()
+    public async Task A_running_task_is_starting_until_its_probe_passes_and_then_immediately_healthy()
     {
         var task = CreateProbedTask();
         _worker.Run(task);
@@ -48,7 +48,7 @@ public sealed class ProbedTaskTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_task_whose_probe_fails_again_and_again_is_unhealthy_with_the_last_output()
+    public async Task A_task_whose_probe_fails_repeatedly_is_unhealthy_with_the_last_output()
     {
         _isWell = true;
         var task = CreateProbedTask();
@@ -62,7 +62,7 @@ public sealed class ProbedTaskTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Nothing_is_asked_any_more_once_the_task_is_to_stop()
+    public async Task Probing_ends_once_the_task_is_asked_to_stop()
     {
         _isWell = true;
         var task = CreateProbedTask();
@@ -78,7 +78,7 @@ public sealed class ProbedTaskTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task After_a_restart_of_the_worker_a_healthy_task_is_never_said_to_be_starting()
+    public async Task After_a_worker_restart_a_healthy_task_is_never_reported_as_starting()
     {
         var (task, container) = await RanBeforeAsync();
 
@@ -95,7 +95,7 @@ public sealed class ProbedTaskTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task After_a_restart_of_the_worker_a_task_that_has_become_unhealthy_is_told()
+    public async Task After_a_restart_of_the_worker_a_task_that_has_become_unhealthy_is_reported()
     {
         var (task, container) = await RanBeforeAsync();
 

@@ -26,7 +26,7 @@ public sealed class SecretOrConfigTemplateTests
     [InlineData("{{.Task.Slot | printf \"%s}}\"}}.", "[Unsupported ].")]
     [InlineData("{{env \"a\\n\"}}{{env X}}{{}}{{.}}", "[Unsupported ][Unsupported ][Unsupported ][Unsupported ]")]
     [InlineData("a{{env \"X\"", "a[Unclosed ]")]
-    public async Task Placeholders_are_found_as_go_finds_them(string value, string expected)
+    public async Task Placeholders_are_parsed_as_in_Go_templates(string value, string expected)
     {
         var expanded = await SecretOrConfigTemplate
             .Parse(Encoding.UTF8.GetBytes(value))
@@ -36,7 +36,7 @@ public sealed class SecretOrConfigTemplateTests
     }
 
     [Fact]
-    public async Task Bytes_that_are_no_text_stay_as_they_are()
+    public async Task Binary_content_is_left_unchanged()
     {
         byte[] value = [0, 255, .. "{{env \"ü\"}}"u8, 128, 10];
 
@@ -47,7 +47,7 @@ public sealed class SecretOrConfigTemplateTests
     }
 
     [Fact]
-    public void A_placeholder_knows_its_line()
+    public void A_placeholder_records_its_line_number()
     {
         var placeholders = SecretOrConfigTemplate.Parse("{{.Task.ID}}\n\n x {{range\n.X}}"u8).Placeholders;
 

@@ -14,7 +14,7 @@ public sealed class TaskPlaceholderExpanderTests : IAsyncDisposable
     [Theory]
     [InlineData(2)]
     [InlineData(0)]
-    public async Task A_container_has_the_names_of_its_own_task(int slot)
+    public async Task Container_placeholders_expand_to_the_names_of_its_own_task(int slot)
     {
         var task = _worker.NewTask(
             spec: new ContainerSpec("sim:runs")
@@ -84,7 +84,7 @@ public sealed class TaskPlaceholderExpanderTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_template_that_nobody_can_fill_in_fails_the_task_by_name()
+    public async Task A_template_that_cannot_be_expanded_fails_the_task_and_is_named()
     {
         var task = _worker.NewTask(
             spec: new ContainerSpec("sim:runs")

@@ -14,7 +14,7 @@ public sealed class TaskPullTests : IAsyncDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task How_far_a_pull_is_stands_in_the_tasks_message()
+    public async Task Pull_progress_appears_in_the_task_message()
     {
         var task = _worker.NewTask("sim:pull-8s");
         _worker.Run(task);
@@ -40,7 +40,7 @@ public sealed class TaskPullTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_pull_of_which_nothing_is_heard_is_told_with_its_begin_to_all_who_wait_for_it()
+    public async Task A_pull_without_progress_is_reported_with_its_start_time_to_all_waiting_tasks()
     {
         var startedAt = _worker.Time.GetUtcNow();
         var (first, second) = (_worker.NewTask("sim:pull-20s"), _worker.NewTask("sim:pull-20s"));
@@ -66,7 +66,7 @@ public sealed class TaskPullTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_image_that_is_never_to_be_pulled_and_is_missing_fails_its_task_without_asking_a_registry()
+    public async Task With_pull_policy_never_a_missing_image_fails_the_task_without_contacting_a_registry()
     {
         var requested = new System.Collections.Concurrent.ConcurrentBag<string>();
         _worker.Engine.Gate.Fault = call =>
@@ -86,7 +86,7 @@ public sealed class TaskPullTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_image_that_is_never_to_be_pulled_and_is_here_is_used()
+    public async Task With_pull_policy_never_a_local_image_is_used()
     {
         _worker.Engine.AddLocalImage("sim:runs");
         var task = _worker.NewTask(spec: new ContainerSpec("sim:runs") { PullPolicy = PullPolicy.Never });
@@ -97,7 +97,7 @@ public sealed class TaskPullTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_pinned_image_whose_name_means_a_newer_one_by_now_is_found_by_its_digest()
+    public async Task A_pinned_image_is_found_by_digest_after_its_tag_has_moved()
     {
         _worker.Engine.AddLocalImage("sim:runs");
         var id = (await _worker.Engine.Images.InspectAsync("sim:runs", Ct)).Id;
@@ -113,11 +113,7 @@ public sealed class TaskPullTests : IAsyncDisposable
     [InlineData("sim:runs", 55, 1)]
     [InlineData("sim:runs", 65, 2)]
     [InlineData("sim:runs@sha256:0000000000000000000000000000000000000000000000000000000000000001", 65, 0)]
-    public async Task An_image_is_pulled_again_when_that_was_longer_ago_than_its_file_says(
-        string image,
-        int seconds,
-        int pulls
-    )
+    public async Task An_image_is_pulled_again_after_its_refresh_interval(string image, int seconds, int pulls)
     {
         var pulled = 0;
         _worker.Engine.Gate.Fault = call =>
@@ -158,7 +154,7 @@ public sealed class TaskPullTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_stop_during_a_slow_pull_ends_the_pull_and_makes_nothing()
+    public async Task A_stop_during_a_slow_pull_cancels_the_pull_and_creates_nothing()
     {
         var task = _worker.NewTask("sim:pull-10m");
         var runner = _worker.Run(task);
@@ -175,7 +171,7 @@ public sealed class TaskPullTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Two_tasks_of_an_image_share_one_pull_and_the_one_that_leaves_does_not_end_it()
+    public async Task Two_tasks_share_one_pull_and_stopping_one_does_not_cancel_it()
     {
         var pulls = 0;
         _worker.Engine.Gate.Fault = call =>

@@ -15,7 +15,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Of_many_the_first_starts_before_the_last_is_made()
+    public async Task The_first_of_many_containers_starts_before_the_last_is_created()
     {
         ConcurrentQueue<string> calls = [];
         _worker.Engine.Gate.Duration = call =>
@@ -51,10 +51,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     [Theory]
     [InlineData(true, 0)]
     [InlineData(false, 15)]
-    public async Task The_container_of_one_command_starts_when_its_client_is_attached_or_does_not_come(
-        bool comes,
-        int after
-    )
+    public async Task A_one_off_container_starts_when_its_client_attaches_or_the_wait_times_out(bool comes, int after)
     {
         var task = _worker.NewTask() with { AwaitsClient = true };
         var since = _worker.Time.GetUtcNow();
@@ -137,7 +134,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_wanted_task_is_pulled_created_started_and_told_to_run_with_its_addresses()
+    public async Task An_assigned_task_is_pulled_created_started_and_reported_running_with_its_addresses()
     {
         var task = OnNetwork("shop_default");
         _worker.Run(task);
@@ -153,7 +150,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_healthy_task_that_is_told_to_stop_ends_healthy()
+    public async Task A_healthy_task_that_is_asked_to_stop_ends_healthy()
     {
         var task = _worker.NewTask("sim:healthy-after-1s");
         var runner = _worker.Run(task);
@@ -168,7 +165,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_the_engine_leaves_out_of_a_container_is_told_with_the_task()
+    public async Task Settings_that_the_engine_ignores_are_reported_with_the_task()
     {
         var task = _worker.NewTask(
             spec: new ContainerSpec("sim:runs") { BlockIo = new BlockIoTuning { Weight = 300 } }
@@ -182,7 +179,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_task_that_should_be_ready_waits_created_and_starts_when_it_may()
+    public async Task A_task_with_desired_state_ready_is_created_and_waits_to_be_started()
     {
         var task = _worker.NewTask(desired: DesiredTaskState.Ready);
         var runner = _worker.Run(task);
@@ -195,7 +192,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_container_whose_creation_was_carried_out_and_its_answer_lost_is_adopted()
+    public async Task A_container_is_adopted_if_its_create_response_was_lost()
     {
         var task = _worker.NewTask();
         _worker.Engine.AddLocalImage("sim:runs");
@@ -209,7 +206,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_foreign_container_of_the_same_name_is_left_alone_and_is_the_reason()
+    public async Task A_foreign_container_with_the_same_name_is_untouched_and_reported_as_the_cause()
     {
         var task = _worker.NewTask();
         _worker.Engine.AddLocalImage("sim:runs");
@@ -228,7 +225,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_engine_that_cannot_be_reached_is_waited_for_and_said_so()
+    public async Task A_task_waits_for_an_unreachable_engine_and_reports_why()
     {
         var task = _worker.NewTask();
         _worker.Engine.GoDown(withContainers: false);
@@ -243,7 +240,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_engine_that_hangs_is_waited_for_and_gets_one_container()
+    public async Task A_task_waits_for_a_hung_engine_and_creates_only_one_container()
     {
         var task = _worker.NewTask();
         _worker.Engine.AddLocalImage("sim:runs");
@@ -276,7 +273,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_container_that_vanishes_fails_its_task_and_is_not_made_again()
+    public async Task A_container_that_vanishes_fails_its_task_and_is_not_recreated()
     {
         var task = _worker.NewTask();
         var runner = _worker.Run(task);
@@ -295,7 +292,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     [InlineData("sim:exit-0-after-5s", TaskState.Complete, 0)]
     [InlineData("sim:exit-3-after-5s", TaskState.Failed, 3)]
     [InlineData("sim:oom-after-5s", TaskState.Failed, 137)]
-    public async Task How_a_process_ended_is_told(string image, TaskState state, int exitCode)
+    public async Task The_exit_status_of_a_process_is_reported(string image, TaskState state, int exitCode)
     {
         var task = _worker.NewTask(image);
         var runner = _worker.Run(task);
@@ -310,7 +307,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_start_that_the_engine_refuses_fails_the_task_with_its_words()
+    public async Task A_refused_start_fails_the_task_with_the_engine_message()
     {
         var task = _worker.NewTask("sim:fails-to-start");
         _worker.Run(task);
@@ -322,7 +319,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_adopted_task_says_nothing_before_its_container_was_looked_at()
+    public async Task An_adopted_task_reports_nothing_until_its_container_is_inspected()
     {
         var task = _worker.NewTask(observed: TaskState.Running);
         _worker.Engine.GoDown(withContainers: false);
@@ -334,7 +331,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Removal_takes_the_container_away_and_ends_the_runner()
+    public async Task Removal_deletes_the_container_and_ends_the_runner()
     {
         var task = _worker.NewTask();
         var runner = _worker.Run(task);
@@ -348,7 +345,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task After_a_restart_an_ended_task_is_told_again_only_when_its_container_is_gone()
+    public async Task After_a_restart_an_ended_task_is_reported_again_only_when_its_container_is_gone()
     {
         var task = _worker.NewTask(desired: DesiredTaskState.Shutdown, observed: TaskState.Failed);
         _worker.Engine.AddLocalImage("sim:exit-3");
@@ -364,7 +361,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_worker_that_stops_stops_no_container()
+    public async Task Stopping_the_worker_leaves_containers_running()
     {
         var task = _worker.NewTask();
         _worker.Run(task);

@@ -11,7 +11,7 @@ public sealed class TaskStatusOutboxTests
     private readonly IdGenerator _ids = IdGenerator.CreateSeeded(3);
 
     [Fact]
-    public void Only_the_newest_of_a_task_is_told_in_the_order_in_which_they_were_said()
+    public void Only_the_newest_status_of_each_task_is_sent_in_queue_order()
     {
         var (one, two) = (_ids.CreateTaskId(), _ids.CreateTaskId());
         Put(one, "a");
@@ -22,7 +22,7 @@ public sealed class TaskStatusOutboxTests
     }
 
     [Fact]
-    public void What_was_not_acknowledged_is_told_again()
+    public void An_unacknowledged_status_is_resent()
     {
         Put(_ids.CreateTaskId(), "a");
 
@@ -33,7 +33,7 @@ public sealed class TaskStatusOutboxTests
     }
 
     [Fact]
-    public void What_is_said_while_a_report_is_on_its_way_outlives_its_acknowledgement()
+    public void A_status_queued_during_a_report_survives_the_acknowledgement_of_that_report()
     {
         var task = _ids.CreateTaskId();
         Put(task, "running");
@@ -46,7 +46,7 @@ public sealed class TaskStatusOutboxTests
     }
 
     [Fact]
-    public void An_old_acknowledgement_takes_nothing_newer()
+    public void An_old_acknowledgement_does_not_remove_a_newer_status()
     {
         var (one, two) = (_ids.CreateTaskId(), _ids.CreateTaskId());
         Put(one, "a");
@@ -60,7 +60,7 @@ public sealed class TaskStatusOutboxTests
     }
 
     [Fact]
-    public void Only_what_is_urgent_wakes_and_once_taken_it_wakes_no_more()
+    public void Only_an_urgent_status_wakes_the_sender_and_only_until_it_is_taken()
     {
         Put(_ids.CreateTaskId(), "progress");
         Assert.False(_outbox.WaitForUrgentReportAsync().IsCompleted);
@@ -73,7 +73,7 @@ public sealed class TaskStatusOutboxTests
     }
 
     [Fact]
-    public void What_waits_goes_on_waiting_until_it_is_acknowledged()
+    public void A_status_stays_pending_until_it_is_acknowledged()
     {
         Assert.False(_outbox.WaitForReportAsync().IsCompleted);
         Put(_ids.CreateTaskId(), "progress");

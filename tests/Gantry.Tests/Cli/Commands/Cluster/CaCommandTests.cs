@@ -12,7 +12,7 @@ public sealed class CaCommandTests
     private static readonly CaItem Over = new("bbbb", Until, null);
 
     [Fact]
-    public async Task Rotating_waits_and_says_who_is_missing_until_every_node_has_followed()
+    public async Task Rotate_lists_pending_nodes_until_every_node_has_the_new_CA()
     {
         await using var server = new ScriptedServer();
         server
@@ -32,7 +32,7 @@ public sealed class CaCommandTests
     }
 
     [Fact]
-    public async Task At_its_deadline_it_names_who_is_missing_and_how_to_end_it()
+    public async Task On_timeout_rotate_lists_pending_nodes_and_explains_how_to_finish()
     {
         await using var server = new ScriptedServer();
         server
@@ -57,7 +57,7 @@ public sealed class CaCommandTests
     [InlineData("ca rotate --detach", "", "gantry ca inspect")]
     [InlineData("ca rotate --dry-run", "?dryRun=true", "bbbb.*n2")]
     [InlineData("ca rotate --finish --dry-run", "?dryRun=true", "n2")]
-    public async Task Without_waiting_it_asks_once(string line, string query, string values)
+    public async Task Rotate_without_waiting_sends_one_request(string line, string query, string values)
     {
         await using var server = new ScriptedServer();
         server.Json($"{Rotate}{query}", Under(0, "n2"), ApiJsonContext.Default.CaItem);
@@ -73,7 +73,7 @@ public sealed class CaCommandTests
     }
 
     [Fact]
-    public async Task Inspecting_shows_the_CA_and_who_has_not_followed()
+    public async Task Inspect_shows_the_CA_and_the_pending_nodes()
     {
         await using var server = new ScriptedServer();
         server.Json("GET /v1/ca", Under(1, "n2"), ApiJsonContext.Default.CaItem);

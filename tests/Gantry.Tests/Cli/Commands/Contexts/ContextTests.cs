@@ -62,7 +62,7 @@ public sealed class ContextTests
     }
 
     [Fact]
-    public void The_file_is_its_owners_alone_and_reads_as_it_was_written()
+    public void The_context_file_is_private_to_its_owner_and_survives_a_round_trip()
     {
         using var home = new TempFolder();
         var file = new CliContextFile(Path.Combine(home.Path, "a", "config.yaml"));
@@ -83,7 +83,7 @@ public sealed class ContextTests
     }
 
     [Fact]
-    public void A_cluster_takes_its_own_place_and_no_other_clusters()
+    public void A_cluster_overwrites_its_own_context_but_never_that_of_another_cluster()
     {
         var ours = new CliContextFileEntry("host", ["https://a:1"], "first", "ours");
         var theirs = new CliContextFileEntry("host", ["https://b:1"], "theirs", "theirs");

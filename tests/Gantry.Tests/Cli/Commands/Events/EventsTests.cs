@@ -6,7 +6,7 @@ namespace Gantry.Tests.Cli.Commands.Events;
 public sealed class EventsTests
 {
     [Fact]
-    public async Task Types_are_filtered_by_the_server_before_it_counts()
+    public async Task The_server_filters_by_type_before_applying_the_limit()
     {
         await using var server = new ScriptedServer();
         server.Json(
@@ -31,7 +31,7 @@ public sealed class EventsTests
     }
 
     [Fact]
-    public async Task Other_filters_come_before_the_count_too()
+    public async Task Other_filters_also_apply_before_the_limit()
     {
         await using var server = new ScriptedServer();
         var all = List(
@@ -56,7 +56,7 @@ public sealed class EventsTests
     }
 
     [Fact]
-    public async Task Verify_tells_in_one_sentence_that_all_is_well()
+    public async Task Verify_reports_success_in_one_sentence()
     {
         await using var server = new ScriptedServer();
         server.Json(

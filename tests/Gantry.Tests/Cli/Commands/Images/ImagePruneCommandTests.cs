@@ -7,7 +7,7 @@ public sealed class ImagePruneCommandTests
     [Theory]
     [InlineData("--dry-run", "Would remove web:1 (2KiB) from n1.\n")]
     [InlineData("--yes", "Removed web:2 (2KiB) from n1.\n")]
-    public async Task It_prints_each_image_and_warns_of_nodes_that_did_not_respond(string option, string expected)
+    public async Task Prune_prints_each_image_and_warns_of_nodes_that_did_not_respond(string option, string expected)
     {
         await using var server = new ScriptedServer();
         server

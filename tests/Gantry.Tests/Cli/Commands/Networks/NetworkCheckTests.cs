@@ -11,7 +11,7 @@ public sealed class NetworkCheckTests
     [InlineData(true, false, 1)]
     [InlineData(true, true, 1)]
     [InlineData(false, true, 12)]
-    public async Task It_succeeds_only_if_every_node_was_checked_and_nothing_is_wrong(
+    public async Task The_check_succeeds_only_if_every_node_was_checked_without_problems(
         bool isWrong,
         bool isNodeMissing,
         int exitCode

@@ -29,7 +29,7 @@ public sealed class DrainTests
     );
 
     [Fact]
-    public async Task It_says_what_each_task_waits_for_until_the_node_is_empty()
+    public async Task Drain_shows_what_each_task_waits_for_until_the_node_is_empty()
     {
         await using var server = Server(
             [Data],
@@ -57,7 +57,7 @@ public sealed class DrainTests
     }
 
     [Fact]
-    public async Task Quietly_it_prints_the_id_alone()
+    public async Task A_quiet_drain_prints_only_the_id()
     {
         await using var server = Server([], List(1, Web), Change(2, Web.Id, null));
 
@@ -69,7 +69,7 @@ public sealed class DrainTests
     [Theory]
     [InlineData(false, 5)]
     [InlineData(true, 6)]
-    public async Task At_its_deadline_it_says_what_is_left_and_why(bool hasNoPlace, int code)
+    public async Task On_timeout_drain_lists_the_remaining_tasks_with_reasons(bool hasNoPlace, int code)
     {
         await using var server = CreateServer();
         server

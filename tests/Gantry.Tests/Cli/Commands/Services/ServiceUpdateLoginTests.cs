@@ -33,7 +33,10 @@ public sealed class ServiceUpdateLoginTests
         "--image r.example/web:2 --with-registry-auth",
         "warning: Docker has no login for r.example on this machine, so no login was sent. Log in with docker login r.example, or for the whole cluster with gantry registry login r.example.\n"
     )]
-    public async Task Without_one_nothing_is_sent_and_who_asked_for_it_is_told(string options, string error)
+    public async Task Without_a_login_none_is_sent_and_a_user_who_asked_to_send_one_is_warned(
+        string options,
+        string error
+    )
     {
         await using var server = await ServerAsync("other.example");
 

@@ -85,7 +85,7 @@ public sealed class ConfigTests : IDisposable
     }
 
     [Fact]
-    public async Task A_hash_changes_with_its_service_alone()
+    public async Task A_hash_changes_only_when_its_service_changes()
     {
         var before = (await RunAsync("--hash *")).Out.Split('\n');
         _project.Write("parts/.env", "DB_TAG=18\n");
@@ -105,7 +105,7 @@ public sealed class ConfigTests : IDisposable
     [InlineData("--no-consistency", "error: --no-consistency is not supported: ")]
     [InlineData("--variables", "error: --variables is not supported: ")]
     [InlineData("-o none/out.yaml", "error: Cannot write none/out.yaml: ")]
-    public async Task Refuses_by_name(string line, string error)
+    public async Task Invalid_input_is_refused_by_name(string line, string error)
     {
         var result = await RunAsync(line);
 

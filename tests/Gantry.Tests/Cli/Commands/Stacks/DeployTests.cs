@@ -39,7 +39,7 @@ public sealed class DeployTests
     [Theory]
     [InlineData(DeploymentState.Succeeded, 0)]
     [InlineData(DeploymentState.Failed, 4)]
-    public async Task What_engines_left_out_is_a_warning_at_the_end(DeploymentState end, int exitCode)
+    public async Task Settings_that_engines_ignored_are_shown_as_warnings_at_the_end(DeploymentState end, int exitCode)
     {
         const string LeftOut = "Service 'web': warning from the engine of n1: Weight discarded.";
         await using var server = await ServerAsync(Canned.Change(PlannedChangeType.Create));
@@ -57,7 +57,7 @@ public sealed class DeployTests
     }
 
     [Fact]
-    public async Task A_terminal_sees_one_block_that_is_drawn_anew()
+    public async Task Progress_is_redrawn_in_place_on_a_terminal()
     {
         await using var server = await ServerAsync(Canned.Change(PlannedChangeType.Create));
         server.Events(
@@ -76,7 +76,7 @@ public sealed class DeployTests
     }
 
     [Fact]
-    public async Task Goes_on_after_the_last_event_when_the_connection_breaks()
+    public async Task Resumes_after_the_last_event_when_the_connection_breaks()
     {
         await using var server = await ServerAsync(Canned.Change(PlannedChangeType.Create));
         var run = new CliRun(server) { Clock = new EagerTime(TimeSpan.FromSeconds(2)) };
@@ -92,7 +92,7 @@ public sealed class DeployTests
     }
 
     [Fact]
-    public async Task A_failed_deployment_ends_with_4_and_its_reason()
+    public async Task A_failed_deployment_exits_with_4_and_its_reason()
     {
         await using var server = await ServerAsync(Canned.Change(PlannedChangeType.Create));
         server.Events(
@@ -127,7 +127,7 @@ public sealed class DeployTests
     [InlineData("running", TaskState.Running, 5)]
     [InlineData("pending", TaskState.Pending, 5, TaskStatusMessages.NoNodeYet)]
     [InlineData("pending", TaskState.Pending, 6)]
-    public async Task Waiting_too_long_ends_with_5_or_with_6_when_a_task_fits_nowhere(
+    public async Task A_timeout_exits_with_5_or_with_6_if_a_task_is_unschedulable(
         string word,
         TaskState state,
         int code,
@@ -150,7 +150,7 @@ public sealed class DeployTests
     }
 
     [Fact]
-    public async Task Ctrl_C_leaves_the_deployment_going_and_says_how_to_follow_it()
+    public async Task Ctrl_C_leaves_the_deployment_running_and_prints_how_to_follow_it()
     {
         await using var server = await ServerAsync(Canned.Change(PlannedChangeType.Create));
         server.On(Watch, OneEventAndSilence);
@@ -186,7 +186,11 @@ public sealed class DeployTests
     [InlineData("y\n", 0, true)]
     [InlineData("n\n", 1, false)]
     [InlineData("", 1, false)]
-    public async Task On_a_terminal_a_deploy_that_replaces_asks(string typed, int code, bool isSent)
+    public async Task A_deploy_that_replaces_tasks_asks_for_confirmation_on_a_terminal(
+        string typed,
+        int code,
+        bool isSent
+    )
     {
         await using var server = await ServerAsync(Canned.Change(PlannedChangeType.Replace));
         server.Events(Watch, Canned.ChangeEvent(Canned.Progress(DeploymentState.Succeeded, 3), 1));
@@ -197,7 +201,7 @@ public sealed class DeployTests
     }
 
     [Fact]
-    public async Task What_was_looked_at_is_what_is_deployed()
+    public async Task A_deploy_is_conditional_on_the_state_that_was_planned()
     {
         await using var server = await ServerAsync(Canned.Change(PlannedChangeType.Create));
 
@@ -222,7 +226,7 @@ public sealed class DeployTests
     [Theory]
     [InlineData("--detach -q", "dddddddddddddddd\n")]
     [InlineData("--detach", "Deployment dddddddd of shop started. Follow it with: gantry deployment watch dddddddd\n")]
-    public async Task Detached_it_prints_how_to_follow(string options, string expected)
+    public async Task A_detached_deploy_prints_how_to_follow_it(string options, string expected)
     {
         await using var server = await ServerAsync(Canned.Change(PlannedChangeType.Create));
 

@@ -9,7 +9,7 @@ public sealed class ValidateTests : IDisposable
     public void Dispose() => _project.Dispose();
 
     [Fact]
-    public async Task All_problems_of_all_files_are_told_at_once()
+    public async Task All_problems_of_all_files_are_reported_at_once()
     {
         _project.Write(
             "compose.yaml",
@@ -47,7 +47,7 @@ public sealed class ValidateTests : IDisposable
     }
 
     [Fact]
-    public async Task Strict_makes_errors_of_warnings()
+    public async Task Strict_turns_warnings_into_errors()
     {
         _project.Write("compose.yaml", "name: shop\nversion: '3'\nservices: {web: {image: x}}\n");
 
@@ -61,7 +61,7 @@ public sealed class ValidateTests : IDisposable
     }
 
     [Fact]
-    public async Task What_a_deploy_will_refuse_is_told_before()
+    public async Task Validate_reports_problems_that_would_fail_a_deploy()
     {
         _project.Write(
             "compose.yaml",
@@ -87,7 +87,7 @@ public sealed class ValidateTests : IDisposable
     }
 
     [Fact]
-    public async Task Strict_lets_pass_what_is_done_otherwise_than_a_reader_may_think()
+    public async Task Strict_does_not_fail_on_notes()
     {
         _project.Write("compose.yaml", "name: shop\nservices: {web: {image: x, container_name: front}}\n");
 
@@ -139,7 +139,7 @@ public sealed class ValidateTests : IDisposable
         "",
         "error yaml_syntax 1:5 'a: b: c' Quote the value if it contains ': ', or check the indentation."
     )]
-    public async Task Json_says_it_to_programs(
+    public async Task Results_are_available_as_JSON(
         string text,
         string option,
         int code,
@@ -179,7 +179,7 @@ public sealed class ValidateTests : IDisposable
     [Theory]
     [InlineData("-o", "table", "-o table: must be text or json.")]
     [InlineData("-q", "-ojson", "cannot be used with --output")]
-    public async Task Refuses_other_forms(string first, string second, string message)
+    public async Task Unsupported_output_formats_are_refused(string first, string second, string message)
     {
         _project.Write("compose.yaml", "services: {web: {image: x}}");
 

@@ -11,7 +11,7 @@ public sealed class ExecTests
     private const string Call = "GET /v1/tasks/shop_web.1/exec";
 
     [Fact]
-    public async Task An_upgrade_that_answers_another_key_is_refused()
+    public async Task A_WebSocket_upgrade_with_the_wrong_accept_key_is_refused()
     {
         await using var server = new ScriptedServer();
         server.Raw(
@@ -65,7 +65,7 @@ public sealed class ExecTests
     [InlineData("-T", true)]
     [InlineData("-T", false)]
     [InlineData("--user=root", false)]
-    public async Task Input_is_passed_on_to_its_end_if_asked_for_or_redirected(string option, bool isTerminal)
+    public async Task Input_is_forwarded_until_EOF_if_requested_or_redirected(string option, bool isTerminal)
     {
         await using var server = new ScriptedServer();
         server.On(Call, (request, stream, ct) => ExecPeer.ServeAsync(
@@ -105,7 +105,7 @@ public sealed class ExecTests
     }
 
     [Fact]
-    public async Task Of_a_service_a_task_that_serves_is_picked()
+    public async Task Exec_on_a_service_picks_a_serving_task()
     {
         await using var server = new ScriptedServer();
         server
@@ -139,7 +139,7 @@ public sealed class ExecTests
         false,
         "error: The server closed the connection without an exit code.\nhint: The command may still be running in the container. To check, run ps there with another 'gantry exec'.\n"
     )]
-    public async Task Without_an_exit_code_it_ends_with_125(bool saysWhy, string error)
+    public async Task Exec_exits_with_125_if_no_exit_code_is_received(bool saysWhy, string error)
     {
         await using var server = new ScriptedServer();
         server.On(Call, (request, stream, ct) => ExecPeer.ServeAsync(
@@ -166,7 +166,7 @@ public sealed class ExecTests
     [Theory]
     [InlineData(126, "-u")]
     [InlineData(127, "ls /bin")]
-    public async Task A_command_that_could_not_be_started_is_told_with_what_to_look_at(int code, string hint)
+    public async Task A_command_that_cannot_start_is_reported_with_a_hint(int code, string hint)
     {
         await using var server = new ScriptedServer();
         server.On(Call, (request, stream, ct) =>
@@ -190,11 +190,7 @@ public sealed class ExecTests
     [InlineData("shop_web.1", 422, "refused")]
     [InlineData("shop_web.1", 503, "worker_unreachable")]
     [InlineData("web", 422, "refused")]
-    public async Task Where_nothing_can_be_run_the_exit_code_is_none_that_a_command_would_have(
-        string subject,
-        int status,
-        string code
-    )
+    public async Task Exec_uses_a_reserved_exit_code_when_no_command_can_be_run(string subject, int status, string code)
     {
         await using var server = new ScriptedServer();
         server
@@ -213,7 +209,7 @@ public sealed class ExecTests
     }
 
     [Fact]
-    public async Task A_terminal_is_needed_for_one()
+    public async Task The_tty_flag_requires_a_terminal_on_standard_input()
     {
         var result = await new CliRun().RunAsync("exec", "-it", "shop_web.1", "sh");
 

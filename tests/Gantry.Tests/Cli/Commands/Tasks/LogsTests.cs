@@ -7,7 +7,7 @@ namespace Gantry.Tests.Cli.Commands.Tasks;
 public sealed class LogsTests
 {
     [Fact]
-    public async Task Lines_of_a_stack_are_merged_by_time_and_go_where_they_were_written()
+    public async Task Stack_logs_are_merged_by_time_and_keep_their_output_stream()
     {
         await using var server = new ScriptedServer();
         server
@@ -71,7 +71,7 @@ public sealed class LogsTests
     }
 
     [Fact]
-    public async Task Logs_that_were_collected_say_since_when()
+    public async Task Garbage_collected_logs_are_reported_with_their_removal_time()
     {
         await using var server = new ScriptedServer();
         server.Problem(
@@ -111,7 +111,7 @@ public sealed class LogsTests
     [Theory]
     [InlineData("")]
     [InlineData(" --follow")]
-    public async Task A_service_that_cannot_be_read_hides_no_other(string follow)
+    public async Task An_unreadable_service_does_not_hide_the_logs_of_others(string follow)
     {
         await using var server = new ScriptedServer();
         var query = follow.Length > 0 ? "?follow=true" : "";
@@ -133,7 +133,7 @@ public sealed class LogsTests
     }
 
     [Fact]
-    public async Task Output_of_which_nothing_is_there_is_an_error()
+    public async Task The_command_fails_if_no_logs_are_available()
     {
         await using var server = new ScriptedServer();
         server.Raw("GET /v1/tasks/shop_web.1/logs", Lines(Line("shop_web.1", 2, "node-2 is away.", "gantry")));

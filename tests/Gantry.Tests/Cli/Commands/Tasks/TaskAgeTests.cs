@@ -6,7 +6,7 @@ namespace Gantry.Tests.Cli.Commands.Tasks;
 public sealed class TaskAgeTests
 {
     [Fact]
-    public async Task A_running_task_is_as_old_as_its_container_also_when_a_new_worker_has_just_reported_it()
+    public async Task Task_age_is_the_container_age_even_after_a_worker_restart()
     {
         await using var server = new ScriptedServer();
         var run = new CliRun(server);

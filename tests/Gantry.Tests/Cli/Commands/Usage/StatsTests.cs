@@ -71,7 +71,7 @@ public sealed class StatsTests
     }
 
     [Fact]
-    public async Task It_goes_on_until_it_is_interrupted()
+    public async Task Stats_runs_until_interrupted()
     {
         using var interrupt = CancellationTokenSource.CreateLinkedTokenSource(TestContext.Current.CancellationToken);
         var requested = 0;
@@ -111,7 +111,7 @@ public sealed class StatsTests
     [InlineData(0.1, "▁█▅ ", 0.0, 0.1, 0.06, null)]
     [InlineData(1, "▁▂", 0.01, 0.1)]
     [InlineData(1, "")]
-    public void A_chart_is_as_high_as_its_highest_value_but_keeps_noise_flat(
+    public void A_chart_scales_to_its_maximum_but_keeps_noise_flat(
         double least,
         string expected,
         params double?[] values

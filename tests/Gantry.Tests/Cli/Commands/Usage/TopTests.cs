@@ -27,7 +27,7 @@ public sealed class TopTests
     }
 
     [Fact]
-    public async Task Json_has_them_too()
+    public async Task JSON_output_includes_unresponsive_nodes()
     {
         await using var server = CreateServer([Known], Away);
 
@@ -43,7 +43,7 @@ public sealed class TopTests
     }
 
     [Fact]
-    public async Task Usage_of_which_nothing_is_there_is_an_error()
+    public async Task Top_fails_if_no_usage_is_available()
     {
         await using var server = CreateServer([], Away);
 
@@ -51,7 +51,7 @@ public sealed class TopTests
     }
 
     [Fact]
-    public async Task Where_nothing_is_missing_nothing_is_said_of_it()
+    public async Task No_missing_nodes_are_reported_when_all_respond()
     {
         await using var server = CreateServer([Known]);
 

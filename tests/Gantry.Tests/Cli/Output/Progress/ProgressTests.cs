@@ -8,7 +8,7 @@ namespace Gantry.Tests.Cli.Output.Progress;
 public sealed class ProgressTests
 {
     [Fact]
-    public async Task As_json_each_change_is_one_text_and_nothing_else_is_printed()
+    public async Task JSON_progress_prints_one_document_per_change_and_nothing_else()
     {
         await using var server = WithDeployment();
 
@@ -41,7 +41,7 @@ public sealed class ProgressTests
         "plain",
         "2030-01-01T00:00:00Z shop_web 1/3 in progress: waits for health\n2030-01-01T00:00:00Z shop_web 3/3 done\n2030-01-01T00:00:00Z shop deployed in 4.2s\n"
     )]
-    public async Task The_other_forms_print_the_same_on_a_terminal_as_in_a_pipe(string form, string expected)
+    public async Task Other_progress_formats_are_the_same_on_a_terminal_and_in_a_pipe(string form, string expected)
     {
         await using var server = WithDeployment();
 

@@ -18,7 +18,7 @@ public sealed class CaTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Who_has_not_followed_is_named_and_the_servers_own_worker_has_nothing_to_follow()
+    public async Task Nodes_pending_CA_rotation_are_listed_except_for_the_local_worker()
     {
         await using var rig = await ApiRig.StartAsync();
         var calm = await rig.GetAsync("/v1/ca", ApiJsonContext.Default.CaItem);
@@ -70,7 +70,7 @@ public sealed class CaTests
     }
 
     [Fact]
-    public async Task A_rotation_that_is_under_way_is_shown_to_whoever_asks_for_one()
+    public async Task Requesting_a_rotation_returns_the_one_in_progress()
     {
         await using var rig = await ApiRig.StartAsync();
 
@@ -88,7 +88,7 @@ public sealed class CaTests
     }
 
     [Fact]
-    public async Task To_finish_without_the_missing_names_them_in_the_event()
+    public async Task Forcing_a_rotation_to_finish_lists_the_pending_nodes_in_the_event()
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.Store.UpdateAsync(
@@ -116,7 +116,7 @@ public sealed class CaTests
     }
 
     [Fact]
-    public async Task There_is_nothing_to_finish_before_it_has_begun()
+    public async Task A_rotation_cannot_be_finished_before_it_starts()
     {
         await using var rig = await ApiRig.StartAsync();
 
@@ -131,7 +131,7 @@ public sealed class CaTests
     }
 
     [Fact]
-    public async Task Only_who_administers_the_cluster_replaces_its_CA_and_only_as_it_was_seen()
+    public async Task CA_rotation_requires_a_cluster_administrator_and_a_matching_precondition()
     {
         await using var rig = await ApiRig.StartAsync();
         var seen = await rig.GetETagAsync("/v1/ca");

@@ -62,7 +62,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task How_long_certificates_of_nodes_are_good_is_shown_and_changed()
+    public async Task The_node_certificate_lifetime_can_be_read_and_changed()
     {
         await using var rig = await ApiRig.StartAsync();
         Assert.Equal(
@@ -137,7 +137,7 @@ public sealed class ClusterTests
     [InlineData("""{"nodeCertificateLife":"825.00:00:01"}""", "1 hour .*825 days")]
     [InlineData("""{"imageRateMbits":-1}""", "Mbit/s")]
     [InlineData("""{"strategy":"random"}""", "spread.*binpack.*roundrobin.*epvm")]
-    public async Task What_cannot_be_is_refused_by_name(string body, string values)
+    public async Task Invalid_settings_are_refused_by_name(string body, string values)
     {
         await using var rig = await ApiRig.StartAsync();
 
@@ -150,7 +150,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task A_pool_without_room_for_the_nodes_that_there_are_is_refused()
+    public async Task A_pool_too_small_for_the_existing_nodes_is_refused()
     {
         await using var rig = await ApiRig.StartAsync();
         await ChangeNodeAsync(rig, n => n with { Index = 4 });
@@ -166,7 +166,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task How_soon_silent_nodes_are_noticed_is_said_in_parts_and_shown_whole()
+    public async Task Heartbeat_settings_can_be_updated_partially_and_are_shown_in_full()
     {
         await using var rig = await ApiRig.StartAsync();
 
@@ -190,7 +190,7 @@ public sealed class ClusterTests
     }
 
     [Fact]
-    public async Task Settings_that_somebody_else_changed_meanwhile_are_left_alone()
+    public async Task Concurrently_changed_settings_are_not_overwritten()
     {
         await using var rig = await ApiRig.StartAsync();
         var seen = ("If-Match", await rig.GetETagAsync("/v1/cluster"));

@@ -13,7 +13,7 @@ public sealed class EventSealerTests : IDisposable
     public void Dispose() => _rig.Dispose();
 
     [Fact]
-    public async Task Events_that_nobody_touched_are_as_they_were_written()
+    public async Task Unmodified_events_pass_verification()
     {
         await _rig.HappenAsync(Numbers(1, 300));
         await _rig.HappenAsync(Numbers(301, 600));
@@ -25,7 +25,7 @@ public sealed class EventSealerTests : IDisposable
     }
 
     [Fact]
-    public async Task What_somebody_did_to_an_event_is_told_with_its_neighbours()
+    public async Task A_tampered_event_is_reported_with_its_neighbours()
     {
         await _rig.HappenAsync(Numbers(1, 300));
 
@@ -43,7 +43,7 @@ public sealed class EventSealerTests : IDisposable
     }
 
     [Fact]
-    public async Task An_event_from_nowhere_is_found()
+    public async Task A_forged_event_is_detected()
     {
         // A commit without an event leaves room for one.
         await _rig.RunAsync(async store =>
@@ -65,7 +65,7 @@ public sealed class EventSealerTests : IDisposable
     [InlineData("1", "Missing ..257")]
     [InlineData("257", "Missing 256..513")]
     [InlineData("513", "Missing 512..")]
-    public async Task Removing_events_with_their_seal_does_not_help(string first, string problem)
+    public async Task Removing_events_together_with_their_seal_is_detected(string first, string problem)
     {
         await _rig.HappenAsync(Numbers(1, 600));
 
@@ -83,7 +83,7 @@ public sealed class EventSealerTests : IDisposable
     }
 
     [Fact]
-    public async Task That_the_newest_events_were_removed_is_still_known_after_others_followed()
+    public async Task Removal_of_the_newest_events_is_still_detected_after_more_are_added()
     {
         await _rig.HappenAsync("1", "2");
         _rig.CopyTo("earlier");
@@ -99,7 +99,7 @@ public sealed class EventSealerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_restored_backup_of_everything_is_fine_and_goes_on()
+    public async Task A_restored_full_backup_passes_verification_and_sealing_continues()
     {
         await _rig.HappenAsync("1", "2");
         _rig.CopyTo("backup");
@@ -113,7 +113,7 @@ public sealed class EventSealerTests : IDisposable
     }
 
     [Fact]
-    public async Task A_changed_seal_proves_nothing_and_is_not_made_sound_again_by_the_next_events()
+    public async Task A_tampered_seal_stays_invalid_after_further_events()
     {
         await _rig.HappenAsync("1", "2");
 
@@ -125,7 +125,7 @@ public sealed class EventSealerTests : IDisposable
     }
 
     [Fact]
-    public async Task Without_the_key_that_made_them_seals_prove_nothing()
+    public async Task Seals_fail_verification_without_their_original_key()
     {
         await _rig.HappenAsync(Numbers(1, 300));
 
@@ -135,7 +135,7 @@ public sealed class EventSealerTests : IDisposable
     }
 
     [Fact]
-    public async Task Events_expire_with_their_seals_and_nothing_seems_to_be_missing()
+    public async Task Events_expire_with_their_seals_and_are_not_reported_missing()
     {
         await _rig.HappenAsync("old");
         _rig.Time.Advance(EventSealChain.EventRetention / 2);
@@ -172,7 +172,7 @@ public sealed class EventSealerTests : IDisposable
         });
 
     [Fact]
-    public void The_oldest_seals_expire_when_there_are_too_many_newer_events_but_not_because_a_seal_says_so()
+    public void The_oldest_seals_expire_at_the_event_limit_and_a_tampered_count_is_ignored()
     {
         var signer = _rig.Key();
         var now = State.SampleObjects.Time;

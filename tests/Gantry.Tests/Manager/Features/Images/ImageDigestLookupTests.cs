@@ -39,7 +39,7 @@ public sealed class ImageDigestLookupTests
     }
 
     [Fact]
-    public async Task Whoever_asked_and_left_ends_it()
+    public async Task Cancelling_the_request_cancels_the_lookup()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.Store.UpdateAsync(tx => tx.Put(new SampleObjects().Node("n1")), Ct);
@@ -53,7 +53,7 @@ public sealed class ImageDigestLookupTests
     }
 
     [Fact]
-    public async Task Without_a_node_there_is_nobody_to_ask()
+    public async Task Digests_cannot_be_looked_up_without_a_node()
     {
         await using var rig = await ChangeRig.OpenAsync();
 

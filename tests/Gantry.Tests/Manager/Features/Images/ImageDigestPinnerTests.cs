@@ -17,7 +17,7 @@ public sealed class ImageDigestPinnerTests
     private const string Two = "sha256:2222";
 
     [Fact]
-    public async Task A_new_service_runs_what_its_registry_said_from_the_start()
+    public async Task A_new_service_is_pinned_to_the_registry_digest_from_the_start()
     {
         await using var rig = await ChangeRig.OpenAsync();
 
@@ -31,7 +31,7 @@ public sealed class ImageDigestPinnerTests
     }
 
     [Fact]
-    public async Task What_runs_the_registrys_image_already_is_left_alone()
+    public async Task A_service_already_running_the_registry_digest_is_unchanged()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()));
@@ -43,7 +43,7 @@ public sealed class ImageDigestPinnerTests
     }
 
     [Fact]
-    public async Task Another_image_under_the_tag_is_another_revision_and_asking_again_changes_nothing()
+    public async Task A_new_digest_for_the_tag_creates_one_revision_and_resolving_again_changes_nothing()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()));
@@ -60,7 +60,7 @@ public sealed class ImageDigestPinnerTests
     }
 
     [Fact]
-    public async Task What_was_found_out_holds_until_the_name_changes()
+    public async Task A_resolved_digest_is_kept_until_the_image_name_changes()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Always, Found("web:1", One));
@@ -73,7 +73,7 @@ public sealed class ImageDigestPinnerTests
     }
 
     [Fact]
-    public async Task What_was_found_out_holds_before_anybody_has_looked_at_it()
+    public async Task A_resolved_digest_is_kept_even_before_the_first_reconcile()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()));
@@ -106,7 +106,7 @@ public sealed class ImageDigestPinnerTests
     }
 
     [Fact]
-    public async Task What_was_found_out_holds_for_a_service_that_the_files_left_out_for_a_while()
+    public async Task A_resolved_digest_is_kept_for_a_service_temporarily_omitted_from_the_files()
     {
         await using var rig = await ChangeRig.OpenAsync();
         var other = new ServiceSpec("other", new ContainerSpec("other:1"));
@@ -119,7 +119,7 @@ public sealed class ImageDigestPinnerTests
     }
 
     [Fact]
-    public async Task An_image_that_no_registry_could_tell_of_stays_what_it_is()
+    public async Task An_image_that_cannot_be_resolved_is_unchanged()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Always, Found("web:1", One));
@@ -130,7 +130,7 @@ public sealed class ImageDigestPinnerTests
     }
 
     [Fact]
-    public async Task What_changes_for_another_reason_runs_what_the_registry_said_and_not_what_a_node_finds()
+    public async Task A_service_changed_for_another_reason_runs_the_registry_digest_instead_of_a_local_image()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()));
@@ -142,7 +142,7 @@ public sealed class ImageDigestPinnerTests
     }
 
     [Fact]
-    public async Task By_name_replaces_nothing_by_itself_and_is_taken_back()
+    public async Task Switching_image_resolution_off_and_on_creates_no_new_revision()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Always, Found("web:1", One));
@@ -157,7 +157,7 @@ public sealed class ImageDigestPinnerTests
     }
 
     [Fact]
-    public async Task A_pin_from_before_says_nothing_of_what_nodes_ran_by_name()
+    public async Task Resolving_after_running_by_name_creates_a_revision_despite_an_earlier_pin()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()));
@@ -170,7 +170,7 @@ public sealed class ImageDigestPinnerTests
     }
 
     [Fact]
-    public async Task An_image_that_an_update_names_has_nothing_of_what_the_files_one_was_found_to_be()
+    public async Task An_image_set_by_service_update_does_not_inherit_the_previous_digest()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Always, Found("web:1", One));
@@ -193,7 +193,7 @@ public sealed class ImageDigestPinnerTests
     }
 
     [Fact]
-    public async Task New_containers_of_the_same_are_of_the_image_that_was_found_out()
+    public async Task A_forced_update_keeps_the_resolved_digest()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()), ImageTagResolutionMode.Always, Found("web:1", One));
@@ -219,7 +219,7 @@ public sealed class ImageDigestPinnerTests
     [InlineData("web:1", PullPolicy.Never, false)]
     [InlineData("web@sha256:1111", PullPolicy.Missing, false)]
     [InlineData("web:1@sha256:1111", PullPolicy.Missing, false)]
-    public async Task No_registry_is_asked_where_a_file_leaves_nothing_to_ask(
+    public async Task No_registry_is_queried_for_images_that_need_no_resolution(
         string image,
         PullPolicy policy,
         bool isAsked

@@ -18,7 +18,7 @@ public sealed class ResolveImageTests
     private readonly ConcurrentBag<WorkerStreamRequest> _requested = [];
 
     [Fact]
-    public async Task Each_tag_is_asked_for_once_with_the_requests_login_for_its_host_or_else_the_clusters()
+    public async Task Each_tag_is_resolved_once_with_the_request_login_or_else_the_cluster_login()
     {
         await using var rig = await StartAsync(new ResolvedImage(One));
         foreach (var host in (string[])["docker.io", "r.example"])
@@ -52,7 +52,7 @@ public sealed class ResolveImageTests
     }
 
     [Fact]
-    public async Task The_plan_says_what_the_deploy_then_does()
+    public async Task The_plan_matches_the_deploy()
     {
         await using var rig = await StartAsync(new ResolvedImage(One));
         (await PutAsync(rig, ApiRig.Compose(Compose))).Dispose();
@@ -81,7 +81,7 @@ public sealed class ResolveImageTests
     }
 
     [Fact]
-    public async Task What_cannot_be_found_out_is_a_warning_with_image_and_reason_and_the_deploy_goes_on()
+    public async Task A_failed_lookup_warns_with_the_image_and_reason_and_the_deploy_continues()
     {
         await using var rig = await StartAsync(new ResolvedImage(null, "Connection refused."));
 
@@ -99,7 +99,7 @@ public sealed class ResolveImageTests
     }
 
     [Fact]
-    public async Task With_strict_it_refuses_the_deploy()
+    public async Task A_failed_lookup_refuses_a_strict_deploy()
     {
         await using var rig = await StartAsync(new ResolvedImage(null, "Connection refused."));
 
@@ -117,7 +117,7 @@ public sealed class ResolveImageTests
     [Theory]
     [InlineData("", "n1 .*upgrade")]
     [InlineData(null, "n1 .*No worker for ResolveImage")]
-    public async Task A_worker_that_cannot_say_it_is_a_warning(string? said, string values)
+    public async Task A_worker_that_cannot_resolve_images_causes_a_warning(string? said, string values)
     {
         var warning = await WarningAsync(said);
 
@@ -126,7 +126,7 @@ public sealed class ResolveImageTests
     }
 
     [Fact]
-    public async Task An_answer_that_breaks_off_is_a_warning()
+    public async Task A_truncated_lookup_response_causes_a_warning()
     {
         var warning = await WarningAsync("{\"dig");
 
@@ -140,7 +140,7 @@ public sealed class ResolveImageTests
     [Theory]
     [InlineData(ImageTagResolutionMode.Changed)]
     [InlineData(ImageTagResolutionMode.Never)]
-    public async Task Otherwise_nobody_is_asked(ImageTagResolutionMode resolve)
+    public async Task No_lookup_is_made_unless_resolution_is_requested(ImageTagResolutionMode resolve)
     {
         await using var rig = await StartAsync(new ResolvedImage(One));
 
@@ -151,7 +151,7 @@ public sealed class ResolveImageTests
     }
 
     [Fact]
-    public async Task What_is_always_pulled_is_asked_for_at_each_deploy_as_compose_up_does_and_the_rest_is_left_alone()
+    public async Task Only_images_with_pull_policy_always_are_resolved_on_every_deploy()
     {
         await using var rig = await StartAsync(new ResolvedImage(One));
         var request = ApiRig.Compose("services: {web: {image: 'web:1', pull_policy: always}, job: {image: 'web:1'}}");
@@ -189,7 +189,7 @@ public sealed class ResolveImageTests
     }
 
     [Fact]
-    public async Task By_name_is_shown_with_the_service_and_told_in_the_plan()
+    public async Task Running_an_image_by_name_is_shown_in_the_service_and_the_plan()
     {
         await using var rig = await StartAsync(new ResolvedImage(One));
         await rig.DeployShopAsync();
@@ -227,7 +227,7 @@ public sealed class ResolveImageTests
     }
 
     [Fact]
-    public async Task Another_time_to_ask_is_refused_by_name()
+    public async Task An_unknown_image_resolution_mode_is_refused_by_name()
     {
         await using var rig = await ApiRig.StartAsync();
         var body = JsonSerializer

@@ -47,7 +47,7 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task While_the_server_is_silent_other_hosts_get_their_certificates()
+    public async Task An_unresponsive_ACME_server_does_not_block_certificates_for_other_hosts()
     {
         Lead();
         await RouteAsync("web", "slow.test", IngressTlsKeywords.Auto);
@@ -63,10 +63,7 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
     [InlineData("200 OK", "[]")]
     [InlineData("200 OK", "<html>")]
     [InlineData("503 Service Unavailable", "{}")]
-    public async Task Whatever_the_server_responds_it_is_left_alone_for_a_while_and_the_reason_is_kept(
-        string status,
-        string body
-    )
+    public async Task Any_bad_ACME_response_causes_a_backoff_and_the_reason_is_recorded(string status, string body)
     {
         Lead();
         await RouteAsync("web", "bad.test", IngressTlsKeywords.Auto);
@@ -87,7 +84,7 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_server_that_limits_the_rate_is_left_alone_for_as_long_as_it_asks()
+    public async Task The_retry_delay_of_a_rate_limiting_ACME_server_is_respected()
     {
         Lead();
         await RouteAsync("web", "many.test", IngressTlsKeywords.Auto);

@@ -34,11 +34,11 @@ public sealed class RequiredIngressCertificateFinderTests
     }
 
     [Fact]
-    public void Until_an_acme_server_has_issued_one_the_clusters_own_is_shown() =>
+    public void A_cluster_certificate_is_served_until_an_ACME_certificate_is_issued() =>
         Assert.Equal(["auto:auto.test", "internal:auto.test", "internal:own.test"], Due(Now));
 
     [Fact]
-    public void One_is_renewed_when_a_third_of_its_life_is_left()
+    public void A_certificate_is_renewed_when_a_third_of_its_lifetime_remains()
     {
         var authority = IngressCertificateFactory.CreateAuthority(_cipher, Now);
         var certificate = IngressCertificateFactory.Sign(
@@ -57,7 +57,7 @@ public sealed class RequiredIngressCertificateFinderTests
     }
 
     [Fact]
-    public void After_a_failure_the_server_is_left_alone_for_a_while()
+    public void ACME_requests_back_off_after_a_failure()
     {
         _tx.Put(
             new StoredIngressCertificate("auto:auto.test", IngressCertificateSource.Acme, Now)
@@ -72,7 +72,7 @@ public sealed class RequiredIngressCertificateFinderTests
     }
 
     [Fact]
-    public void Those_of_routes_that_are_gone_go_too_but_one_of_an_acme_server_only_when_it_has_expired()
+    public void Certificates_of_removed_routes_are_deleted_but_ACME_certificates_only_after_expiry()
     {
         _tx.Put(new StoredIngressCertificate("internal:old.test", IngressCertificateSource.Internal, Now));
         _tx.Put(

@@ -14,7 +14,7 @@ public sealed class NetworkConsistencyCheckTests
     private const string Address = "10.128.64.2";
 
     [Fact]
-    public async Task Name_virtual_address_and_ingress_must_lead_to_the_healthy_tasks_also_of_a_node_that_is_too_busy_to_respond()
+    public async Task DNS_virtual_IPs_and_ingress_must_point_to_healthy_tasks_even_on_an_unresponsive_node()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.AddNodeAsync(

@@ -53,7 +53,7 @@ public sealed class NodeLifeTests
     }
 
     [Fact]
-    public async Task What_a_removed_node_ran_is_replaced_and_what_it_was_given_is_free()
+    public async Task Removing_a_node_replaces_its_tasks_and_frees_its_allocations()
     {
         await using var rig = await StartAsync(NodeState.Ready, NodeAvailability.Active);
         (await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n1/update", """{"availability":"pause"}""")).Dispose();
@@ -75,7 +75,7 @@ public sealed class NodeLifeTests
     }
 
     [Fact]
-    public async Task The_only_home_of_a_volume_is_removed_by_force_alone()
+    public async Task Removing_the_only_node_that_holds_a_volume_requires_force()
     {
         await using var rig = await StartAsync(NodeState.Down, NodeAvailability.Active);
         await rig.Store.UpdateAsync(

@@ -13,7 +13,11 @@ public sealed class UpdateLoginTests
     [InlineData("""{"registryLogins":LOGIN}""", "", "ana")]
     [InlineData("""{"image":"r.example/web:2","registryLogins":LOGIN}""", "?dryRun=true", "")]
     [InlineData("""{"image":"","registryLogins":LOGIN}""", "", "")]
-    public async Task They_are_kept_for_pulls_when_the_update_is_accepted(string body, string query, string username)
+    public async Task Logins_sent_with_an_accepted_update_are_stored_for_pulls(
+        string body,
+        string query,
+        string username
+    )
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();

@@ -19,7 +19,7 @@ public sealed class SecretTests
         "services: {web: {image: web:1, configs: [key], deploy: {labels: {zone: a}}}}\nconfigs: {key: {external: true, template_driver: golang}}";
 
     [Fact]
-    public async Task A_value_is_a_new_version_only_if_it_is_new_and_old_versions_go()
+    public async Task Only_a_changed_value_creates_a_version_and_old_versions_are_removed()
     {
         await using var rig = await ApiRig.StartAsync();
         Assert.Equal(1, (await SetAsync(rig, "secrets", "0")).Version);
@@ -66,7 +66,7 @@ public sealed class SecretTests
     }
 
     [Fact]
-    public async Task A_change_by_somebody_else_is_not_overwritten()
+    public async Task A_concurrent_change_is_not_overwritten()
     {
         await using var rig = await ApiRig.StartAsync();
         await SetAsync(rig, "secrets", "one");
@@ -152,7 +152,7 @@ public sealed class SecretTests
 
     /// <summary>The server keeps the files of a deploy, with the values of that time.</summary>
     [Fact]
-    public async Task A_deploy_of_the_kept_files_leaves_a_newer_value_alone()
+    public async Task Redeploying_the_stored_files_does_not_overwrite_a_newer_value()
     {
         await using var rig = await ApiRig.StartAsync();
         const string Compose =

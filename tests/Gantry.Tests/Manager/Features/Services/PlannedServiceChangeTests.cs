@@ -12,7 +12,7 @@ namespace Gantry.Tests.Manager.Features.Services;
 public sealed class PlannedServiceChangeTests
 {
     [Fact]
-    public async Task Scaling_is_an_override_until_the_files_number_is_back()
+    public async Task Scaling_is_an_override_until_the_replica_count_matches_the_file_again()
     {
         await using var rig = await CreateDeployedRigAsync();
 
@@ -55,7 +55,7 @@ public sealed class PlannedServiceChangeTests
     }
 
     [Fact]
-    public async Task Updates_add_up_and_undo_each_other()
+    public async Task Updates_accumulate_and_can_undo_each_other()
     {
         await using var rig = await CreateDeployedRigAsync();
 
@@ -85,7 +85,7 @@ public sealed class PlannedServiceChangeTests
     }
 
     [Fact]
-    public async Task An_update_that_changes_nothing_makes_nothing_unless_forced()
+    public async Task An_update_without_changes_does_nothing_unless_forced()
     {
         await using var rig = await CreateDeployedRigAsync();
         var revision = rig.Service("web").Revision;
@@ -99,7 +99,7 @@ public sealed class PlannedServiceChangeTests
     }
 
     [Fact]
-    public async Task A_restart_makes_new_containers_of_the_same()
+    public async Task A_restart_recreates_containers_with_the_same_spec()
     {
         await using var rig = await CreateDeployedRigAsync();
         var before = rig.Service("web");
@@ -113,7 +113,7 @@ public sealed class PlannedServiceChangeTests
     }
 
     [Fact]
-    public async Task A_removed_service_goes_and_is_not_found_again()
+    public async Task A_removed_service_is_no_longer_found()
     {
         await using var rig = await CreateDeployedRigAsync();
         var id = rig.Service("web").Id;
@@ -129,7 +129,7 @@ public sealed class PlannedServiceChangeTests
     }
 
     [Fact]
-    public async Task A_service_that_is_not_what_the_caller_saw_is_not_touched()
+    public async Task A_service_is_not_changed_if_the_precondition_fails()
     {
         await using var rig = await CreateDeployedRigAsync();
         var id = rig.Service("web").Id;

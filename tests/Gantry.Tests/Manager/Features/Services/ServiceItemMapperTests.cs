@@ -124,7 +124,7 @@ public sealed class ServiceItemMapperTests
     }
 
     [Fact]
-    public void A_service_that_wants_no_replicas_is_no_finished_job()
+    public void A_service_with_zero_replicas_is_not_a_finished_job()
     {
         var web = _samples.Service("web");
         web = web with { FileSpec = web.FileSpec with { Replicas = 0 } };

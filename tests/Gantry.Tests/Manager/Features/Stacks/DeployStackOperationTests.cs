@@ -15,7 +15,7 @@ namespace Gantry.Tests.Manager.Features.Stacks;
 public sealed class DeployStackOperationTests
 {
     [Fact]
-    public async Task Makes_a_revision_a_deployment_and_an_event()
+    public async Task A_deploy_creates_a_revision_a_deployment_and_an_event()
     {
         await using var rig = await ChangeRig.OpenAsync();
 
@@ -28,7 +28,7 @@ public sealed class DeployStackOperationTests
     }
 
     [Fact]
-    public async Task A_message_is_kept_with_the_deployment_and_told()
+    public async Task A_deploy_message_is_stored_with_the_deployment_and_reported()
     {
         await using var rig = await ChangeRig.OpenAsync();
 
@@ -50,7 +50,7 @@ public sealed class DeployStackOperationTests
     }
 
     [Fact]
-    public async Task The_same_files_again_make_nothing()
+    public async Task Redeploying_unchanged_files_creates_nothing()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()));
@@ -62,7 +62,7 @@ public sealed class DeployStackOperationTests
     }
 
     [Fact]
-    public async Task The_same_files_again_are_waited_for_while_the_deployment_is_under_way()
+    public async Task Redeploying_unchanged_files_waits_for_the_deployment_in_progress()
     {
         await using var rig = await ChangeRig.OpenAsync();
         var first = Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web())));
@@ -79,7 +79,7 @@ public sealed class DeployStackOperationTests
     }
 
     [Fact]
-    public async Task The_same_files_after_a_deployment_that_failed_are_waited_for_again()
+    public async Task Redeploying_unchanged_files_after_a_failed_deployment_waits_again()
     {
         await using var rig = await ChangeRig.OpenAsync();
         var first = Assert.IsType<StackChangeOutcome.DeploymentStarted>(await rig.DeployAsync(Shop(Web())));
@@ -98,7 +98,7 @@ public sealed class DeployStackOperationTests
     }
 
     [Fact]
-    public async Task The_same_files_again_drop_overrides_and_say_so()
+    public async Task Redeploying_unchanged_files_drops_overrides_and_reports_them()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()));
@@ -115,7 +115,7 @@ public sealed class DeployStackOperationTests
     }
 
     [Fact]
-    public async Task An_override_that_the_file_says_as_well_by_now_is_no_loss()
+    public async Task An_override_that_now_matches_the_file_is_not_reported_as_dropped()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()));
@@ -139,7 +139,7 @@ public sealed class DeployStackOperationTests
     }
 
     [Fact]
-    public async Task The_same_files_again_start_a_stopped_stack()
+    public async Task Redeploying_unchanged_files_starts_a_stopped_stack()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()));
@@ -153,7 +153,7 @@ public sealed class DeployStackOperationTests
     }
 
     [Fact]
-    public async Task A_port_that_another_stack_publishes_is_refused_by_its_owners_name()
+    public async Task A_port_published_by_another_stack_is_refused_and_the_owner_is_named()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web(port: 8080)) with { Name = "first" });
@@ -201,7 +201,7 @@ public sealed class DeployStackOperationTests
     }
 
     [Fact]
-    public async Task Of_a_range_a_service_gets_a_port_that_nobody_has_and_keeps_it()
+    public async Task A_service_gets_a_free_port_from_its_range_and_keeps_it()
     {
         await using var rig = await ChangeRig.OpenAsync();
         var ranged = Web() with
@@ -243,7 +243,7 @@ public sealed class DeployStackOperationTests
     }
 
     [Fact]
-    public async Task A_port_of_any_replica_on_an_IPv6_address_is_refused_by_name()
+    public async Task A_load_balanced_port_on_an_IPv6_address_is_refused_by_name()
     {
         await using var rig = await ChangeRig.OpenAsync();
 
@@ -256,7 +256,7 @@ public sealed class DeployStackOperationTests
     }
 
     [Fact]
-    public async Task A_preference_that_is_no_constraint_is_refused_by_name()
+    public async Task A_preference_that_is_not_a_valid_constraint_is_refused_by_name()
     {
         await using var rig = await ChangeRig.OpenAsync();
         var placement = Placement.Anywhere with { Preferences = [new NodePreference("node.colour == red", 5)] };
@@ -282,7 +282,7 @@ public sealed class DeployStackOperationTests
     }
 
     [Fact]
-    public async Task A_stack_that_is_not_what_the_caller_saw_is_not_touched()
+    public async Task A_stack_is_not_changed_if_the_precondition_fails()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()));
@@ -301,7 +301,7 @@ public sealed class DeployStackOperationTests
     }
 
     [Fact]
-    public async Task A_stack_that_goes_away_comes_back_by_a_deploy()
+    public async Task A_deploy_restores_a_stack_that_is_being_removed()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(Shop(Web()));

@@ -30,7 +30,7 @@ public sealed class PrivilegedNeighbourTests
         "services: {mine: {image: a, volumes: ['data:/d']}, plain: {image: a}, beside: {image: a, pid: 'service:plain'}}\nvolumes: {data: {}}",
         true
     )]
-    public async Task A_file_may_leave_it_out_but_not_reach_into_it(string compose, bool isAllowed)
+    public async Task A_file_may_omit_a_privileged_service_but_not_gain_access_to_it(string compose, bool isAllowed)
     {
         await using var rig = await CreatePrivilegedRigAsync();
 
@@ -45,7 +45,10 @@ public sealed class PrivilegedNeighbourTests
     [InlineData("/v1/tasks/shop_plain.1/exec", HttpStatusCode.BadRequest)]
     [InlineData("/v1/volumes/shop_scripts/restore", HttpStatusCode.Forbidden)]
     [InlineData("/v1/volumes/shop_data/restore", HttpStatusCode.BadRequest)]
-    public async Task Nor_may_a_shell_or_a_restored_volume(string path, HttpStatusCode expected)
+    public async Task Exec_and_volume_restore_give_no_access_to_a_privileged_service(
+        string path,
+        HttpStatusCode expected
+    )
     {
         await using var rig = await CreatePrivilegedRigAsync();
 
@@ -74,7 +77,7 @@ public sealed class PrivilegedNeighbourTests
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_node_is_told_to_check_a_volume_that_a_deployer_reads(bool isDeployer)
+    public async Task A_node_is_instructed_to_check_a_volume_that_a_deployer_reads(bool isDeployer)
     {
         await using var rig = await CreatePrivilegedRigAsync();
         rig.Rights = isDeployer ? AccessLevel.Write : AccessLevel.Operate;

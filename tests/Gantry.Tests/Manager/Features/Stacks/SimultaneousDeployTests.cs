@@ -44,7 +44,7 @@ public sealed class SimultaneousDeployTests
 
     [Theory]
     [MemberData(nameof(Contended))]
-    public async Task Of_two_stacks_that_are_deployed_at_once_only_one_gets_what_both_claim(
+    public async Task Only_one_of_two_concurrently_deployed_stacks_gets_a_contested_resource(
         string claimed,
         StackSpec spec
     )
@@ -76,7 +76,7 @@ public sealed class SimultaneousDeployTests
     }
 
     [Fact]
-    public async Task Another_stack_gets_no_path_of_a_host()
+    public async Task A_stack_cannot_claim_a_path_on_the_ingress_host_of_another_stack()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.DeployAsync(CreateRoutedStack("/"));

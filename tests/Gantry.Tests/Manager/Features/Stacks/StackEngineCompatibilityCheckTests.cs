@@ -15,7 +15,7 @@ public sealed class StackEngineCompatibilityCheckTests
     [InlineData("1.42", "1.43", false)]
     [InlineData("1.42", "", false)]
     [InlineData(null, null, false)]
-    public async Task What_no_engine_in_the_cluster_is_new_enough_for_is_refused_by_name(
+    public async Task A_feature_too_new_for_every_engine_is_refused_by_name(
         string? first,
         string? second,
         bool isRefused
@@ -53,7 +53,7 @@ public sealed class StackEngineCompatibilityCheckTests
     [InlineData("1.44", "1.41", "b has 1.41")]
     [InlineData("1.43", "1.41", "a has 1.43, b has 1.41")]
     [InlineData("1.44", "", null)]
-    public async Task How_often_a_starting_container_is_checked_is_left_out_on_an_older_engine_with_a_warning(
+    public async Task The_health_check_start_interval_is_dropped_with_a_warning_on_an_older_engine(
         string first,
         string second,
         string? older

@@ -96,7 +96,7 @@ public sealed class StackFilesTests
     }
 
     [Fact]
-    public async Task Whoever_may_only_look_does_not_get_the_files()
+    public async Task A_read_only_user_cannot_get_the_stack_files()
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
@@ -137,7 +137,7 @@ public sealed class StackFilesTests
     }
 
     [Fact]
-    public async Task Once_a_registry_has_its_name_a_redeploy_replaces_it_for_good()
+    public async Task A_redeploy_permanently_replaces_an_uploaded_image_once_a_registry_has_its_name()
     {
         await using var rig = await WithSentImageAsync();
         var digest = $"sha256:{new string('2', 64)}";

@@ -41,7 +41,7 @@ public sealed class UnsupportedFeatureDetectorTests
 
     [Theory]
     [MemberData(nameof(Refused))]
-    public async Task What_cannot_be_carried_out_is_refused(ServiceSpec service, string key)
+    public async Task Unsupported_features_are_refused(ServiceSpec service, string key)
     {
         await using var rig = await ChangeRig.OpenAsync();
 

@@ -59,7 +59,7 @@ public sealed class TaskFilterTests
     }
 
     [Fact]
-    public void A_task_that_has_ended_is_not_meant_to_run() =>
+    public void An_ended_task_has_desired_state_shutdown() =>
         Assert.Equal(
             (DesiredTaskState.Shutdown, DesiredTaskState.Running),
             (TaskItemMapper.ToItem(_tx.State, _failed).Desired, TaskItemMapper.ToItem(_tx.State, _running).Desired)

@@ -22,7 +22,7 @@ public sealed class TaskUsageCollectorTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Nodes_that_cannot_be_asked_are_named_and_hold_up_no_other()
+    public async Task Unreachable_nodes_are_reported_and_do_not_delay_the_others()
     {
         await using var rig = await ChangeRig.OpenAsync();
         Node[] nodes =
@@ -85,7 +85,7 @@ public sealed class TaskUsageCollectorTests
     }
 
     [Fact]
-    public async Task A_node_without_any_of_the_tasks_is_not_missed()
+    public async Task A_node_without_any_requested_task_is_not_reported_missing()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.Store.UpdateAsync(tx => tx.Put(_samples.Node("n1") with { State = NodeState.Down }), Ct);

@@ -55,7 +55,7 @@ public sealed partial class TelemetryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Health_answers_to_anybody()
+    public async Task The_health_endpoint_needs_no_authentication()
     {
         Assert.Equal("""{"status":"ok"}""", await _http.GetStringAsync("/health", Ct));
         using var head = await _http.SendAsync(new HttpRequestMessage(HttpMethod.Head, "/health"), Ct);
@@ -63,7 +63,7 @@ public sealed partial class TelemetryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Ready_says_what_keeps_the_server_from_its_work()
+    public async Task The_readiness_endpoint_reports_why_the_server_is_not_ready()
     {
         using var ready = await _http.GetAsync("/ready", Ct);
         Assert.Equal(HttpStatusCode.OK, ready.StatusCode);
@@ -78,7 +78,7 @@ public sealed partial class TelemetryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Metrics_count_what_runs()
+    public async Task Metrics_count_running_workloads()
     {
         using var deployed = await _rig.DeployAsync(
             "shop",
@@ -97,7 +97,7 @@ public sealed partial class TelemetryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task What_a_node_tells_of_its_usage_is_shown_and_not_stored()
+    public async Task Usage_reported_by_a_node_is_shown_but_not_stored()
     {
         using var deployed = await _rig.DeployAsync("shop", "services: { web: { image: busybox } }");
         await _rig.WhenInServiceAsync("shop", 1);
@@ -155,7 +155,7 @@ public sealed partial class TelemetryTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Swagger_UI_comes_whole_from_the_server()
+    public async Task Swagger_UI_is_served_entirely_by_the_server()
     {
         using var response = await _http.GetAsync("/swagger", Ct);
         var page = await response.Content.ReadAsStringAsync(Ct);

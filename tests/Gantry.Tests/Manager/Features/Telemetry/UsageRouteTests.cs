@@ -9,7 +9,7 @@ namespace Gantry.Tests.Manager.Features.Telemetry;
 public sealed class UsageRouteTests
 {
     [Fact]
-    public async Task Usage_over_time_is_there_for_the_cluster_a_node_and_a_service()
+    public async Task Usage_history_is_available_for_the_cluster_a_node_and_a_service()
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
@@ -55,7 +55,7 @@ public sealed class UsageRouteTests
     [InlineData("")]
     [InlineData("-1h")]
     [InlineData("999999999w999999999w")]
-    public async Task A_time_that_is_not_kept_is_refused_by_name(string last)
+    public async Task An_unsupported_history_range_is_refused_by_name(string last)
     {
         await using var rig = await ApiRig.StartAsync();
 

@@ -44,7 +44,7 @@ public sealed class CredentialOperationsTests
     /// S07. Compares ranks, so that a pause of the machine counts no more than any other slow answer.
     /// </summary>
     [Fact]
-    public async Task The_time_to_refuse_a_token_does_not_tell_how_much_of_it_was_right()
+    public async Task Token_rejection_time_does_not_reveal_how_much_of_the_token_matched()
     {
         await using var store = await OpenAsync(new MemoryBackend());
         var (credentials, encoded) = await WithTokenAsync(store);
@@ -76,7 +76,7 @@ public sealed class CredentialOperationsTests
 
     /// <summary>S06.</summary>
     [Fact]
-    public async Task A_token_ends_with_its_lifetime()
+    public async Task A_token_expires_after_its_lifetime()
     {
         var time = new ManualTime();
         await using var store = await OpenAsync(new MemoryBackend());
@@ -91,7 +91,7 @@ public sealed class CredentialOperationsTests
 
     /// <summary>S10. Hashing takes nearly all of the time, so that leaving it out would be seen at once.</summary>
     [Fact]
-    public void A_login_takes_as_long_for_a_name_that_nobody_has()
+    public void A_login_takes_equally_long_for_an_unknown_user()
     {
         var known = PasswordHasher.Hash("a-long-password");
         var ratios = Enumerable.Range(0, 3).Select(_ => Measure(null) / Measure(known)).Order().ToList();

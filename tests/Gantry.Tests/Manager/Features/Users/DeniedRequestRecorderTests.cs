@@ -17,7 +17,7 @@ public sealed class DeniedRequestRecorderTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_flood_of_attempts_leaves_few_events_that_count_them()
+    public async Task A_flood_of_denied_requests_is_aggregated_into_a_few_events()
     {
         await using var store = await StateStore.OpenAsync(
             new MemoryBackend(),
@@ -51,7 +51,7 @@ public sealed class DeniedRequestRecorderTests
     }
 
     [Fact]
-    public async Task Others_and_other_routes_are_recorded_at_once()
+    public async Task Denials_for_other_callers_and_routes_are_recorded_immediately()
     {
         await using var store = await StateStore.OpenAsync(
             new MemoryBackend(),

@@ -19,7 +19,7 @@ public sealed class UserTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Whoever_has_a_role_in_one_stack_sees_and_changes_nothing_of_another()
+    public async Task A_role_in_one_stack_cannot_read_or_change_another_stack()
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
@@ -116,7 +116,7 @@ public sealed class UserTests
     }
 
     [Fact]
-    public async Task Roles_say_who_has_them_and_which_routes_they_permit()
+    public async Task Roles_list_their_users_and_permitted_routes()
     {
         await using var rig = await ApiRig.StartAsync();
         (await rig.SendAsync(HttpMethod.Put, "/v1/groups/oncall", """{"roles":["operator"]}"""))
@@ -153,7 +153,7 @@ public sealed class UserTests
     }
 
     [Fact]
-    public async Task A_name_means_what_its_caller_may_see_and_nothing_says_that_there_is_more()
+    public async Task Names_resolve_only_to_objects_visible_to_the_caller_and_reveal_no_others()
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
@@ -224,7 +224,7 @@ public sealed class UserTests
 
     /// <summary>S26.</summary>
     [Fact]
-    public async Task Whoever_may_change_one_stack_takes_nothing_from_others()
+    public async Task Write_access_to_one_stack_cannot_take_resources_from_other_stacks()
     {
         await using var rig = await ApiRig.StartAsync();
         rig.Worker = _ => new MemoryStream();
@@ -360,7 +360,7 @@ public sealed class UserTests
     }
 
     [Fact]
-    public async Task A_token_is_worth_nothing_once_it_has_expired()
+    public async Task An_expired_token_is_rejected()
     {
         await using var rig = await ApiRig.StartAsync();
         var olga = await CreateTokenAsync(rig, "olga", "operator");
@@ -383,7 +383,7 @@ public sealed class UserTests
     }
 
     [Fact]
-    public async Task A_user_may_do_what_their_group_may()
+    public async Task A_user_inherits_group_permissions()
     {
         await using var rig = await ApiRig.StartAsync();
         (await rig.SendAsync(HttpMethod.Put, "/v1/groups/ops", """{"roles":["operator"]}"""))
@@ -400,7 +400,7 @@ public sealed class UserTests
     }
 
     [Fact]
-    public async Task A_token_that_can_do_less_cannot_create_one_that_can_do_more()
+    public async Task A_restricted_token_cannot_create_a_more_privileged_token()
     {
         await using var rig = await ApiRig.StartAsync();
         await CreateTokenAsync(rig, "olga", "operator");
@@ -426,7 +426,7 @@ public sealed class UserTests
     }
 
     [Fact]
-    public async Task An_access_key_signs_each_request_once_and_for_its_body()
+    public async Task An_access_key_signature_is_single_use_and_bound_to_the_request_body()
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
@@ -548,7 +548,7 @@ public sealed class UserTests
 
     /// <summary>S13 and S49.</summary>
     [Fact]
-    public async Task The_first_user_needs_the_servers_code_and_a_browser_gets_a_cookie_that_other_pages_cannot_use()
+    public async Task The_first_user_needs_the_setup_code_and_gets_a_cookie_that_other_sites_cannot_use()
     {
         await using var rig = await ApiRig.StartAsync();
         using var requested = await rig.SendAsync(HttpMethod.Post, "/v1/first-user-code");
@@ -601,7 +601,7 @@ public sealed class UserTests
     }
 
     [Fact]
-    public async Task A_password_is_changed_by_whoever_knows_the_old_one_and_ends_the_sessions()
+    public async Task A_password_change_requires_the_old_password_and_ends_the_sessions()
     {
         await using var rig = await ApiRig.StartAsync();
         using var stored = await rig.SendAsync(
@@ -650,7 +650,7 @@ public sealed class UserTests
     [InlineData("/v1/groups/team", """{"roles":["operator"]}""", HttpStatusCode.Unauthorized)]
     [InlineData("/v1/users/vera", """{"roles":["viewer"],"allowAdd":["cap_add=NET_ADMIN"]}""", HttpStatusCode.OK)]
     [InlineData("/v1/groups/team", """{"roles":["deployer:shop"]}""", HttpStatusCode.OK)]
-    public async Task A_session_ends_with_a_change_of_its_users_roles_and_with_no_other(
+    public async Task A_session_ends_when_the_roles_of_its_user_change_but_not_on_other_changes(
         string path,
         string change,
         HttpStatusCode expected

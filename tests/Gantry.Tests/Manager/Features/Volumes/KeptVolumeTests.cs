@@ -37,7 +37,7 @@ public sealed class KeptVolumeTests
     }
 
     [Fact]
-    public async Task A_volume_that_another_stack_shares_stays_that_of_its_own()
+    public async Task A_shared_volume_stays_owned_by_the_stack_that_created_it()
     {
         await using var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("shop", Web)).Dispose();

@@ -104,7 +104,7 @@ public sealed class VolumeRouteTests
     }
 
     [Fact]
-    public async Task A_service_goes_to_the_node_that_has_its_volume_from_before()
+    public async Task A_service_is_placed_on_the_node_that_already_has_its_volume()
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.Store.UpdateAsync(

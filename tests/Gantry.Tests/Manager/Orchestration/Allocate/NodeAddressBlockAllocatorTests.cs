@@ -29,7 +29,7 @@ public sealed class NodeAddressBlockAllocatorTests
     }
 
     [Fact]
-    public async Task A_node_without_an_address_left_is_told_why()
+    public async Task Address_exhaustion_on_a_node_is_reported_with_a_reason()
     {
         await using var rig = await WithTwoNodesAsync();
 
@@ -42,7 +42,7 @@ public sealed class NodeAddressBlockAllocatorTests
     }
 
     [Fact]
-    public async Task An_address_outside_of_a_nodes_blocks_leads_to_the_node_that_has_it()
+    public async Task An_address_outside_the_node_blocks_is_routed_to_the_node_that_has_it()
     {
         await using var rig = await WithTwoNodesAsync();
         await DeployAsync(rig, "172.29.0.0/24", replicas: 2);

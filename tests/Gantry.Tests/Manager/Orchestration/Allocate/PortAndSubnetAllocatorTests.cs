@@ -22,7 +22,7 @@ public sealed class PortAndSubnetAllocatorTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_node_that_gets_no_range_is_told_why()
+    public async Task A_failed_range_allocation_is_reported_with_a_reason()
     {
         await using var rig = await ChangeRig.OpenAsync();
         var node = await AddNodeAsync(rig, index: 1, pool: "10.128.0.0/18");
@@ -39,7 +39,7 @@ public sealed class PortAndSubnetAllocatorTests
     }
 
     [Fact]
-    public async Task A_range_that_somebody_else_comes_to_use_stays_until_its_node_cannot_use_it()
+    public async Task A_range_that_later_conflicts_is_kept_until_its_node_cannot_use_it()
     {
         await using var rig = await ChangeRig.OpenAsync();
         var id = await AddNodeAsync(rig, index: 0);
@@ -67,7 +67,7 @@ public sealed class PortAndSubnetAllocatorTests
     }
 
     [Fact]
-    public async Task A_node_that_can_get_no_other_range_keeps_what_it_refused_and_is_told_why()
+    public async Task A_node_keeps_a_refused_range_and_gets_a_reason_if_no_other_range_is_free()
     {
         await using var rig = await ChangeRig.OpenAsync();
         var id = await AddNodeAsync(rig, index: 0);
@@ -90,7 +90,7 @@ public sealed class PortAndSubnetAllocatorTests
     }
 
     [Fact]
-    public async Task An_external_network_gets_no_range_of_ours()
+    public async Task An_external_network_is_not_allocated_a_range()
     {
         await using var rig = await ChangeRig.OpenAsync();
         var node = await AddNodeAsync(rig, index: 0);
@@ -103,7 +103,7 @@ public sealed class PortAndSubnetAllocatorTests
     }
 
     [Fact]
-    public async Task A_network_that_two_stacks_share_stays_the_one_of_its_maker()
+    public async Task A_shared_network_stays_owned_by_the_stack_that_created_it()
     {
         await using var rig = await ChangeRig.OpenAsync();
         var node = await AddNodeAsync(rig, index: 0);
@@ -122,7 +122,7 @@ public sealed class PortAndSubnetAllocatorTests
     }
 
     [Fact]
-    public async Task A_port_that_cannot_be_chosen_is_refused_before_anything_is_made()
+    public async Task A_port_that_cannot_be_allocated_is_refused_before_anything_is_created()
     {
         await using var rig = await ChangeRig.OpenAsync();
         await TakeAsync(rig, 30_000, 2_768);

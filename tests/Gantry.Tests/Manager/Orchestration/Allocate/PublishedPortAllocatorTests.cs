@@ -14,7 +14,7 @@ public sealed class PublishedPortAllocatorTests
     }
 
     [Fact]
-    public void A_port_is_taken_once_a_protocol_and_address()
+    public void A_port_is_allocated_once_per_protocol_and_address()
     {
         var first = Chosen(PublishedPortAllocator.Choose("shop_web", new PublishedPort(80), []));
         PortClaim[] taken =
@@ -37,7 +37,7 @@ public sealed class PublishedPortAllocatorTests
     }
 
     [Fact]
-    public void Goes_round_until_every_port_is_given_once_and_then_says_so()
+    public void Allocation_wraps_around_and_reports_exhaustion_after_using_every_port()
     {
         var taken = new List<PortClaim>();
         for (var i = PublishedPortAllocator.FirstDynamicPort; i <= PublishedPortAllocator.LastDynamicPort; i++)
@@ -63,7 +63,7 @@ public sealed class PublishedPortAllocatorTests
     }
 
     [Fact]
-    public void Of_a_range_the_lowest_free_port_is_taken_until_none_is_left()
+    public void The_lowest_free_port_in_a_range_is_allocated_until_none_is_left()
     {
         var port = new PublishedPort(80) { ChosenFrom = new PublishedPortRange(8000, 8002) };
         List<PortClaim> taken =
@@ -100,11 +100,14 @@ public sealed class PublishedPortAllocatorTests
     [Theory]
     [InlineData("10.0.0.1", "10.0.0.2", "tcp")]
     [InlineData(null, null, "udp")]
-    public void Another_address_or_protocol_is_another_port(string? owned, string? claimed, string protocol) =>
-        Assert.Null(Conflict(owned, claimed, protocol, PublishMode.Ingress));
+    public void Ports_with_different_addresses_or_protocols_do_not_conflict(
+        string? owned,
+        string? claimed,
+        string protocol
+    ) => Assert.Null(Conflict(owned, claimed, protocol, PublishMode.Ingress));
 
     [Fact]
-    public void Ports_of_mode_host_meet_only_on_a_node_and_are_no_conflict_of_the_cluster()
+    public void Host_mode_ports_do_not_conflict_at_cluster_level()
     {
         var port = new PublishedPort(443, 443, Mode: PublishMode.Host);
 
@@ -112,7 +115,7 @@ public sealed class PublishedPortAllocatorTests
     }
 
     [Fact]
-    public void A_service_that_publishes_a_port_twice_is_told()
+    public void A_port_published_twice_by_one_service_is_reported()
     {
         var claim = new PortClaim("shop_web", new PublishedPort(443, 443));
 

@@ -18,7 +18,7 @@ public sealed class ServiceVirtualAddressAllocatorTests
     }
 
     [Fact]
-    public void Each_service_gets_one_and_keeps_it()
+    public void Each_service_gets_a_stable_virtual_address()
     {
         var (web, db) = (Add("web"), Add("db"));
 
@@ -32,7 +32,7 @@ public sealed class ServiceVirtualAddressAllocatorTests
     }
 
     [Fact]
-    public void One_that_resolves_to_its_replicas_gives_it_back()
+    public void A_service_that_resolves_to_its_replicas_releases_its_virtual_address()
     {
         var web = Add("web");
         ServiceVirtualAddressAllocator.Assign(_tx, [web.Id]);
@@ -45,7 +45,7 @@ public sealed class ServiceVirtualAddressAllocatorTests
     }
 
     [Fact]
-    public void A_pool_without_room_for_them_has_none()
+    public void A_pool_without_room_for_virtual_addresses_allocates_none()
     {
         _tx.Put(_tx.State.Settings with { AddressPool = "10.0.0.0/17" });
         var web = Add("web");

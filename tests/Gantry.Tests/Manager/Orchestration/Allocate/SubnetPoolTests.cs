@@ -15,7 +15,7 @@ public sealed class SubnetPoolTests
         );
 
     [Fact]
-    public void Gives_the_lowest_that_is_free()
+    public void Allocates_the_lowest_free_subnet()
     {
         string[] taken = ["10.128.0.0/25", "10.128.1.0/25", "10.128.64.0/25"];
 
@@ -26,7 +26,7 @@ public sealed class SubnetPoolTests
     }
 
     [Fact]
-    public void Gives_127_networks_a_node_without_overlap_and_then_says_what_is_full()
+    public void Allocates_127_disjoint_subnets_per_node_and_then_reports_exhaustion()
     {
         var pool = new SubnetPool();
         var taken = new List<string>();
@@ -44,7 +44,7 @@ public sealed class SubnetPoolTests
     }
 
     [Fact]
-    public void A_node_beyond_the_pool_is_told_how_many_it_has_room_for()
+    public void The_error_for_a_node_beyond_the_pool_states_the_pool_capacity()
     {
         var exhausted = Assert.IsType<SubnetAllocation.Exhausted>(new SubnetPool().Allocate(511, "shop_default", []));
 
@@ -60,7 +60,7 @@ public sealed class SubnetPoolTests
     [InlineData("0.0.0.0/0", null)]
     [InlineData("192.168.0.0/16", "10.128.0.0/25")]
     [InlineData("fd00::/8", "10.128.0.0/25")]
-    public void Ranges_that_others_use_are_never_given(string foreign, string? subnet)
+    public void Ranges_used_by_others_are_never_allocated(string foreign, string? subnet)
     {
         var choice = new SubnetPool(foreign: [foreign]).Allocate(0, "shop_default", []);
 
@@ -68,7 +68,7 @@ public sealed class SubnetPoolTests
     }
 
     [Fact]
-    public void A_range_that_a_file_took_inside_the_pool_is_passed_over() =>
+    public void A_range_in_the_pool_that_a_compose_file_claims_is_skipped() =>
         Assert.Equal(
             new SubnetAllocation.AllocatedSubnet("10.128.4.0/25"),
             new SubnetPool().Allocate(0, "shop_default", ["10.128.0.0/22"])
@@ -87,7 +87,7 @@ public sealed class SubnetPoolTests
     }
 
     [Fact]
-    public void The_pool_can_be_another()
+    public void The_pool_is_configurable()
     {
         var pool = new SubnetPool("172.20.0.0/16", nodePrefix: 20, networkPrefix: 24);
 
@@ -102,7 +102,11 @@ public sealed class SubnetPoolTests
     [InlineData("10.128.0.1/9", 18, 25)]
     [InlineData("fd00::/48", 56, 64)]
     [InlineData("nonsense", 18, 25)]
-    public void A_pool_that_cannot_be_cut_is_refused_at_once(string pool, int nodePrefix, int networkPrefix) =>
+    public void A_pool_that_cannot_be_subdivided_is_refused_immediately(
+        string pool,
+        int nodePrefix,
+        int networkPrefix
+    ) =>
         Assert.Contains(
             pool,
             Assert.Throws<FormatException>(() => new SubnetPool(pool, nodePrefix, networkPrefix)).Message,

@@ -188,7 +188,7 @@ public sealed class EndpointsTests
     }
 
     [Fact]
-    public void One_that_turns_unhealthy_leaves_and_comes_back_when_it_is_well()
+    public void An_unhealthy_replica_is_withdrawn_until_it_recovers()
     {
         var task = Replica(1, "10.128.0.2", health: TaskHealth.Healthy);
 
@@ -202,7 +202,7 @@ public sealed class EndpointsTests
     }
 
     [Fact]
-    public void A_service_answers_to_what_its_file_calls_the_container_and_to_links_of_those_beside_it()
+    public void A_service_resolves_by_its_container_name_and_by_link_aliases()
     {
         _tx.Put(_service with { FileSpec = _service.FileSpec with { ContainerName = "my-web" } });
         var linking = _samples.Service("linking");
@@ -230,7 +230,7 @@ public sealed class EndpointsTests
     }
 
     [Fact]
-    public void A_published_port_is_known_while_nobody_answers_it()
+    public void A_published_port_is_listed_even_without_backends()
     {
         var route = Assert.Single(GetRoutes(_node));
 
@@ -239,7 +239,7 @@ public sealed class EndpointsTests
     }
 
     [Fact]
-    public void A_published_port_leads_to_replicas_on_all_nodes_at_their_target()
+    public void A_published_port_routes_to_the_target_port_of_replicas_on_all_nodes()
     {
         var other = _samples.Node("n2") with { Index = 1 };
         _tx.Put(other);
@@ -272,7 +272,7 @@ public sealed class EndpointsTests
     [Theory]
     [InlineData(true, false)]
     [InlineData(false, true)]
-    public void What_is_stopped_or_removed_publishes_nothing(bool isStopped, bool isRemoved)
+    public void A_stopped_or_removed_service_publishes_nothing(bool isStopped, bool isRemoved)
     {
         Replica(1, "10.128.0.2");
 
@@ -304,7 +304,7 @@ public sealed class EndpointsTests
     }
 
     [Fact]
-    public void A_network_that_the_service_is_not_on_does_not_know_it()
+    public void A_service_is_not_listed_on_networks_it_has_not_joined()
     {
         Replica(1, "10.128.0.2");
 
@@ -320,7 +320,7 @@ public sealed class EndpointsTests
     }
 
     [Fact]
-    public void What_says_the_same_as_before_is_the_same_object_and_what_does_not_is_another()
+    public void Unchanged_endpoints_reuse_the_same_object_and_changed_ones_do_not()
     {
         var other = _samples.Service("other");
         _tx.Put(
@@ -350,9 +350,7 @@ public sealed class EndpointsTests
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
-    public void A_node_without_its_engine_keeps_its_addresses_unless_its_worker_has_never_seen_what_runs_there(
-        bool isUnseen
-    )
+    public void A_node_with_its_engine_down_keeps_its_endpoints_unless_its_tasks_were_never_observed(bool isUnseen)
     {
         Replica(1, "10.128.0.2");
 

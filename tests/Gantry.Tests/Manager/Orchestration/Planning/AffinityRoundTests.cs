@@ -10,7 +10,7 @@ namespace Gantry.Tests.Manager.Orchestration.Planning;
 public sealed class AffinityRoundTests
 {
     [Fact]
-    public async Task What_waits_for_another_service_is_placed_as_soon_as_that_one_is()
+    public async Task A_task_with_affinity_is_placed_as_soon_as_its_target_service_is()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await ConvergedCluster.OpenAsync(1, ct);

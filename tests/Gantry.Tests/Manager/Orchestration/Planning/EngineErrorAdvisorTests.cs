@@ -73,7 +73,7 @@ public sealed class EngineErrorAdvisorTests
     )]
     [InlineData(Runc + "exec: \"/etc\": permission denied: unknown", "The command cannot be executed")]
     [InlineData("something nobody has seen", "Correct the reported error and deploy again")]
-    public void What_the_engine_could_not_do_comes_with_what_to_do_next(string words, string advice)
+    public void An_engine_error_comes_with_a_suggested_fix(string words, string advice)
     {
         var message = $"Docker could not start container 'shop_web.1': {words} (400).";
 
@@ -85,7 +85,7 @@ public sealed class EngineErrorAdvisorTests
     }
 
     [Fact]
-    public void What_a_process_did_that_ran_is_no_matter_of_the_engine()
+    public void A_process_exit_is_not_diagnosed_as_an_engine_error()
     {
         var ended = new ObservedTaskStatus(TaskState.Failed, default, "Exited with code 1: unknown capability.")
         {

@@ -34,7 +34,7 @@ public sealed class ExplanationTests
     }
 
     [Fact]
-    public async Task Without_any_node_it_says_what_a_person_can_do_about_the_only_one()
+    public async Task Without_any_node_the_explanation_suggests_gantry_doctor()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await ConvergedCluster.OpenAsync(1, ct);
@@ -56,7 +56,7 @@ public sealed class ExplanationTests
     }
 
     [Fact]
-    public async Task A_crash_loop_says_how_it_ended_last_and_when_it_goes_on()
+    public async Task A_crash_loop_explanation_shows_the_last_exit_and_the_next_restart()
     {
         await using var cluster = await ClusterAsync(
             new ContainerSpec("web:1") { Limits = new ComputeResources(MemoryBytes: 64 << 20) }
@@ -116,7 +116,7 @@ public sealed class ExplanationTests
     [Theory]
     [InlineData(PullPolicy.Missing, "n1: docker pull r.example/web:1$")]
     [InlineData(PullPolicy.Always, "n1: docker pull r.example/web:1.*pull_policy: missing")]
-    public async Task A_pull_that_does_not_move_says_since_when_and_where_to_look(PullPolicy policy, string values)
+    public async Task A_stalled_pull_explanation_shows_since_when_and_where_to_look(PullPolicy policy, string values)
     {
         await using var cluster = await ClusterAsync(new ContainerSpec("r.example/web:1") { PullPolicy = policy });
         var observed = new ObservedTaskStatus(
@@ -178,7 +178,7 @@ public sealed class ExplanationTests
     }
 
     [Fact]
-    public async Task A_service_that_is_well_says_so_and_proposes_nothing()
+    public async Task A_healthy_service_is_reported_as_healthy_with_no_suggested_fix()
     {
         await using var cluster = await ClusterAsync(new ContainerSpec("web:1"));
 
@@ -218,7 +218,7 @@ public sealed class ExplanationTests
     }
 
     [Fact]
-    public async Task A_placed_task_has_the_scores_of_the_nodes_that_fit_and_what_the_others_have_against_it()
+    public async Task A_placed_task_shows_scores_for_eligible_nodes_and_rejection_reasons_for_the_rest()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await ConvergedCluster.OpenAsync(1, ct);
@@ -263,7 +263,7 @@ public sealed class ExplanationTests
     [InlineData(NodeState.Suspected, false, "running")]
     [InlineData(NodeState.EngineDown, false, "running")]
     [InlineData(NodeState.Down, true, "lost")]
-    public async Task A_task_of_a_node_that_is_not_heard_says_so_and_not_that_it_serves(
+    public async Task A_task_on_an_unreachable_node_is_explained_as_such_and_not_as_serving(
         NodeState nodeState,
         bool isLost,
         string state

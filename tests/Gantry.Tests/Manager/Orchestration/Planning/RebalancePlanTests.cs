@@ -22,7 +22,7 @@ public sealed class RebalancePlanTests
 
     [Theory]
     [MemberData(nameof(Seeds))]
-    public async Task It_comes_to_an_end_and_what_has_data_or_belongs_to_its_node_stays(int seed)
+    public async Task Rebalancing_terminates_and_does_not_move_stateful_or_node_bound_tasks(int seed)
     {
         await using var cluster = await UnevenAsync(seed);
         var before = cluster.Store.Current;
@@ -65,7 +65,7 @@ public sealed class RebalancePlanTests
     }
 
     [Fact]
-    public async Task Some_of_these_clusters_are_uneven()
+    public async Task Some_generated_clusters_are_unbalanced()
     {
         var moves = new List<int>();
         foreach (var seed in Enumerable.Range(1, 40))
@@ -78,7 +78,7 @@ public sealed class RebalancePlanTests
     }
 
     [Fact]
-    public async Task What_moves_already_counts_for_the_budget()
+    public async Task Moves_in_progress_count_against_the_budget()
     {
         await using var cluster = await UnevenAsync(SeedOfTwoMoves);
         var first = Plan(cluster.Store.Current).Moves[0];

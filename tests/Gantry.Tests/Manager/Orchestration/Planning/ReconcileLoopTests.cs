@@ -31,7 +31,7 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
     [Theory]
     [InlineData(true, "the last round changed 1 objects (stack 'shop')")]
     [InlineData(false, "the last round changed nothing and requested another round immediately")]
-    public async Task What_never_settles_is_put_off_until_something_else_happens(bool writes, string what)
+    public async Task A_loop_that_never_converges_pauses_until_the_next_change_or_periodic_run(bool writes, string what)
     {
         await using var store = await OpenAsync();
         var loopName = Run(store, (tx, _, now) =>
@@ -66,7 +66,7 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_others_change_all_the_time_is_followed_without_a_complaint()
+    public async Task Continuous_external_changes_are_reconciled_without_a_warning()
     {
         await using var store = await OpenAsync();
         var loopName = Run(store, (tx, _, _) =>
@@ -92,7 +92,7 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Everything_is_looked_at_again_in_time_though_the_clock_was_set_back_by_a_day()
+    public async Task The_periodic_reconcile_runs_on_time_after_the_clock_is_set_back_a_day()
     {
         await using var store = await OpenAsync();
         var fullLooks = 0;
@@ -116,7 +116,7 @@ public sealed class ReconcileLoopTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_is_looked_at_again_is_what_the_committed_attempt_has_scheduled()
+    public async Task Only_the_committed_attempt_schedules_the_next_reconcile()
     {
         await using var store = await OpenAsync();
         var looks = new List<DateTimeOffset>();

@@ -41,7 +41,7 @@ public sealed class SmallTransactionTests : IAsyncLifetime
     public ValueTask DisposeAsync() => _cluster.DisposeAsync();
 
     [Fact]
-    public async Task A_service_of_more_replicas_than_a_transaction_takes_is_made_changed_and_scaled_to_nothing()
+    public async Task A_service_too_large_for_one_transaction_is_created_updated_and_scaled_to_zero()
     {
         await DeployAsync(Web(Replicas, "web:1"));
         Assert.Equal(Replicas, InService());
@@ -55,7 +55,7 @@ public sealed class SmallTransactionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Each_of_more_tasks_than_a_transaction_takes_says_why_it_has_no_place()
+    public async Task Every_unschedulable_task_gets_a_reason_even_if_they_exceed_one_transaction()
     {
         var large = new ContainerSpec("web:1") { Reservation = new ComputeResources(MemoryBytes: 100L << 30) };
         await DeployAsync(new StackSpec("shop", [new ServiceSpec("web", large) { Replicas = Replicas }], [], []));
@@ -67,7 +67,7 @@ public sealed class SmallTransactionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_stack_of_more_services_networks_and_volumes_than_a_transaction_takes_comes_stops_starts_and_goes()
+    public async Task A_stack_too_large_for_one_transaction_is_deployed_stopped_started_and_removed()
     {
         await DeployAsync(Large());
         Assert.Equal(
@@ -95,7 +95,7 @@ public sealed class SmallTransactionTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Services_that_restart_with_others_are_replaced_once_however_many_ways_lead_to_them()
+    public async Task A_dependent_service_restarts_once_even_with_several_dependency_paths()
     {
         await DeployAsync(Layers("web:1"));
 

@@ -35,13 +35,13 @@ public sealed class SpecDiffBuilderTests
     }
 
     [Fact]
-    public void A_user_and_group_are_no_duration() =>
+    public void A_user_and_group_value_is_not_formatted_as_a_duration() =>
         Assert.Equal("user: 10:10 → 11:11", Between(Busybox with { User = "10:10" }, Busybox with { User = "11:11" }));
 
     [Theory]
     [InlineData(1, 2, "replicas: 1 → 2")]
     [InlineData(2, 1, "replicas: 2 → 1")]
-    public void A_default_is_told_by_its_value(int old, int next, string reason) =>
+    public void A_default_is_shown_by_its_value(int old, int next, string reason) =>
         Assert.Equal(
             [reason],
             SpecDiffBuilder.Diff(
@@ -51,14 +51,14 @@ public sealed class SpecDiffBuilderTests
         );
 
     [Fact]
-    public void No_limit_is_no_number() =>
+    public void An_unset_limit_is_shown_as_default() =>
         Assert.Equal(
             "limits.memoryBytes: default → 1024",
             Between(Busybox, Busybox with { Limits = new ComputeResources(MemoryBytes: 1024) })
         );
 
     [Fact]
-    public void What_scale_and_update_said_is_marked()
+    public void Overrides_from_scale_and_update_are_marked()
     {
         var file = new ServiceSpec("web", Busybox, Replicas: 2);
         var overrides = new ServiceOverrides
@@ -86,21 +86,21 @@ public sealed class SpecDiffBuilderTests
     [Theory]
     [InlineData(null)]
     [InlineData("sha256:00000000000000000000")]
-    public void What_a_registry_says_of_a_tag_is_told_in_words(string? before) =>
+    public void A_resolved_digest_is_described_in_readable_text(string? before) =>
         Assert.Equal(
             "image busybox:1.36 now resolves to sha256:0123456789ab… in its registry",
             Between(Busybox with { ImageDigest = before }, Busybox with { ImageDigest = "sha256:0123456789abcdef0123" })
         );
 
     [Fact]
-    public void Another_image_says_by_itself_that_it_is_another() =>
+    public void An_image_name_change_omits_the_digest_change() =>
         Assert.Equal(
             "image: busybox:1.36 → busybox:2",
             Between(Busybox with { ImageDigest = "sha256:0123456789abcdef0123" }, Busybox with { Image = "busybox:2" })
         );
 
     [Fact]
-    public void That_an_image_is_run_by_its_name_is_told_in_words()
+    public void Running_an_image_by_name_is_described_in_readable_text()
     {
         var (pinned, named) = (new ServiceSpec("web", Busybox), new ServiceSpec("web", Busybox) { ImageByName = true });
 

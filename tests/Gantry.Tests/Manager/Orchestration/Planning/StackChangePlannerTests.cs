@@ -20,9 +20,7 @@ public sealed class StackChangePlannerTests
     [InlineData(SchedulingStrategy.Binpack)]
     [InlineData(SchedulingStrategy.RoundRobin)]
     [InlineData(SchedulingStrategy.Epvm)]
-    public async Task What_a_plan_predicts_is_what_a_deploy_does_and_planning_again_gives_nothing(
-        SchedulingStrategy strategy
-    )
+    public async Task A_deploy_matches_its_plan_and_a_second_plan_is_empty(SchedulingStrategy strategy)
     {
         List<string> invalid = [];
         for (var seed = 0; seed < Clusters; seed++)
@@ -34,7 +32,7 @@ public sealed class StackChangePlannerTests
     // Concurrent updates compete for capacity in the order in which workers report. When capacity is tight, the last
     // slot may land on a different node than planned. That must stay rare.
     [Fact]
-    public async Task Late_workers_seldom_prove_a_plan_wrong()
+    public async Task Slow_workers_rarely_invalidate_a_plan()
     {
         List<string> invalid = [];
         for (var seed = 0; seed < 200; seed++)
@@ -353,7 +351,7 @@ public sealed class StackChangePlannerTests
         "exists on n1, n2 and was not created by Gantry: used as it is, never removed"
     )]
     [InlineData("", PlannedChangeType.Create, null)]
-    public async Task A_volume_that_somebody_else_made_is_named(string finders, PlannedChangeType kind, string? note)
+    public async Task A_plan_reports_a_foreign_volume(string finders, PlannedChangeType kind, string? note)
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await ConvergedCluster.OpenAsync(1, ct);

@@ -46,7 +46,7 @@ public sealed class BoundsTests
     }
 
     [Fact]
-    public void After_a_day_the_dead_are_forgotten()
+    public void Dead_tasks_are_deleted_after_a_day()
     {
         var service = Store(_samples.Service("web"));
         Store(Dead(service, 23 * 60));
@@ -77,7 +77,7 @@ public sealed class BoundsTests
     }
 
     [Fact]
-    public void What_was_scaled_away_is_forgotten_after_a_day()
+    public void Tasks_removed_by_scaling_down_are_deleted_after_a_day()
     {
         var service = Store(_samples.Service("web"));
         var surplus = Store(Dead(service, (24 * 60) + 1, TaskState.Shutdown) with { Slot = 2 });
@@ -88,7 +88,7 @@ public sealed class BoundsTests
     }
 
     [Fact]
-    public void What_the_window_of_a_restart_policy_counts_is_kept_beyond_five()
+    public void Tasks_within_the_restart_policy_window_are_kept_beyond_the_limit_of_five()
     {
         var service = Store(Restarting(new RestartPolicy(MaxAttempts: 8, Window: TimeSpan.FromMinutes(10))));
         foreach (var minutes in Enumerable.Range(1, 12))

@@ -25,7 +25,7 @@ public sealed class JobRepetitionTests
 
     [Theory]
     [MemberData(nameof(Changes))]
-    public void A_job_runs_again_when_it_would_do_something_else(Func<ContainerSpec, ContainerSpec> change, int runs)
+    public void A_job_runs_again_when_a_change_affects_what_it_does(Func<ContainerSpec, ContainerSpec> change, int runs)
     {
         var container = new ContainerSpec("job:1")
         {

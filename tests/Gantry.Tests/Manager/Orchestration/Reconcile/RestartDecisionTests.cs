@@ -49,7 +49,7 @@ public sealed class RestartDecisionTests
     }
 
     [Fact]
-    public void What_was_stopped_because_it_was_unhealthy_has_failed()
+    public void A_task_stopped_for_being_unhealthy_counts_as_failed()
     {
         var ended = Ended(0, state: TaskState.Shutdown);
         ended = ended with { Observed = ended.Observed with { Health = TaskHealth.Unhealthy } };
@@ -61,10 +61,7 @@ public sealed class RestartDecisionTests
     [Theory]
     [InlineData(4, null)]
     [InlineData(3600, 4)]
-    public void A_time_that_was_stored_by_a_clock_that_was_set_back_since_holds_a_slot_up_for_its_delay_at_most(
-        int stored,
-        int? expected
-    )
+    public void A_timestamp_in_the_future_blocks_a_slot_for_at_most_its_restart_delay(int stored, int? expected)
     {
         var waiting = _samples.Task(_service, 1, node: null, TaskState.Pending) with
         {
@@ -88,14 +85,14 @@ public sealed class RestartDecisionTests
     [InlineData(6, 60)]
     [InlineData(7, 60)]
     [InlineData(1_000, 60)]
-    public void The_wait_doubles_from_a_second_to_a_minute(int restartsSoFar, int seconds) =>
+    public void The_backoff_doubles_from_a_second_to_a_minute(int restartsSoFar, int seconds) =>
         Assert.Equal(TimeSpan.FromSeconds(seconds), Wait(Decide(Ended(restartsSoFar), RestartPolicy.Default)));
 
     [Theory]
     [InlineData(0, 5, 5)]
     [InlineData(3, 5, 8)]
     [InlineData(6, 90, 90)]
-    public void The_policys_delay_is_the_least_wait(int restartsSoFar, int delay, int seconds) =>
+    public void The_policy_delay_is_the_minimum_backoff(int restartsSoFar, int delay, int seconds) =>
         Assert.Equal(
             TimeSpan.FromSeconds(seconds),
             Wait(Decide(Ended(restartsSoFar), new RestartPolicy(Delay: TimeSpan.FromSeconds(delay))))
@@ -107,7 +104,7 @@ public sealed class RestartDecisionTests
     [InlineData(59, 3, 8, 4)]
     [InlineData(60, 3, 0, 1)]
     [InlineData(60, 1_000, 0, 1)]
-    public void Ten_seconds_of_service_spare_the_first_wait_and_a_minute_begins_anew(
+    public void Ten_seconds_of_uptime_skip_the_first_delay_and_a_minute_resets_the_backoff(
         int served,
         int restartsSoFar,
         int seconds,
@@ -135,7 +132,7 @@ public sealed class RestartDecisionTests
     [InlineData(2)]
     [InlineData(7)]
     [InlineData(40)]
-    public void Attempts_are_used_up_by_restarts_in_a_row_however_few_records_are_left(int most)
+    public void Consecutive_restarts_use_up_attempts_regardless_of_retained_task_records(int most)
     {
         var policy = new RestartPolicy(MaxAttempts: most);
 
@@ -145,7 +142,7 @@ public sealed class RestartDecisionTests
     }
 
     [Fact]
-    public void A_minute_of_service_gives_all_attempts_back()
+    public void A_minute_of_uptime_resets_the_attempts()
     {
         var policy = new RestartPolicy(MaxAttempts: 3);
 
@@ -154,7 +151,7 @@ public sealed class RestartDecisionTests
     }
 
     [Fact]
-    public void A_window_counts_the_restarts_in_it_alone()
+    public void Only_restarts_within_the_window_count()
     {
         var policy = new RestartPolicy(MaxAttempts: 3, Window: TimeSpan.FromSeconds(60));
 
@@ -218,11 +215,11 @@ public sealed class RestartDecisionTests
     [InlineData("max_attempts: 0, delay: 5s, window: 1s")]
     [InlineData("delay: 5s, window: 1s")]
     [InlineData("condition: none, max_attempts: 3, window: 1s")]
-    public void A_window_without_a_limit_to_reach_has_no_warning(string policy) =>
+    public void A_window_without_an_attempt_limit_causes_no_warning(string policy) =>
         Assert.Empty(ComposeText.Web($"deploy: {{restart_policy: {{{policy}}}}}").Problems());
 
     [Fact]
-    public void The_first_task_of_a_slot_is_no_restart()
+    public void The_first_task_of_a_slot_is_not_a_restart()
     {
         var policy = new RestartPolicy(MaxAttempts: 1, Window: TimeSpan.FromSeconds(60));
 
@@ -230,7 +227,7 @@ public sealed class RestartDecisionTests
     }
 
     [Fact]
-    public void What_was_given_up_stays_given_up_when_somebody_looks_later()
+    public void A_decision_to_stop_restarting_does_not_expire()
     {
         var policy = new RestartPolicy(MaxAttempts: 1, Window: TimeSpan.FromSeconds(60));
 

@@ -24,7 +24,7 @@ public sealed class AffinityTests
     }
 
     [Fact]
-    public void A_service_goes_where_the_other_is_placed_in_the_same_round_whatever_they_are_called()
+    public void Affinity_colocates_services_placed_in_the_same_round_regardless_of_their_names()
     {
         var api = Waiting("api", near: [new("web")]);
         var web = Waiting("web");
@@ -35,7 +35,7 @@ public sealed class AffinityTests
     }
 
     [Fact]
-    public void It_waits_while_the_other_is_nowhere_and_says_so()
+    public void A_task_waits_with_a_reason_while_its_affinity_target_is_not_placed()
     {
         var api = Waiting("api", near: [new("web")]);
 
@@ -45,7 +45,7 @@ public sealed class AffinityTests
     }
 
     [Fact]
-    public void One_that_must_not_meet_another_goes_elsewhere_and_waits_when_the_other_is_everywhere()
+    public void Anti_affinity_picks_another_node_and_waits_if_the_target_is_on_every_node()
     {
         foreach (var node in _tx.State.Nodes.Where(n => n.Name != "n2"))
             Running("web", node);
@@ -65,7 +65,7 @@ public sealed class AffinityTests
     }
 
     [Fact]
-    public void Nor_does_the_other_come_to_it()
+    public void Anti_affinity_applies_in_both_directions()
     {
         foreach (var node in _tx.State.Nodes.Where(n => n.Name != "n3"))
             Running("api", node, apart: [new("web")]);
@@ -87,7 +87,7 @@ public sealed class AffinityTests
     }
 
     [Fact]
-    public void With_a_weight_it_only_prefers()
+    public void A_weighted_affinity_is_only_a_preference()
     {
         Running("web", _tx.State.FindNode("n2")!);
         Running("db", _tx.State.FindNode("n3")!);
@@ -132,7 +132,7 @@ public sealed class AffinityTests
     }
 
     [Fact]
-    public void What_would_help_is_told()
+    public void An_affinity_failure_suggests_a_fix()
     {
         var node = PlacementFixture.Node("n1");
         var near = PlacementFixture.Request(1) with

@@ -24,7 +24,7 @@ public sealed class AllocatedNodeResourcesTests
     }
 
     [Fact]
-    public void The_seat_that_one_replacement_took_gives_no_credit_to_another()
+    public void Resources_credited_to_one_replacement_are_not_credited_to_another()
     {
         var old = Task(2);
         var allocated = Having(old);
@@ -34,7 +34,7 @@ public sealed class AllocatedNodeResourcesTests
     }
 
     [Fact]
-    public void What_a_smaller_replacement_leaves_of_the_seat_is_there_for_another()
+    public void Credit_left_by_a_smaller_replacement_is_available_to_another()
     {
         var old = Task(3);
         var allocated = Having(old);
@@ -46,7 +46,7 @@ public sealed class AllocatedNodeResourcesTests
     }
 
     [Fact]
-    public void One_replacement_of_two_tasks_takes_the_seats_of_both()
+    public void A_replacement_for_two_tasks_is_credited_the_resources_of_both()
     {
         var (one, two) = (Task(2), Task(2));
         var allocated = Having(one, two);

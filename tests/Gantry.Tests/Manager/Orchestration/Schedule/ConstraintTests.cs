@@ -23,7 +23,7 @@ public sealed class ConstraintTests
     [InlineData("node.ip == 10.0.0.0/8")]
     [InlineData("node.ip != 192.168.0.0/16")]
     [InlineData("node.labels.com.example/tier == gold")]
-    public void What_Swarm_writes_holds_here(string text) => Assert.True(Met(text), text);
+    public void Swarm_constraint_syntax_is_supported(string text) => Assert.True(Met(text), text);
 
     [Theory]
     [InlineData("node.labels.zone == us")]
@@ -32,7 +32,7 @@ public sealed class ConstraintTests
     [InlineData("node.role == manager")]
     [InlineData("node.platform.arch == arm64")]
     [InlineData("node.ip == 192.168.0.0/16")]
-    public void What_Swarm_refuses_is_refused_here(string text) => Assert.False(Met(text), text);
+    public void Constraints_that_Swarm_refuses_are_refused(string text) => Assert.False(Met(text), text);
 
     [Theory]
     [InlineData("node.name =~ ^front-[0-9]+$", true)]
@@ -81,7 +81,7 @@ public sealed class ConstraintTests
         "unknown node property 'node.labels.'. Use " + NodeProperty.KnownProperties + "."
     )]
     [InlineData("node.labels.cores > many", "'many' is not a number or version.")]
-    public void A_mistake_is_told_with_its_remedy(string text, string problem)
+    public void An_invalid_constraint_is_reported_with_a_fix(string text, string problem)
     {
         Assert.Null(Constraint.TryParse(text, out var reported));
 
@@ -91,7 +91,7 @@ public sealed class ConstraintTests
     [Theory]
     [InlineData("node.name =~ [")]
     [InlineData("node.name =~ (?=a)")]
-    public void A_pattern_that_cannot_be_used_is_a_mistake(string text)
+    public void An_invalid_pattern_is_an_error(string text)
     {
         Assert.Null(Constraint.TryParse(text, out var reported));
 
@@ -108,7 +108,7 @@ public sealed class ConstraintTests
     }
 
     [Fact]
-    public void A_deploy_hears_of_every_mistake_in_its_placement() =>
+    public void A_deploy_reports_every_placement_error() =>
         Assert.Equal(
             3,
             PlacementConstraintValidator

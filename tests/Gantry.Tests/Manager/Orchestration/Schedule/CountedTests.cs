@@ -14,14 +14,14 @@ public sealed class CountedTests
     private static readonly SchedulerNode NoGpu = With(PlacementFixture.Node("n0"), gpus: 0);
 
     [Fact]
-    public void Tasks_go_where_enough_are_free_and_no_further()
+    public void Tasks_are_placed_only_while_enough_devices_are_free()
     {
         Assert.Equal(["n1", "n1", "-"], Places(Gpus(3, count: 1), NoGpu, TwoGpus));
         Assert.Equal(["n1", "-"], Places(Gpus(2, count: 2), NoGpu, TwoGpus));
     }
 
     [Fact]
-    public void All_of_them_is_every_one_that_a_node_has_and_one_at_least()
+    public void Requesting_all_devices_takes_every_device_on_a_node_and_requires_at_least_one()
     {
         Assert.Equal(["n1", "-"], Places(Gpus(2, DiscreteResource.All), NoGpu, TwoGpus));
 
@@ -32,11 +32,11 @@ public sealed class CountedTests
     }
 
     [Fact]
-    public void A_node_that_cannot_tell_its_gpus_is_not_asked_for_them() =>
+    public void A_node_with_an_unknown_GPU_count_passes_the_GPU_filter() =>
         Assert.Equal(["n1"], Places(Gpus(1, count: 8), With(PlacementFixture.Node("n1"), gpus: null)));
 
     [Fact]
-    public void Of_generic_resources_a_node_has_what_it_names()
+    public void A_node_has_only_the_generic_resources_it_advertises()
     {
         var node = PlacementFixture.With(PlacementFixture.Node("n1"), n =>
             n with
@@ -54,7 +54,7 @@ public sealed class CountedTests
     }
 
     [Fact]
-    public void The_least_that_would_help_is_told_in_numbers()
+    public void The_smallest_fix_is_reported_with_numbers()
     {
         Assert.Equal(
             "n1: reserve at most 1 GPU",
@@ -83,7 +83,7 @@ public sealed class CountedTests
     }
 
     [Fact]
-    public void What_a_task_leaves_is_given_once_to_its_successor()
+    public void Devices_released_by_a_task_are_credited_once_to_its_replacement()
     {
         var leaving = PlacementFixture.Held(TwoGpus, "shop_web", ComputeResources.None) with { Counted = [Gpu(2)] };
         var node = TwoGpus with { Counted = [Gpu(2)], Tasks = 1 };
@@ -110,7 +110,7 @@ public sealed class CountedTests
     }
 
     [Fact]
-    public void What_services_write_is_added_up_and_other_drivers_are_not_counted()
+    public void Device_requests_are_summed_and_other_drivers_are_ignored()
     {
         var service = new ServiceSpec("web", new ContainerSpec("w"))
         {
@@ -137,7 +137,7 @@ public sealed class CountedTests
     }
 
     [Fact]
-    public void Tasks_in_the_store_hold_theirs_until_they_have_ended()
+    public void Stored_tasks_hold_their_devices_until_they_end()
     {
         var samples = new SampleObjects();
         var tx = SampleObjects.Draft();

@@ -31,7 +31,7 @@ public sealed class EpvmTests
     }
 
     [Fact]
-    public void Epvm_costs_what_the_formula_says()
+    public void Epvm_cost_matches_the_formula()
     {
         var node = PlacementFixture.Node("n1") with
         {

@@ -32,7 +32,7 @@ public sealed class FilterTests
         );
 
     [Fact]
-    public void A_full_node_takes_what_it_has_the_image_of()
+    public void A_node_with_a_full_disk_accepts_tasks_whose_image_it_already_has()
     {
         var full = FullNode();
 
@@ -135,7 +135,7 @@ public sealed class FilterTests
     [InlineData("linux/x86_64")]
     [InlineData("linux/amd64/v2")]
     [InlineData("linux")]
-    public void The_same_platform_by_another_name_is_taken(string platform)
+    public void A_platform_alias_is_accepted(string platform)
     {
         var node = PlacementFixture.Node("n1");
 
@@ -162,7 +162,7 @@ public sealed class FilterTests
         );
 
     [Fact]
-    public void A_constraint_that_cannot_be_read_refuses_instead_of_being_skipped() =>
+    public void An_unparsable_constraint_rejects_the_node_instead_of_being_skipped() =>
         AssertRefused(
             PlacementFixture.Request(1) with
             {
@@ -234,7 +234,7 @@ public sealed class FilterTests
         );
 
     [Fact]
-    public void Disk_counts_where_the_node_tells_it()
+    public void Disk_space_is_checked_if_the_node_reports_it()
     {
         var reported = PlacementFixture.With(PlacementFixture.Node("n1"), node =>
             node with
@@ -293,7 +293,7 @@ public sealed class FilterTests
     [InlineData("127.0.0.1", null, "n1: port 8080/tcp on 0.0.0.0 is in use by shop_old.1 on 127.0.0.1")]
     [InlineData("0.0.0.0", "127.0.0.1", "n1: port 8080/tcp on 127.0.0.1 is in use by shop_old.1 on 0.0.0.0")]
     [InlineData("127.0.0.1", "127.0.0.1", "n1: port 8080/tcp on 127.0.0.1 is in use by shop_old.1")]
-    public void A_host_port_is_given_once_an_address(string? held, string? wanted, string reason) =>
+    public void A_host_port_is_allocated_once_per_address(string? held, string? wanted, string reason) =>
         AssertRefused(
             PlacementFixture.Request(1) with
             {
@@ -404,7 +404,7 @@ public sealed class FilterTests
     [InlineData("local", "nfs", false)]
     [InlineData("local", "tmpfs", false)]
     [InlineData("rexray", null, false)]
-    public void Only_a_local_volume_that_keeps_data_pins(string driver, string? type, bool pins)
+    public void Only_a_persistent_local_volume_pins_tasks_to_a_node(string driver, string? type, bool pins)
     {
         var options = new Dictionary<string, string>();
         if (type is not null)

@@ -21,7 +21,7 @@ public sealed class PendingTaskSchedulerTests
     }
 
     [Fact]
-    public void A_host_port_is_one_containers_a_second_replica_waits_and_says_for_what()
+    public void A_second_replica_that_needs_the_same_host_port_waits_with_a_reason()
     {
         var (first, second) = (Waiting(1), Waiting(2));
 
@@ -66,7 +66,7 @@ public sealed class PendingTaskSchedulerTests
     [Theory]
     [InlineData("api", "web")]
     [InlineData("web", "api")]
-    public void The_service_that_is_first_by_name_takes_the_room_whichever_was_made_first(string made, string then)
+    public void Services_get_capacity_in_name_order_regardless_of_creation_order(string made, string then)
     {
         _ = Waiting(1, made);
         _ = Waiting(1, then);

@@ -8,7 +8,7 @@ namespace Gantry.Tests.Manager.Orchestration.Schedule;
 public sealed class PlacementFailureReportTests
 {
     [Fact]
-    public void The_smallest_change_is_the_smallest_of_all_nodes()
+    public void The_suggested_fix_is_the_smallest_across_all_nodes()
     {
         SchedulerNode[] nodes =
         [
@@ -44,7 +44,7 @@ public sealed class PlacementFailureReportTests
     }
 
     [Fact]
-    public void Two_changes_are_told_together_when_no_single_one_will_do() =>
+    public void Two_changes_are_suggested_together_when_neither_is_enough() =>
         Assert.Equal(
             "n1: reserve at most 1 GiB of memory and free port 8080/tcp, in use by shop_old.1",
             PlacementFixture

@@ -31,7 +31,7 @@ public sealed class PlacerPropertyTests
     }
 
     [Fact]
-    public void Never_holds_more_than_a_node_has_beyond_what_it_held_before()
+    public void Placement_never_adds_load_beyond_node_capacity()
     {
         for (var seed = 0; seed < Clusters; seed++)
         {
@@ -93,7 +93,7 @@ public sealed class PlacerPropertyTests
     }
 
     [Fact]
-    public void A_slot_is_left_only_when_every_node_says_why_and_a_node_that_says_why_is_not_chosen()
+    public void A_slot_stays_unplaced_only_if_every_node_is_rejected_and_no_rejected_node_is_chosen()
     {
         for (var seed = 0; seed < Clusters / 10; seed++)
         {

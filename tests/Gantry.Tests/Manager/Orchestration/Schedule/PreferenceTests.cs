@@ -46,7 +46,7 @@ public sealed class PreferenceTests
     }
 
     [Fact]
-    public void The_sum_of_the_weights_decides_and_weights_below_zero_avoid()
+    public void Weights_are_summed_and_negative_weights_avoid_a_node()
     {
         var eu = ("node.labels.zone == eu", 60);
 
@@ -77,7 +77,7 @@ public sealed class PreferenceTests
     }
 
     [Fact]
-    public void Spreading_that_is_written_comes_before_them()
+    public void Explicit_spreading_takes_precedence_over_preferences()
     {
         var placement = Prefer(("node.labels.disk == ssd", 100)) with { SpreadOver = ["node.id"] };
 
@@ -124,7 +124,7 @@ public sealed class PreferenceTests
     }
 
     [Fact]
-    public void Having_the_image_is_less_than_any_other_difference()
+    public void Having_the_image_is_the_last_tiebreaker()
     {
         var busy = PlacementFixture.Node("busy") with { Tasks = 1 };
 

@@ -28,7 +28,7 @@ public sealed class RoundRobinTests
     }
 
     [Fact]
-    public void Round_robin_goes_on_after_a_node_that_is_gone_and_skips_what_does_not_fit()
+    public void Round_robin_continues_after_a_node_that_is_gone_and_skips_what_does_not_fit()
     {
         SchedulerNode[] nodes =
         [

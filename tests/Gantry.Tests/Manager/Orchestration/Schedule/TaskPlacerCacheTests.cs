@@ -22,7 +22,7 @@ public sealed class TaskPlacerCacheTests
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public void It_places_as_one_that_was_just_made(int seed)
+    public void A_cached_placer_places_like_a_new_one(int seed)
     {
         var random = new Random(seed);
         var samples = new SampleObjects(seed);
@@ -49,7 +49,7 @@ public sealed class TaskPlacerCacheTests
     }
 
     [Fact]
-    public void One_that_broke_off_in_the_middle_is_not_asked_again()
+    public void A_placer_with_an_unfinished_cycle_is_not_reused()
     {
         var state = Cluster(new SampleObjects());
         var placerCache = new TaskPlacerCache();

@@ -37,7 +37,7 @@ public sealed class TaskPlacerTests
     }
 
     [Fact]
-    public void A_preferred_node_that_fits_is_taken_before_others_take_its_room()
+    public void Tasks_get_their_preferred_node_before_other_tasks_fill_it()
     {
         var nodes = PlacementFixture.Nodes(2);
         var preferred = PlacementFixture.Slot(2) with { Preferred = nodes[0].Node.Id };
@@ -51,7 +51,7 @@ public sealed class TaskPlacerTests
     }
 
     [Fact]
-    public void A_preferred_node_where_the_revision_keeps_failing_is_left()
+    public void A_preferred_node_where_the_revision_keeps_failing_is_avoided()
     {
         SchedulerNode[] nodes = [PlacementFixture.Node("bad"), PlacementFixture.Node("good")];
         var request = PlacementFixture.Request(0) with
@@ -66,7 +66,7 @@ public sealed class TaskPlacerTests
     }
 
     [Fact]
-    public void A_task_for_one_node_only_goes_nowhere_else()
+    public void A_task_bound_to_one_node_is_placed_nowhere_else()
     {
         var nodes = PlacementFixture.Nodes(3);
         var full = nodes[1] with { Held = new ComputeResources(CpuNanos: 4_000_000_000) };
@@ -158,7 +158,7 @@ public sealed class TaskPlacerTests
     }
 
     [Fact]
-    public void A_node_keeps_its_task_of_a_global_service_though_it_is_full_paused_or_silent_but_not_when_drained()
+    public void A_global_task_stays_on_a_full_paused_or_unresponsive_node_but_not_on_a_drained_one()
     {
         SchedulerNode[] nodes =
         [

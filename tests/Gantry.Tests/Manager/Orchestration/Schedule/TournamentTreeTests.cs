@@ -10,7 +10,7 @@ public sealed class TournamentTreeTests
     [InlineData(7)]
     [InlineData(8)]
     [InlineData(100)]
-    public void Finds_what_a_walk_around_the_ring_finds(int count)
+    public void Results_match_a_linear_scan_of_the_ring(int count)
     {
         var random = new Random(count);
         var tree = new TournamentTree();
@@ -36,7 +36,7 @@ public sealed class TournamentTreeTests
     }
 
     [Fact]
-    public void A_smaller_ring_forgets_what_a_larger_one_held()
+    public void Shrinking_the_ring_discards_old_entries()
     {
         var tree = new TournamentTree();
         tree.Reset(64);

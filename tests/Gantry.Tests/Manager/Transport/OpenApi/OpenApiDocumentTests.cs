@@ -25,7 +25,7 @@ public sealed class OpenApiDocumentTests
     }
 
     [Fact]
-    public async Task A_header_stands_with_a_route_where_it_is_read_and_nowhere_else()
+    public async Task A_header_is_documented_only_on_routes_that_read_it()
     {
         await using var rig = await DryRunTests.PrepareRigAsync();
 
@@ -53,7 +53,7 @@ public sealed class OpenApiDocumentTests
     }
 
     [Fact]
-    public async Task What_can_be_watched_says_that_it_answers_with_events()
+    public async Task Watchable_routes_document_an_event_stream_response()
     {
         await using var rig = await DryRunTests.PrepareRigAsync();
 
@@ -76,7 +76,7 @@ public sealed class OpenApiDocumentTests
     }
 
     [Fact]
-    public async Task Every_status_that_a_problem_has_stands_where_it_can_occur()
+    public async Task Every_problem_status_is_documented_where_it_can_occur()
     {
         await using var rig = await DryRunTests.PrepareRigAsync();
         var operations = await OperationsAsync(rig);
@@ -131,7 +131,7 @@ public sealed class OpenApiDocumentTests
     [InlineData("GET", "/v1/networks/{network}", "/v1/networks/nosuch", 404)]
     [InlineData("GET", "/v1/registries/{host}", "/v1/registries/nosuch", 404)]
     [InlineData("POST", "/v1/services/{service}/restart", "/v1/services/twice/restart", 409)]
-    public async Task A_name_that_means_nothing_or_too_much_is_answered_as_the_document_says(
+    public async Task An_unknown_or_ambiguous_name_gets_the_documented_response(
         string method,
         string pattern,
         string path,

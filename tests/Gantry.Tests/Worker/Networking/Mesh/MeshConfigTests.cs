@@ -60,7 +60,7 @@ public sealed class MeshConfigTests
     }
 
     [Fact]
-    public void Addresses_in_a_subnet_of_the_file_lead_to_their_node_unless_this_machine_uses_them_otherwise()
+    public void Addresses_in_a_custom_subnet_route_to_their_node_unless_they_conflict_locally()
     {
         var mesh = new AssignedMesh(
             IsEncrypted: true,
@@ -92,11 +92,11 @@ public sealed class MeshConfigTests
     [InlineData("secret\tmine\t51820\toff\nother\t(none)\t198.51.100.9:1\t10.0.0.0/8\t1\t2\t3\t25\n", false)]
     [InlineData("secret\tmine\t9\toff\nother\t(none)\t198.51.100.9:1\t10.128.64.0/18\t1\t2\t3\t25\n", false)]
     [InlineData("", false)]
-    public void What_others_changed_is_noticed(string dump, bool expected) =>
+    public void External_changes_to_the_mesh_are_detected(string dump, bool expected) =>
         Assert.Equal(expected, Plan().IsIn(dump, Key));
 
     [Fact]
-    public void A_container_calls_each_network_from_its_address_there_and_is_let_in_by_it()
+    public void A_container_uses_and_is_admitted_by_its_own_source_address_on_each_network()
     {
         AssignedNetwork[] networks =
         [
