@@ -30,7 +30,7 @@ public sealed class DockerCreateBodyTests(LocalEngine local) : IAsyncDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task What_is_sent_comes_back_from_inspect()
+    public async Task Inspect_returns_the_fields_sent_on_create()
     {
         CreateContainerRequest[] bodies = [First(), Second()];
         // Create the volume with the test's label first. One created implicitly by the bind would not be cleaned up.
@@ -54,7 +54,7 @@ public sealed class DockerCreateBodyTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public void The_bodies_above_set_every_field_that_there_is()
+    public void The_test_request_bodies_cover_every_field()
     {
         var sent = new[] { ToNode(First()), ToNode(Second()) };
 
@@ -67,7 +67,7 @@ public sealed class DockerCreateBodyTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_container_sees_what_it_was_given()
+    public async Task Create_settings_are_visible_inside_the_container()
     {
         var body = _scope.Shell(
             "id -u; pwd; hostname; ulimit -n; echo $COLOR; cat /proc/sys/net/core/somaxconn; "
@@ -131,7 +131,7 @@ public sealed class DockerCreateBodyTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_container_that_runs_out_of_memory_says_so()
+    public async Task An_out_of_memory_kill_is_reported()
     {
         var since = EngineTimestamp.From(TimeProvider.System.GetUtcNow());
         var body = _scope.Shell("exec tail -n 1 /dev/zero") with

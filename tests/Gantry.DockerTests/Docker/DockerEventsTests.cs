@@ -11,7 +11,7 @@ public sealed class DockerEventsTests(LocalEngine local) : IAsyncDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_life_of_a_container_is_told_in_order()
+    public async Task Container_lifecycle_events_arrive_in_order()
     {
         var since = EngineTimestamp.From(TimeProvider.System.GetUtcNow());
         var id = await _scope.RunAsync("life", "exit 3", Ct);
@@ -44,7 +44,7 @@ public sealed class DockerEventsTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Health_is_told_as_it_changes()
+    public async Task Health_changes_produce_events()
     {
         var since = EngineTimestamp.From(TimeProvider.System.GetUtcNow());
         await _scope.RunAsync(
@@ -67,7 +67,7 @@ public sealed class DockerEventsTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Waiting_for_events_ends_at_once_when_given_up()
+    public async Task Cancelling_a_wait_for_events_returns_immediately()
     {
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(Ct);
         var reading = CountAsync(giveUp.Token);

@@ -14,7 +14,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
     private DockerExecApi Execs => local.Engine.Execs;
 
     [Fact]
-    public async Task Input_reaches_the_process_and_its_end_is_seen()
+    public async Task Input_and_EOF_reach_the_process()
     {
         var exec = await CreateAsync("wc -c; exit 7", input: true);
         await using var session = await Execs.StartAsync(exec, tty: false, Ct);
@@ -29,7 +29,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Output_goes_on_after_the_input_has_been_closed()
+    public async Task Output_continues_after_the_input_has_been_closed()
     {
         var exec = await CreateAsync("cat > /dev/null; echo after; echo bad >&2; exit 0", input: true);
         await using var session = await Execs.StartAsync(exec, tty: false, Ct);
@@ -76,7 +76,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_process_that_was_killed_ends_with_137()
+    public async Task A_process_that_was_killed_exits_with_137()
     {
         var exec = await CreateAsync("kill -9 $$");
         await using var session = await Execs.StartAsync(exec, tty: false, Ct);
@@ -87,7 +87,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Environment_user_and_folder_are_the_process_s_own()
+    public async Task An_exec_has_its_own_environment_user_and_working_directory()
     {
         var id = await _scope.RunAsync("host", "sleep 600", Ct);
         var exec = await Execs.CreateAsync(
@@ -119,7 +119,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_command_that_does_not_exist_says_so()
+    public async Task A_nonexistent_command_is_reported()
     {
         var id = await _scope.RunAsync("host", "sleep 600", Ct);
         var exec = await Execs.CreateAsync(id, new CreateExecRequest(["/no/such/program"]), Ct);
@@ -134,7 +134,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Giving_up_a_read_leaves_a_cancellation()
+    public async Task Cancelling_a_read_throws_a_cancellation()
     {
         var exec = await CreateAsync("sleep 600");
         await using var session = await Execs.StartAsync(exec, tty: false, Ct);
@@ -147,7 +147,7 @@ public sealed class DockerExecApiTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Many_sessions_at_once_do_not_hinder_a_call()
+    public async Task Many_concurrent_sessions_do_not_block_other_calls()
     {
         var id = await _scope.RunAsync("host", "sleep 600", Ct);
         var sessions = new List<ExecProcessConnection>();

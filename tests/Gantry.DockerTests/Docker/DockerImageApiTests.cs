@@ -96,7 +96,7 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_tag_is_listed_and_removed_alone()
+    public async Task A_tag_is_listed_and_can_be_removed_individually()
     {
         var repository = _scope.Name("tag");
 
@@ -117,7 +117,7 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
     [InlineData("2851995905:5000/app")]
     [InlineData("0xa9fe0101:5000/app")]
     [InlineData("[::ffff:169.254.1.1]:5000/app")]
-    public async Task A_link_local_address_is_no_registry(string image)
+    public async Task A_link_local_address_is_refused_as_a_registry(string image)
     {
         var pulled = await Assert.ThrowsAsync<EngineException>(async () =>
             await Images.PullAsync(image, platform: null, login: null, Ct).ToListAsync(Ct)
@@ -132,7 +132,7 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_missing_image_is_not_found_with_its_name()
+    public async Task The_not_found_error_names_the_missing_image()
     {
         var e = await Assert.ThrowsAsync<EngineException>(() => Images.InspectAsync("no-such/image:v9", Ct));
 
@@ -143,7 +143,7 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_pull_from_a_registry_that_is_not_there_says_why()
+    public async Task A_pull_from_an_unreachable_registry_reports_the_cause()
     {
         var e = await Assert.ThrowsAsync<EngineException>(() => PullAsync("127.0.0.1:1/team/app:v1", login: null));
 
@@ -153,7 +153,7 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_name_that_no_image_can_have_is_refused()
+    public async Task An_invalid_image_name_is_refused()
     {
         var e = await Assert.ThrowsAsync<EngineException>(() => PullAsync("Not//A:Name", login: null));
 
@@ -162,7 +162,7 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_login_at_a_registry_that_is_not_there_is_refused_without_telling_the_password()
+    public async Task A_login_to_an_unreachable_registry_fails_without_revealing_the_password()
     {
         var login = new EngineRegistryAuth("127.0.0.1:1", "anna", "hunter2");
 
@@ -174,7 +174,7 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_archive_brings_its_image_but_not_the_names_in_it()
+    public async Task Loading_an_archive_imports_its_image_but_not_its_tags()
     {
         var repository = _scope.Name("image");
         await using (var tar = await BusyboxTar.CreateAsync(Ct))
@@ -194,7 +194,7 @@ public sealed class DockerImageApiTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_is_no_archive_is_refused()
+    public async Task An_invalid_archive_is_refused()
     {
         using var text = new MemoryStream([.. Enumerable.Repeat((byte)'x', 2000)]);
 

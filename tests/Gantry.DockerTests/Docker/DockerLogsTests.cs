@@ -13,7 +13,7 @@ public sealed class DockerLogsTests(LocalEngine local) : IAsyncDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_dead_container_still_tells_what_it_wrote()
+    public async Task Logs_of_an_exited_container_can_be_read()
     {
         var id = await DeadAsync("echo one; echo two >&2; echo three");
 
@@ -21,7 +21,7 @@ public sealed class DockerLogsTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Standard_error_is_told_apart()
+    public async Task Standard_error_is_separated_from_standard_output()
     {
         var id = await DeadAsync("echo good; echo bad >&2");
         var frames = new List<OutputFrame>();
@@ -44,7 +44,7 @@ public sealed class DockerLogsTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Since_and_until_cut_by_the_lines_own_times()
+    public async Task Since_and_until_filter_by_line_timestamp()
     {
         var id = await DeadAsync("echo a; sleep 0.2; echo b; sleep 0.2; echo c");
         var stamped = await ReadAsync(id, new ContainerLogQuery(Timestamps: true));
@@ -77,7 +77,7 @@ public sealed class DockerLogsTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Giving_up_a_silent_log_ends_at_once()
+    public async Task Cancelling_an_idle_log_stream_returns_immediately()
     {
         var id = await _scope.RunAsync("log", "sleep 600", Ct);
         using var giveUp = CancellationTokenSource.CreateLinkedTokenSource(Ct);
@@ -92,7 +92,7 @@ public sealed class DockerLogsTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_container_with_a_terminal_has_no_frames()
+    public async Task Logs_of_a_container_with_a_terminal_are_not_framed()
     {
         var id = await _scope.RunAsync("log", _scope.Shell("echo one; echo two >&2") with { Tty = true }, Ct);
         await local.Engine.Containers.WaitAsync(id, Ct);

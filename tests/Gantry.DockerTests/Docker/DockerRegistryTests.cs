@@ -11,7 +11,7 @@ public sealed class DockerRegistryTests(LocalEngine local)
     private DockerImageApi Images => local.Engine.Images;
 
     [Fact]
-    public async Task An_image_is_pulled_with_a_login_and_keeps_the_registry_s_digest()
+    public async Task An_image_is_pulled_with_a_login_and_keeps_its_registry_digest()
     {
         await using var registry = await LocalRegistry.StartAsync(Ct);
         var digest = await registry.PushAsync("team/app", "v1", Ct);
@@ -34,7 +34,7 @@ public sealed class DockerRegistryTests(LocalEngine local)
     }
 
     [Fact]
-    public async Task A_tag_that_the_registry_does_not_have_is_told_in_its_words()
+    public async Task A_missing_tag_is_reported_with_the_registry_error_message()
     {
         await using var registry = await LocalRegistry.StartAsync(Ct);
         await registry.PushAsync("team/app", "v1", Ct);

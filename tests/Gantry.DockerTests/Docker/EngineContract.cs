@@ -96,7 +96,7 @@ public abstract class EngineContract : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Whoever_waits_gets_the_exit_code()
+    public async Task Wait_returns_the_exit_code()
     {
         var id = await Scope.CreateAsync("exit", Exits(3), Ct);
         await Containers.StartAsync(id, Ct);
@@ -176,7 +176,7 @@ public abstract class EngineContract : IAsyncDisposable
     }
 
     [Fact]
-    public async Task What_does_not_run_cannot_be_killed_and_what_runs_cannot_be_removed()
+    public async Task A_stopped_container_cannot_be_killed_and_a_running_one_cannot_be_removed()
     {
         var id = await Scope.CreateAsync("state", Runs(), Ct);
         var kill = await FailsAsync(Containers.KillAsync(id, "SIGKILL", Ct));
@@ -241,7 +241,7 @@ public abstract class EngineContract : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Events_tell_a_life_and_can_be_resumed()
+    public async Task Events_cover_the_container_lifecycle_and_can_be_resumed()
     {
         var since = Now();
         var id = await Scope.RunAsync("told", Runs(), Ct);
@@ -264,7 +264,7 @@ public abstract class EngineContract : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Logs_of_the_dead_can_be_read_and_cut()
+    public async Task Logs_of_an_exited_container_can_be_read_and_limited()
     {
         var id = await Scope.RunAsync("writes", Writes(), Ct);
         await Containers.WaitAsync(id, Ct);

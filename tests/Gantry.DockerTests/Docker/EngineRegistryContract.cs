@@ -24,7 +24,7 @@ public abstract class EngineRegistryContract : IAsyncLifetime
     private protected abstract string Image(string tag);
 
     [Fact]
-    public async Task A_tag_means_the_digest_that_a_pull_of_it_gives_and_that_can_be_pulled_by()
+    public async Task A_tag_resolves_to_a_pullable_digest_that_matches_a_pull_of_the_tag()
     {
         await PushAsync("v1");
 
@@ -38,7 +38,7 @@ public abstract class EngineRegistryContract : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_tag_that_was_pushed_anew_means_another_image_while_the_one_here_keeps_its_name()
+    public async Task A_repushed_tag_resolves_to_a_new_image_while_the_local_image_keeps_its_tag()
     {
         await PushAsync("v1");
         var before = await DigestAsync("v1");

@@ -44,7 +44,7 @@ public abstract class EngineResourcesContract : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Networks_of_one_name_or_of_one_subnet_are_refused()
+    public async Task A_duplicate_network_name_or_subnet_is_refused()
     {
         await MakeNetworkAsync("net");
 
@@ -201,7 +201,7 @@ public abstract class EngineResourcesContract : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_anonymous_volume_goes_with_its_container_when_asked()
+    public async Task An_anonymous_volume_is_removed_with_its_container_on_request()
     {
         var id = await Scope.CreateAsync(
             "anonymous",

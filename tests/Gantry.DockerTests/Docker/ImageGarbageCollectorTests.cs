@@ -10,7 +10,7 @@ public sealed class ImageGarbageCollectorTests(LocalEngine local)
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_pulled_image_goes_when_nothing_needs_it_and_one_that_was_here_before_stays()
+    public async Task An_unused_pulled_image_is_removed_and_a_preexisting_one_is_kept()
     {
         await using var registry = await LocalRegistry.StartAsync(Ct);
         await registry.PushAsync("team/app", "v1", Ct);

@@ -16,7 +16,7 @@ public sealed class SickEngineTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task An_engine_that_takes_calls_and_never_answers_runs_into_the_deadline()
+    public async Task A_call_to_an_unresponsive_engine_times_out()
     {
         await using var socket = new FakeEngineSocket(FakeEngineSocket.Pinging(_ => null));
         using var engine = new DockerEngine(socket.Address, TimeProvider.System, Short);
@@ -33,7 +33,7 @@ public sealed class SickEngineTests
     }
 
     [Fact]
-    public async Task A_ping_gives_up_earlier_than_a_call()
+    public async Task A_ping_times_out_sooner_than_other_calls()
     {
         await using var socket = new FakeEngineSocket(_ => null);
         using var engine = new DockerEngine(
@@ -56,7 +56,7 @@ public sealed class SickEngineTests
     }
 
     [Fact]
-    public async Task A_caller_that_gives_up_gets_a_cancellation_and_not_a_deadline()
+    public async Task A_cancelled_call_reports_cancellation_instead_of_a_timeout()
     {
         await using var socket = new FakeEngineSocket(FakeEngineSocket.Pinging(_ => null));
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
@@ -68,7 +68,7 @@ public sealed class SickEngineTests
     }
 
     [Fact]
-    public async Task A_missing_socket_and_a_deaf_one_are_unreachable()
+    public async Task A_missing_socket_and_one_without_a_listener_are_unreachable()
     {
         using var missing = new DockerEngine(new EngineAddress("/nonexistent/docker.sock"), TimeProvider.System);
         string path;
@@ -89,7 +89,7 @@ public sealed class SickEngineTests
     }
 
     [Fact]
-    public async Task An_engine_that_is_too_old_is_refused_with_what_to_do()
+    public async Task An_engine_that_is_too_old_is_refused_with_a_suggested_fix()
     {
         await using var socket = new FakeEngineSocket(FakeEngineSocket.Pinging(_ => null, version: "1.40"));
         using var engine = new DockerEngine(socket.Address, TimeProvider.System);
@@ -104,7 +104,7 @@ public sealed class SickEngineTests
     }
 
     [Fact]
-    public async Task An_engine_that_dropped_all_versions_that_we_know_is_refused_with_what_to_do()
+    public async Task An_engine_that_dropped_all_versions_that_we_know_is_refused_with_a_suggested_fix()
     {
         await using var socket = new FakeEngineSocket(
             FakeEngineSocket.Pinging(_ => null, version: "1.99", oldest: "1.49")
@@ -125,7 +125,11 @@ public sealed class SickEngineTests
     [InlineData("1.24", "1.44", "/v1.44/info")]
     [InlineData("1.44", "1.52", "/v1.48/info")]
     [InlineData("1.48", "1.99", "/v1.48/info")]
-    public async Task Calls_speak_the_newest_version_that_both_know(string oldest, string offered, string path)
+    public async Task Calls_use_the_newest_API_version_that_both_sides_support(
+        string oldest,
+        string offered,
+        string path
+    )
     {
         var requested = "";
         await using var socket = new FakeEngineSocket(
@@ -181,7 +185,7 @@ public sealed class SickEngineTests
     }
 
     [Fact]
-    public async Task A_connection_that_breaks_is_unreachable_and_the_next_call_tries_anew()
+    public async Task A_broken_connection_is_reported_as_unreachable_and_the_next_call_reconnects()
     {
         var pings = 0;
         await using var socket = new FakeEngineSocket(line =>
@@ -223,7 +227,7 @@ public sealed class SickEngineTests
     }
 
     [Fact]
-    public async Task An_error_in_the_middle_of_a_pull_is_a_refusal_with_the_registry_s_words()
+    public async Task An_error_during_a_pull_is_a_refusal_with_the_registry_message()
     {
         const string Body = """
             {"status":"Pulling from team/app","id":"v1"}
@@ -241,7 +245,7 @@ public sealed class SickEngineTests
     }
 
     [Fact]
-    public async Task A_pull_that_falls_silent_is_given_up()
+    public async Task A_stalled_pull_times_out()
     {
         const string First = """{"status":"Downloading","id":"a","progressDetail":{"current":1,"total":9}}""";
         await using var socket = new FakeEngineSocket(
@@ -268,7 +272,7 @@ public sealed class SickEngineTests
     [InlineData("500 Internal Server Error", "plain words", "plain words")]
     [InlineData("503 Service Unavailable", "", "it returned status ServiceUnavailable")]
     [InlineData("409 Conflict", """{"message":"name is taken"}""", "name is taken")]
-    public async Task Whatever_form_an_error_has_its_reason_is_told(string status, string body, string reason)
+    public async Task The_reason_is_extracted_from_every_error_format(string status, string body, string reason)
     {
         await using var socket = new FakeEngineSocket(
             FakeEngineSocket.Pinging(_ => FakeEngineSocket.Answer(status, body))
@@ -282,7 +286,7 @@ public sealed class SickEngineTests
     }
 
     [Fact]
-    public async Task An_answer_that_is_no_json_is_told_as_such()
+    public async Task A_response_that_is_not_JSON_is_reported_as_such()
     {
         await using var socket = new FakeEngineSocket(
             FakeEngineSocket.Pinging(_ => FakeEngineSocket.Answer("200 OK", "<html>"))
@@ -296,7 +300,7 @@ public sealed class SickEngineTests
     }
 
     [Fact]
-    public async Task A_name_cannot_become_another_path()
+    public async Task A_name_cannot_alter_the_request_path()
     {
         var requested = "";
         await using var socket = new FakeEngineSocket(

@@ -16,7 +16,7 @@ public sealed class TaskSecretFilesTests
     [Theory]
     [InlineData("--make-shared", "ramfs")]
     [InlineData("--make-private", "tmpfs")]
-    public async Task Secrets_cannot_be_swapped_out_wherever_the_engine_sees_what_the_worker_mounts(
+    public async Task Secrets_are_kept_out_of_swap_wherever_the_engine_can_see_the_worker_mounts(
         string propagation,
         string fileSystem
     )

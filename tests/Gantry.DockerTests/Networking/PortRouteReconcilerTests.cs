@@ -98,7 +98,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     }
 
     [Fact]
-    public async Task Ports_stay_when_their_maker_is_gone_and_its_successor_can_take_them_over()
+    public async Task Port_rules_outlive_their_reconciler_and_a_new_one_can_adopt_them()
     {
         await ApplyAsync(_backends);
         var successor = new PortRouteReconciler(Lab.Suffix, NullLogger<PortRouteReconciler>.Instance);
@@ -148,7 +148,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     }
 
     [Fact]
-    public async Task What_follows_a_change_is_routed_at_once_and_compared_later()
+    public async Task Follow_routes_a_change_immediately_and_a_later_apply_verifies_the_rules()
     {
         await ApplyAsync([_backends[0]]);
 
@@ -173,7 +173,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     }
 
     [Fact]
-    public async Task A_process_that_knows_nothing_of_the_kernel_follows_too()
+    public async Task Follow_works_without_a_previous_apply()
     {
         await _routes.FollowAsync(CreateRuleset(_backends, null), Ct);
 
@@ -184,7 +184,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     }
 
     [Fact]
-    public async Task A_UDP_client_that_never_stops_follows_its_replicas()
+    public async Task A_continuously_sending_UDP_client_follows_replica_changes()
     {
         await using var first = await UdpResponder.StartAsync(
             Lab.ContainerName("web1"),
@@ -217,7 +217,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     }
 
     [Fact]
-    public async Task A_client_whose_port_was_used_before_keeps_its_connection_when_the_earlier_one_is_forgotten()
+    public async Task A_client_that_reuses_a_port_keeps_its_connection_when_the_earlier_flow_is_deleted()
     {
         await ApplyAsync([_backends[0]]);
         var client = new IPEndPoint(IPAddress.Loopback, NetworkLab.FindFreePort());
@@ -262,7 +262,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     }
 
     [Fact]
-    public async Task A_container_does_not_reach_what_listens_on_the_hosts_loopback()
+    public async Task A_container_cannot_reach_listeners_on_the_host_loopback()
     {
         await ApplyAsync(_backends);
         using var listener = new TcpListener(IPAddress.Loopback, 0);
@@ -291,7 +291,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
     }
 
     [Fact]
-    public async Task Tables_of_others_are_not_touched()
+    public async Task Foreign_nftables_tables_are_not_modified()
     {
         var foreign = $"foreign_{Lab.Suffix}";
         await HostTool.RunAsync(

@@ -14,7 +14,7 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Both_outputs_and_the_exit_code_come_back()
+    public async Task Stdout_stderr_and_the_exit_code_are_returned()
     {
         var outcome = await ExecAsync(new ExecRequest(["sh", "-c", "echo good; echo bad >&2; exit 7"]), _ =>
             Task.CompletedTask
@@ -24,7 +24,7 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_end_of_the_input_is_seen_and_output_goes_on()
+    public async Task Input_EOF_is_delivered_and_output_continues()
     {
         var outcome = await ExecAsync(new ExecRequest(["sh", "-c", "cat; echo after"], Stdin: true), async client =>
         {
@@ -58,7 +58,7 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_command_that_was_killed_ends_with_137()
+    public async Task A_command_that_was_killed_exits_with_137()
     {
         var outcome = await ExecAsync(new ExecRequest(["sh", "-c", "kill -9 $$"]), _ => Task.CompletedTask);
 
@@ -69,7 +69,7 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
     [InlineData("no-such-command", 127)]
     [InlineData("/no/such/command", 127)]
     [InlineData("/etc", 126)]
-    public async Task A_command_that_cannot_be_started_says_so_as_an_error(string command, int exitCode)
+    public async Task A_command_that_cannot_start_returns_an_error(string command, int exitCode)
     {
         var outcome = await ExecAsync(new ExecRequest([command]), _ => Task.CompletedTask);
 
@@ -78,7 +78,7 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_detached_command_is_answered_at_once_and_goes_on()
+    public async Task A_detached_command_returns_immediately_and_keeps_running()
     {
         var task = await _worker.RunAsync("sleep 1000", Ct);
 
@@ -104,7 +104,7 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
     [Theory]
     [InlineData("no-such-command", 127)]
     [InlineData("/etc", 126)]
-    public async Task A_detached_command_that_cannot_be_started_says_so_too(string command, int exitCode)
+    public async Task A_detached_command_that_cannot_start_returns_an_error(string command, int exitCode)
     {
         var outcome = await ExecAsync(new ExecRequest([command], Detach: true), _ => Task.CompletedTask);
 
@@ -113,7 +113,7 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_container_that_has_ended_has_no_exit_code()
+    public async Task An_exec_in_an_exited_container_returns_no_exit_code()
     {
         var task = await _worker.RunAsync("sleep 1000", Ct);
         await local.Engine.Containers.StopAsync(_worker.Tasks.Find(task.Id)!.Container!.Id, TimeSpan.Zero, Ct);
@@ -125,7 +125,7 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_client_that_leaves_ends_the_exec_s_stream()
+    public async Task A_client_disconnect_ends_the_exec_stream()
     {
         var task = await _worker.RunAsync("sleep 1000", Ct);
         var (mine, client) = DuplexStream.CreatePair();

@@ -16,7 +16,7 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Every_line_is_told_once_with_its_source_and_its_time()
+    public async Task Every_line_is_sent_once_with_its_source_and_timestamp()
     {
         var task = await _worker.RunAsync("echo one; echo two; echo bad >&2; sleep 1000", Ct);
         await WroteAsync(task, 3);
@@ -32,7 +32,7 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_last_line_without_an_end_and_lines_with_carriage_returns_are_lines()
+    public async Task An_unterminated_last_line_and_lines_with_carriage_returns_are_delivered()
     {
         var task = await _worker.RunAsync("printf 'windows\\r\\n\\nlast'", Ct);
         await WroteAsync(task, 3);
@@ -41,7 +41,7 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task A_line_longer_than_the_engine_s_frames_stays_one_line()
+    public async Task A_line_longer_than_an_engine_frame_stays_one_line()
     {
         // 40,000 of ü: the engine cuts at 16 KiB, and so within a character.
         var task = await _worker.RunAsync("yes ü | head -n 40000 | tr -d '\\n'; echo; sleep 1000", Ct);
@@ -53,7 +53,7 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Only_the_last_lines_are_told_when_asked_so()
+    public async Task Tail_returns_only_the_last_lines()
     {
         var task = await _worker.RunAsync("seq 1 10; sleep 1000", Ct);
         await WroteAsync(task, 10);
@@ -62,7 +62,7 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task With_follow_what_is_written_later_comes_too_and_the_end_of_the_process_ends_it()
+    public async Task Follow_streams_new_output_until_the_process_exits()
     {
         var task = await _worker.RunAsync("echo first; sleep 1; echo second", Ct);
 
@@ -70,7 +70,7 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_output_of_a_terminal_is_told_too()
+    public async Task Terminal_output_is_streamed()
     {
         var task = await _worker.RunAsync("echo one; echo two; sleep 1000", Ct, tty: true);
         await WroteAsync(task, 2);
@@ -79,7 +79,7 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task Output_that_the_engine_does_not_keep_is_not_shown_as_none()
+    public async Task Logs_that_the_engine_does_not_store_are_not_shown_as_empty()
     {
         var task = _worker.NewTask(
             RealWorker.Shell("echo one; sleep 1000") with
@@ -97,7 +97,7 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_output_of_a_container_that_is_being_removed_is_not_missed()
+    public async Task Unavailable_logs_of_a_container_being_removed_are_not_an_error()
     {
         // The engine refuses its log from the start, and it takes its time to stop: so the moment of a removal lasts.
         var task = _worker.NewTask(
