@@ -40,7 +40,7 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
 
     /// <summary>S49.</summary>
     [Fact]
-    public void Whoever_may_not_read_the_files_of_root_cannot_read_keys_state_or_token()
+    public void An_unprivileged_user_cannot_read_the_keys_state_or_token()
     {
         var files = Directory
             .EnumerateFiles(_server.DataDirectory, "*", SearchOption.AllDirectories)
@@ -52,7 +52,7 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
 
     /// <summary>S08.</summary>
     [Fact]
-    public async Task A_token_is_in_no_file_of_the_server_and_not_in_its_log()
+    public async Task The_token_does_not_appear_in_the_server_files_or_log()
     {
         var ct = TestContext.Current.CancellationToken;
         var admin = new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}" };
@@ -101,7 +101,7 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
 
     /// <summary>S41.</summary>
     [Fact]
-    public async Task A_name_with_line_breaks_forges_no_event()
+    public async Task A_name_with_line_breaks_cannot_forge_an_event()
     {
         var ct = TestContext.Current.CancellationToken;
         var admin = new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}" };

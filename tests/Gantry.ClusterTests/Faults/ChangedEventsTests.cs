@@ -10,7 +10,7 @@ public sealed class ChangedEventsTests(LocalEngine engine)
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task An_event_that_was_deleted_from_the_file_is_missed()
+    public async Task Event_verify_detects_an_event_deleted_from_the_database()
     {
         await using var server = await ServerProcess.StartAsync(engine, Ct);
 

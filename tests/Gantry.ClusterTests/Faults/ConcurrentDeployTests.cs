@@ -41,7 +41,7 @@ public sealed class ConcurrentDeployTests(SharedServer shared) : IClassFixture<S
     }
 
     [Fact]
-    public async Task Of_clients_that_saw_the_same_revision_exactly_one_may_change_it()
+    public async Task Exactly_one_of_several_deploys_based_on_the_same_revision_succeeds()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("matched");

@@ -13,14 +13,14 @@ public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<Shar
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public void Owner_and_group_may_open_it_and_nobody_else() =>
+    public void Only_the_owner_and_group_can_open_the_socket() =>
         Assert.Equal(
             UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.GroupRead | UnixFileMode.GroupWrite,
             File.GetUnixFileMode(_server.SocketPath)
         );
 
     [Fact]
-    public async Task What_a_killed_server_left_is_replaced()
+    public async Task A_stale_socket_is_replaced_on_restart()
     {
         await _server.KillAsync(Ct);
         Assert.True(File.Exists(_server.SocketPath));
@@ -31,7 +31,7 @@ public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<Shar
     }
 
     [Fact]
-    public async Task A_second_server_at_a_live_socket_is_refused_and_the_first_goes_on()
+    public async Task A_second_server_on_the_same_socket_is_refused_and_the_first_keeps_running()
     {
         var data = Path.Combine(_server.Folder, "other");
 
@@ -44,7 +44,7 @@ public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<Shar
     }
 
     [Fact]
-    public async Task A_second_server_on_the_same_data_is_refused_and_the_first_goes_on()
+    public async Task A_second_server_on_the_same_data_folder_is_refused_and_the_first_keeps_running()
     {
         var rejected = (
             await RunSecondServerAsync(_server.DataDirectory, Path.Combine(_server.Folder, "another"))
@@ -56,7 +56,7 @@ public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<Shar
     }
 
     [Fact]
-    public async Task A_file_that_is_no_socket_is_not_taken_away()
+    public async Task A_regular_file_at_the_socket_path_is_not_deleted()
     {
         var file = Path.Combine(_server.Folder, "notes.txt");
         await File.WriteAllTextAsync(file, "mine", Ct);

@@ -9,7 +9,7 @@ namespace Gantry.ClusterTests.Faults;
 public sealed class CopiedMachineTests
 {
     [Fact]
-    public async Task The_copy_is_refused_says_what_to_do_and_is_a_node_of_its_own_after_that()
+    public async Task A_cloned_machine_is_refused_with_instructions_and_can_then_join_as_a_new_node()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await LabCluster.StartAsync(workers: 2, ct);

@@ -12,7 +12,7 @@ public sealed class DamagedStoreTests(LocalEngine engine)
     [Theory]
     [InlineData(0, "the header")]
     [InlineData(0.5, "a page in the middle")]
-    public async Task A_damaged_store_ends_the_start_with_13_and_is_left_as_it_is(double place, string what)
+    public async Task A_damaged_store_fails_startup_with_exit_code_13_and_is_not_modified(double place, string what)
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("kept");
@@ -33,7 +33,7 @@ public sealed class DamagedStoreTests(LocalEngine engine)
     }
 
     [Fact]
-    public async Task A_store_of_a_newer_version_ends_the_start_with_13_and_is_left_as_it_is()
+    public async Task A_store_from_a_newer_version_fails_startup_with_exit_code_13_and_is_not_modified()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var server = await ServerProcess.StartAsync(engine, ct);
@@ -52,7 +52,7 @@ public sealed class DamagedStoreTests(LocalEngine engine)
     [Theory]
     [InlineData("master.key", "does not match the data key")]
     [InlineData("data.key", "cannot decrypt")]
-    public async Task A_start_with_the_wrong_keys_ends_with_13_and_changes_nothing(string key, string reason)
+    public async Task Startup_with_the_wrong_keys_exits_with_13_and_changes_nothing(string key, string reason)
     {
         var ct = TestContext.Current.CancellationToken;
         await using var server = await ServerProcess.StartAsync(engine, ct);

@@ -7,7 +7,7 @@ namespace Gantry.ClusterTests.Faults;
 public sealed class EngineRestartTests
 {
     [Fact]
-    public async Task An_engine_that_is_restarted_has_every_service_back_and_nothing_twice()
+    public async Task Every_service_recovers_without_duplicates_after_an_engine_restart()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("restarted");

@@ -64,7 +64,7 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_engine_that_hangs_is_noticed_and_stops_nothing_else()
+    public async Task A_hung_engine_is_detected_and_blocks_nothing_else()
     {
         var ct = TestContext.Current.CancellationToken;
         var hungStack = RandomStack.CreateName("hung");
@@ -86,7 +86,7 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Events_that_were_lost_are_made_up_for_by_looking()
+    public async Task Polling_compensates_for_lost_engine_events()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("blind");

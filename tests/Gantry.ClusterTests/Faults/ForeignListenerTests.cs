@@ -11,7 +11,7 @@ public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<Sh
     private readonly ServerProcess _server = shared.Process;
 
     [Fact]
-    public async Task A_published_port_that_a_foreign_process_has_stays_its_own_until_it_lets_go()
+    public async Task A_foreign_process_keeps_a_published_port_until_it_releases_the_port()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("held");
@@ -58,7 +58,7 @@ public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<Sh
     }
 
     [Fact]
-    public async Task A_process_that_comes_after_us_takes_nothing_even_over_a_kill_of_the_server()
+    public async Task A_later_listener_on_a_published_port_gets_no_traffic_even_after_the_server_is_killed()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("kept");

@@ -9,7 +9,7 @@ public sealed class ForeignToolsTests(SharedServer shared) : IClassFixture<Share
     private readonly ServerProcess _server = shared.Process;
 
     [Fact]
-    public async Task Compose_down_of_a_project_of_the_same_name_takes_nothing_of_ours()
+    public async Task Compose_down_on_a_project_with_the_same_name_removes_no_Gantry_resources()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("theirs");
@@ -59,7 +59,7 @@ public sealed class ForeignToolsTests(SharedServer shared) : IClassFixture<Share
     // Also covers Compose 2.x, which Debian does not package. `docker-compose -p NAME down` looks for containers by
     // these labels (1.x by oneoff, 2.x by config-hash), and for the default network by its name.
     [Fact]
-    public async Task Nothing_of_ours_has_the_labels_by_which_compose_knows_its_own()
+    public async Task Gantry_resources_have_no_Compose_ownership_labels()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("samename");

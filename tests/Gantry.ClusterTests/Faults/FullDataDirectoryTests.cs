@@ -10,7 +10,7 @@ public sealed class FullDataDirectoryTests(LocalEngine engine)
     private const int PaddingBytes = 200_000;
 
     [Fact]
-    public async Task A_full_disk_refuses_changes_and_nothing_else_and_space_alone_mends_it()
+    public async Task A_full_disk_only_blocks_changes_and_freeing_space_is_enough_to_recover()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("stays");

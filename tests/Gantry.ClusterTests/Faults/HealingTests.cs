@@ -14,7 +14,7 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
     private readonly ServerProcess _server = shared.Process;
 
     [Fact]
-    public async Task A_killed_replica_has_a_successor_in_service()
+    public async Task A_killed_replica_is_replaced_by_a_serving_task()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("killed");
@@ -34,7 +34,7 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task A_container_that_was_removed_behind_our_back_is_replaced_by_a_new_task()
+    public async Task An_externally_removed_container_is_replaced_by_a_new_task()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("removed");
@@ -61,7 +61,7 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task A_container_that_exits_at_once_is_started_ever_more_rarely()
+    public async Task A_container_that_exits_immediately_is_restarted_with_increasing_backoff()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("crashing");
@@ -93,7 +93,7 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task A_container_that_takes_more_memory_than_its_limit_is_told_apart_from_other_deaths()
+    public async Task An_out_of_memory_kill_is_distinguished_from_other_exits()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("greedy");
@@ -112,7 +112,7 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task A_missing_image_fails_the_deployment_by_name_and_leaves_what_runs()
+    public async Task A_missing_image_is_named_in_the_failed_deployment_and_running_tasks_are_kept()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("missing");
@@ -132,7 +132,7 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task A_host_port_that_a_foreign_process_has_is_named_and_taken_once_it_is_free()
+    public async Task A_host_port_held_by_a_foreign_process_is_reported_and_bound_once_it_is_free()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("taken");

@@ -15,7 +15,7 @@ public sealed class ImagePressureTests
     private const int Mebibyte = 1024 * 1024;
 
     [Fact]
-    public async Task A_full_disk_is_relieved_of_images_that_nobody_needs_and_of_no_others()
+    public async Task Disk_pressure_removes_only_unused_images()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var registry = await LocalRegistry.StartAsync(ct);

@@ -39,7 +39,7 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
 
     [Theory]
     [MemberData(nameof(Failpoints))]
-    public async Task A_kill_inside_a_step_loses_nothing_and_doubles_nothing(string failpoint)
+    public async Task A_kill_during_a_step_loses_and_duplicates_nothing(string failpoint)
     {
         var ct = TestContext.Current.CancellationToken;
 

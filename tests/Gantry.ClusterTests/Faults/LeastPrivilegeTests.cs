@@ -120,7 +120,7 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
 
     /// <summary>S26 and S52: this also applies to administrators.</summary>
     [Fact]
-    public async Task No_request_that_names_an_object_of_somebody_else_changes_it()
+    public async Task Requests_cannot_modify_objects_that_Gantry_does_not_own()
     {
         await using var server = await ServerProcess.StartAsync(engine, Ct);
         await using var foreign = await ForeignThings.MakeAsync(engine, Ct);

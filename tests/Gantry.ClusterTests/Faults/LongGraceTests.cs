@@ -8,7 +8,7 @@ public sealed class LongGraceTests(LocalEngine engine)
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(7);
 
     [Fact]
-    public async Task A_long_grace_is_not_cut_by_a_kill_of_the_server_in_its_middle()
+    public async Task Killing_the_server_does_not_shorten_a_long_stop_grace_period()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("patient");

@@ -36,7 +36,7 @@ public sealed class RestartPolicyTests(SharedServer shared) : IClassFixture<Shar
     }
 
     [Fact]
-    public async Task A_service_that_is_killed_for_memory_again_and_again_is_shown_as_a_crash_loop()
+    public async Task Repeated_out_of_memory_kills_are_shown_as_a_crash_loop()
     {
         await using var project = new StackProject(Server, "looping");
         var compose = Composes.Shell(

@@ -8,7 +8,7 @@ namespace Gantry.ClusterTests.Faults;
 public sealed class StartAndStopTests(LocalEngine engine)
 {
     [Fact]
-    public async Task Stops_on_SIGTERM_and_no_container_stops_with_it()
+    public async Task The_server_stops_on_SIGTERM_and_leaves_containers_running()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("web");
@@ -25,7 +25,7 @@ public sealed class StartAndStopTests(LocalEngine engine)
     }
 
     [Fact]
-    public async Task Settings_of_other_programs_in_the_folder_where_it_is_started_are_not_its_own()
+    public async Task The_server_ignores_settings_files_of_other_programs_in_its_working_directory()
     {
         var ct = TestContext.Current.CancellationToken;
         var folder = Directory.CreateTempSubdirectory("gc-");
@@ -64,7 +64,7 @@ public sealed class StartAndStopTests(LocalEngine engine)
     }
 
     [Fact]
-    public async Task Stops_while_clients_follow_logs_hold_a_command_and_watch()
+    public async Task The_server_stops_while_log_exec_and_watch_streams_are_open()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("held");
@@ -88,7 +88,7 @@ public sealed class StartAndStopTests(LocalEngine engine)
     }
 
     [Fact]
-    public async Task A_killed_server_is_missed_by_nobody_and_takes_its_containers_up_again()
+    public async Task A_killed_server_causes_no_outage_and_adopts_its_containers_on_restart()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("web");
@@ -117,7 +117,7 @@ public sealed class StartAndStopTests(LocalEngine engine)
     }
 
     [Fact]
-    public async Task Names_are_answered_again_after_the_restart_of_a_killed_server()
+    public async Task DNS_names_resolve_again_after_a_killed_server_restarts()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("names");

@@ -26,7 +26,7 @@ public sealed class StopAfterTests
     private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(2);
 
     [Fact]
-    public async Task A_machine_that_is_cut_off_stops_what_asks_for_it_when_it_is_time_and_nothing_else()
+    public async Task A_partitioned_node_stops_only_tasks_that_opted_in_and_only_after_their_timeout()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await LabCluster.StartAsync(workers: 1, ct);

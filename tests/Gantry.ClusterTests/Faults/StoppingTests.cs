@@ -12,7 +12,7 @@ public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedSer
     private readonly ServerProcess _server = shared.Process;
 
     [Fact]
-    public async Task A_container_that_needs_a_while_to_stop_gets_it()
+    public async Task A_container_that_stops_slowly_is_given_time_to_finish()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("tidy");
@@ -68,7 +68,7 @@ public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedSer
     }
 
     [Fact]
-    public async Task A_dependency_that_cannot_be_is_told_while_its_waiters_do_not_start()
+    public async Task An_unsatisfiable_dependency_is_reported_and_its_dependents_do_not_start()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("hopeless");

@@ -35,7 +35,7 @@ public sealed class DatabaseReachabilityTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task It_resolves_at_once_serves_before_its_first_interval_and_stays_through_a_pause_and_the_absence_of_its_worker()
+    public async Task A_database_resolves_and_serves_early_and_stays_reachable_through_a_pause_or_worker_outage()
     {
         await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);
         var worker = cluster.Workers[0];

@@ -20,7 +20,7 @@ public sealed class FirewallReloadTests
         """;
 
     [Fact]
-    public async Task Ports_the_way_out_and_isolation_come_back_without_the_engine()
+    public async Task Published_ports_egress_and_isolation_are_restored_without_the_engine()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await LabCluster.StartAsync(workers: 0, ct);

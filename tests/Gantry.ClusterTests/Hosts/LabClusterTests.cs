@@ -6,7 +6,7 @@ namespace Gantry.ClusterTests.Hosts;
 public sealed class LabClusterTests
 {
     [Fact]
-    public async Task A_machine_that_loses_its_power_has_all_that_was_deployed_when_it_is_back()
+    public async Task A_machine_recovers_everything_deployed_after_a_power_loss()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await LabCluster.StartAsync(workers: 0, ct);

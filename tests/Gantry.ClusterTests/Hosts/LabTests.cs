@@ -34,7 +34,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
     }
 
     [Fact]
-    public async Task A_machine_without_its_cable_reaches_nobody_until_it_has_it_again()
+    public async Task An_unplugged_machine_reaches_no_other_until_it_is_reconnected()
     {
         var ct = TestContext.Current.CancellationToken;
 
@@ -49,7 +49,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
     }
 
     [Fact]
-    public async Task Two_machines_that_hear_each_other_no_more_hear_the_third()
+    public async Task Two_machines_partitioned_from_each_other_still_reach_the_third()
     {
         var ct = TestContext.Current.CancellationToken;
 
@@ -76,7 +76,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
     }
 
     [Fact]
-    public async Task A_killed_engine_takes_its_containers_along_and_leaves_those_of_other_machines()
+    public async Task Killing_an_engine_kills_only_its_own_containers()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var here = Scope(One);
@@ -97,7 +97,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
     }
 
     [Fact]
-    public async Task An_engine_that_is_dead_already_takes_nobody_along_who_got_its_number_in_the_kernel()
+    public async Task Killing_a_dead_engine_spares_processes_that_reuse_its_namespace_id()
     {
         var ct = TestContext.Current.CancellationToken;
         await One.KillEngineAsync(ct);
@@ -126,7 +126,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
     }
 
     [Fact]
-    public async Task An_engine_that_hangs_answers_nothing_and_its_containers_run_on()
+    public async Task A_hung_engine_does_not_respond_but_its_containers_keep_running()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var scope = Scope(Two);
@@ -153,7 +153,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
     }
 
     [Fact]
-    public async Task A_machine_that_was_off_comes_back_with_its_data_and_without_what_only_ran()
+    public async Task A_power_cycled_machine_keeps_its_data_and_loses_its_runtime_state()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var scope = Scope(Three);
@@ -178,7 +178,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
     }
 
     [Fact]
-    public async Task Labs_run_beside_each_other_and_leave_nothing_whatever_was_done_to_them()
+    public async Task Labs_run_concurrently_and_leave_nothing_behind_after_faults()
     {
         var ct = TestContext.Current.CancellationToken;
         var before = HostTraces.All();
@@ -202,7 +202,7 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
     [InlineData(1)]
     [InlineData(2)]
     [InlineData(3)]
-    public async Task A_lab_that_is_given_up_while_it_starts_leaves_nothing(int namespaces)
+    public async Task A_lab_cancelled_during_startup_leaves_nothing_behind(int namespaces)
     {
         var before = HostTraces.All();
         using var givenUp = new CancellationTokenSource();

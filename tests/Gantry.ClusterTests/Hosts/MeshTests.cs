@@ -81,7 +81,7 @@ public sealed class MeshTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_service_is_reached_from_every_machine_by_name_and_by_port_and_by_nobody_else()
+    public async Task A_service_is_reachable_by_name_and_port_from_every_machine_but_isolated_from_outsiders()
     {
         await using var cluster = await LabCluster.StartAsync(workers: 2, Ct);
         var machines = cluster.Lab.Machines;
@@ -235,7 +235,7 @@ public sealed class MeshTests
     }
 
     [Fact]
-    public async Task A_machine_that_gets_another_address_is_reached_there()
+    public async Task A_machine_is_reachable_after_its_address_changes()
     {
         await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);
         var (worker, first, stack) = (cluster.Workers[0], cluster.ServerMachine, RandomStack.CreateName("moved"));
@@ -271,7 +271,7 @@ public sealed class MeshTests
     }
 
     [Fact]
-    public async Task A_machine_behind_nat_with_a_narrow_path_stays_reachable_while_its_peers_change()
+    public async Task A_machine_behind_NAT_with_a_small_MTU_stays_reachable_while_its_peers_change()
     {
         await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);
         var (first, behind, stack) = (cluster.ServerMachine, cluster.Lab.Machines[1], RandomStack.CreateName("nat"));

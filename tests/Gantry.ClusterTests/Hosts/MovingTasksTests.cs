@@ -52,7 +52,7 @@ public sealed class MovingTasksTests
         : (1, TimeSpan.FromSeconds(8));
 
     [Fact]
-    public async Task No_request_is_lost_when_tasks_move_and_none_a_second_after_one_is_killed()
+    public async Task No_request_fails_while_tasks_move_or_later_than_one_second_after_a_task_is_killed()
     {
         await using var cluster = await LabCluster.StartAsync(workers: 2, Ct);
         var machines = cluster.Lab.Machines;

@@ -47,7 +47,7 @@ public sealed class PageActionTests
     private ILocator Dialog => Page.GetByRole(AriaRole.Dialog);
 
     [Fact]
-    public async Task Each_button_does_what_it_says()
+    public async Task Each_button_performs_its_action()
     {
         await using var cluster = _cluster = await LabCluster.StartAsync(workers: 0, Ct);
         await using var browser = _browser = await PageBrowser.StartAsync(cluster.Lab.Switch.Neighbour, Ct);

@@ -58,7 +58,7 @@ public sealed class PageTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_person_deploys_finds_out_what_fails_and_steers_the_cluster_without_a_command()
+    public async Task A_user_deploys_diagnoses_failures_and_manages_the_cluster_from_the_web_UI()
     {
         await using var cluster = await LabCluster.StartAsync(workers: 2, Ct);
         await using var browser = await PageBrowser.StartAsync(cluster.Lab.Switch.Neighbour, Ct);

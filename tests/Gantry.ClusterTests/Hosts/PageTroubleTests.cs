@@ -35,7 +35,7 @@ public sealed class PageTroubleTests
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Text_is_never_code_and_nothing_typed_or_seen_is_lost()
+    public async Task Text_is_never_executed_and_typed_or_displayed_content_is_not_lost()
     {
         await using var cluster = await LabCluster.StartAsync(workers: 0, Ct);
         await using var browser = await PageBrowser.StartAsync(cluster.Lab.Switch.Neighbour, Ct);

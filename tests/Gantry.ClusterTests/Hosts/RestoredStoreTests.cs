@@ -7,7 +7,7 @@ namespace Gantry.ClusterTests.Hosts;
 public sealed class RestoredStoreTests
 {
     [Fact]
-    public async Task A_task_that_has_ended_since_the_copy_is_replaced_and_its_stack_can_be_removed()
+    public async Task A_task_that_ended_after_the_backup_is_replaced_and_its_stack_can_be_removed()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await LabCluster.StartAsync(workers: 1, ct);

@@ -38,7 +38,7 @@ public sealed class ImageTransferTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Transfers_together_stay_below_the_clusters_rate()
+    public async Task Concurrent_transfers_stay_below_the_cluster_rate_limit()
     {
         const int Megabytes = 20;
         const int Mbits = 32;
@@ -76,7 +76,7 @@ public sealed class ImageTransferTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task An_image_of_the_clients_docker_is_deployed_and_again_when_it_was_rebuilt()
+    public async Task An_image_from_the_local_Docker_is_deployed_and_redeployed_after_a_rebuild()
     {
         var laptop = Cluster.Lab.Machines[3];
         await File.WriteAllTextAsync(ComposeFile, OnePerNode, Ct);
@@ -116,7 +116,7 @@ public sealed class ImageTransferTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Equal_images_that_each_node_built_by_itself_replace_each_other()
+    public async Task Identical_images_built_separately_on_each_node_are_interchangeable()
     {
         var images = new List<string>();
         foreach (var machine in Cluster.Lab.Machines.Take(3))
@@ -149,7 +149,7 @@ public sealed class ImageTransferTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_deployers_image_runs_on_all_nodes_but_gets_its_name_there_only_with_a_rule()
+    public async Task An_image_from_a_deployer_runs_on_all_nodes_but_is_tagged_there_only_if_a_rule_allows_it()
     {
         var laptop = Cluster.Lab.Machines[3];
         var deployer = await Cluster.Server.CreateDeployerAsync(Ct);

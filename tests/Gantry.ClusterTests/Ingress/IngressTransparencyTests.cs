@@ -54,7 +54,7 @@ public sealed class IngressTransparencyTests(ProxyPair proxies) : IClassFixture<
     }
 
     [Fact]
-    public async Task A_service_that_refuses_an_upload_without_reading_it_is_heard()
+    public async Task The_client_gets_the_response_when_a_service_rejects_an_upload_without_reading_it()
     {
         var upload = Put with
         {

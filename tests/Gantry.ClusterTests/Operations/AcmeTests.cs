@@ -20,7 +20,7 @@ public sealed class AcmeTests(LocalEngine engine) : IDisposable
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
-    public async Task A_route_gets_its_certificate_by_itself_over_whichever_port_is_open(bool isHttpOpen)
+    public async Task A_route_gets_its_certificate_automatically_over_whichever_port_is_open(bool isHttpOpen)
     {
         var place = new ServerPlace(engine.Engine, engine.Address.SocketPath) { Variables = _acme.Variables };
         await using var server = await ServerProcess.StartAsync(place, Ct);

@@ -77,7 +77,7 @@ public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedS
         "deploy: {placement: {constraints: [node.labels.zone == moon]}}",
         " was not ready within 10 s: here: constraint node.labels.zone == moon: not set."
     )]
-    public async Task A_version_that_cannot_work_is_rolled_back_and_its_reason_is_on_record(
+    public async Task A_version_that_cannot_work_is_rolled_back_and_its_reason_is_recorded(
         string change,
         string reason,
         params string[] recorded

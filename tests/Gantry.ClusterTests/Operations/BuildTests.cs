@@ -41,7 +41,7 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
     }
 
     [Fact]
-    public async Task What_is_built_runs_and_only_what_changed_is_replaced()
+    public async Task Built_images_run_and_only_changed_services_are_replaced()
     {
         await WriteComposeAsync(image: null);
         var rejected = (await DeployAsync()).Expect(1);
@@ -67,7 +67,7 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
     }
 
     [Fact]
-    public async Task With_an_image_too_that_one_runs_until_it_is_built()
+    public async Task A_service_with_both_image_and_build_runs_the_image_if_not_built()
     {
         await WriteComposeAsync(image: "busybox:1.36");
 
@@ -152,7 +152,7 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
     }
 
     [Fact]
-    public async Task A_secret_reaches_a_build_where_docker_has_buildkit_and_else_is_refused_in_dockers_words()
+    public async Task A_build_secret_works_with_BuildKit_and_otherwise_fails_with_the_Docker_error()
     {
         await WriteAsync("key", "s3cret");
         await WriteAsync(

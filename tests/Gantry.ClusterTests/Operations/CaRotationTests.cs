@@ -13,7 +13,7 @@ public sealed class CaRotationTests
     private const string SessionLost = "Connection to the manager lost";
 
     [Fact]
-    public async Task A_node_that_was_cut_off_follows_when_it_is_back_and_no_container_is_touched()
+    public async Task A_partitioned_node_adopts_the_new_CA_on_reconnect_and_no_container_is_touched()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await LabCluster.StartAsync(workers: 3, ct);
@@ -58,7 +58,7 @@ public sealed class CaRotationTests
     }
 
     [Fact]
-    public async Task A_server_that_is_killed_in_a_step_of_it_goes_on_where_it_was()
+    public async Task A_server_killed_during_CA_rotation_resumes_the_rotation()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await LabCluster.StartAsync(workers: 1, ct);

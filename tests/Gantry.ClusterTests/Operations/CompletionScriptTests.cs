@@ -21,7 +21,7 @@ public sealed class CompletionScriptTests : IDisposable
     [InlineData("bash")]
     [InlineData("zsh")]
     [InlineData("fish")]
-    public async Task A_shell_can_read_its_script(string shell)
+    public async Task Each_shell_parses_its_completion_script(string shell)
     {
         var (exitCode, _, errors) = await HostTool.TryRunAsync(Ct, shell, "-n", await ScriptAsync(shell));
 

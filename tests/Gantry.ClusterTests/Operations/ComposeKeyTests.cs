@@ -12,7 +12,7 @@ public sealed class ComposeKeyTests(SharedServer shared) : IClassFixture<SharedS
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task What_a_probe_finds_decides_on_the_service_and_replaces_what_has_failed()
+    public async Task Probe_results_decide_whether_a_task_serves_and_failed_tasks_are_replaced()
     {
         var stack = RandomStack.CreateName("probed");
         var compose = Composes.Shell(
@@ -50,7 +50,7 @@ public sealed class ComposeKeyTests(SharedServer shared) : IClassFixture<SharedS
     }
 
     [Fact]
-    public async Task A_global_service_has_one_task_on_the_node_and_one_successor_of_it()
+    public async Task A_global_service_has_one_task_per_node_and_gets_exactly_one_replacement()
     {
         var stack = RandomStack.CreateName("global");
         await _server.DeployAndWaitAsync(

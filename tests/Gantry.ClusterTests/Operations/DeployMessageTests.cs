@@ -7,7 +7,7 @@ public sealed class DeployMessageTests(SharedServer shared) : IClassFixture<Shar
     private readonly ServerProcess _server = shared.Process;
 
     [Fact]
-    public async Task What_a_person_says_about_a_deploy_is_in_its_record_and_among_the_events()
+    public async Task A_deploy_message_appears_in_the_deployment_and_in_the_events()
     {
         var ct = TestContext.Current.CancellationToken;
         const string Why = "new checkout, see ticket 4711";
@@ -35,7 +35,7 @@ public sealed class DeployMessageTests(SharedServer shared) : IClassFixture<Shar
     }
 
     [Fact]
-    public async Task A_message_that_is_a_book_is_refused()
+    public async Task An_overlong_deploy_message_is_refused()
     {
         var ct = TestContext.Current.CancellationToken;
         await File.WriteAllTextAsync(Path.Combine(_server.Folder, "compose.yaml"), Composes.Sleeper(), ct);

@@ -29,7 +29,7 @@ public sealed class DnsToolTests(SharedServer shared) : IClassFixture<SharedServ
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Both_tools_agree_on_every_type_and_dnsmasq_says_the_same()
+    public async Task Both_DNS_tools_and_dnsmasq_agree_on_every_record_type()
     {
         var stack = RandomStack.CreateName("names");
         await File.WriteAllTextAsync(Path.Combine(_server.Folder, "compose.yaml"), Compose, Ct);

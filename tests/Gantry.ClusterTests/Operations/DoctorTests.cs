@@ -21,7 +21,7 @@ public sealed class DoctorTests
         | UnixFileMode.OtherExecute;
 
     [Fact]
-    public async Task Machines_that_are_well_fail_nothing_and_each_fault_is_told()
+    public async Task Healthy_machines_fail_no_check_and_each_fault_is_reported()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await LabCluster.StartAsync(workers: 1, ct);

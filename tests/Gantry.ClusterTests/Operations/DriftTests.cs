@@ -11,7 +11,7 @@ public sealed class DriftTests(SharedServer shared) : IClassFixture<SharedServer
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Changed_options_are_warned_of_until_what_they_ask_for_is_made()
+    public async Task Changed_network_and_volume_options_cause_warnings_until_the_resources_are_recreated()
     {
         var stack = RandomStack.CreateName("drift");
         await _server.Api.DeployAsync(stack, File("driver_opts: {com.docker.network.driver.mtu: '1400'}", "{}"), Ct);

@@ -17,7 +17,7 @@ public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineK
 
     [Theory]
     [MemberData(nameof(Table))]
-    public void A_container_has_what_its_file_says(int number, string keys)
+    public void A_container_has_the_settings_from_its_compose_file(int number, string keys)
     {
         var row = EngineKeyStack.Rows[number];
 
@@ -28,7 +28,7 @@ public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineK
     }
 
     [Fact]
-    public async Task What_the_engine_will_not_do_is_said_by_the_task_in_its_words()
+    public async Task A_task_reports_the_error_message_when_the_engine_rejects_it()
     {
         var name = RandomStack.CreateName("unable");
         var rows = RefusedRows.ByEngine.Where(r => EngineKeyStack.IsMet(r.Needs)).ToList();
@@ -53,7 +53,7 @@ public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineK
     }
 
     [Fact]
-    public async Task What_no_engine_of_the_cluster_can_do_is_refused_by_name_all_at_once()
+    public async Task All_keys_that_no_engine_in_the_cluster_supports_are_named_in_one_refusal()
     {
         var spoken = Version.Parse(
             await HostTool.RunAsync(Ct, "docker", "version", "--format", "{{.Server.APIVersion}}")

@@ -17,7 +17,11 @@ public sealed class EngineRefusalTests(SharedServer shared) : IClassFixture<Shar
     [InlineData("gpus: [{driver: no-such, count: 1}]", "could not select device driver", "NVIDIA Container Toolkit")]
     [InlineData("sysctls: {net.nope: 1}", "/sys/net/nope", "Correct `sysctls` of main")]
     [InlineData("user: nobody-at-all", "nobody-at-all", "Correct `user` or group_add of main")]
-    public async Task Who_asks_is_told_what_to_do_and_the_engines_words(string key, string words, string advice)
+    public async Task An_engine_refusal_is_shown_with_the_engine_message_and_a_fix(
+        string key,
+        string words,
+        string advice
+    )
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("refused");

@@ -11,7 +11,7 @@ public sealed class EngineWarningTests(SharedServer shared) : IClassFixture<Shar
     private readonly ServerProcess _server = shared.Process;
 
     [Fact]
-    public async Task Who_deploys_is_told_once_and_finds_it_again_with_the_task_and_among_the_events()
+    public async Task An_engine_warning_is_shown_once_on_deploy_and_recorded_in_the_task_and_events()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("left");
@@ -48,7 +48,7 @@ public sealed class EngineWarningTests(SharedServer shared) : IClassFixture<Shar
 
     /// <summary>moby#37517.</summary>
     [Fact]
-    public async Task A_volume_of_the_image_whose_data_no_task_would_find_again_is_named()
+    public async Task An_image_volume_whose_data_would_be_lost_on_task_replacement_is_reported()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("volume");

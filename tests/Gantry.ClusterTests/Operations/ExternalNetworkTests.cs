@@ -50,7 +50,7 @@ public sealed class ExternalNetworkTests(LocalEngine engine) : IAsyncDisposable
     }
 
     [Fact]
-    public async Task An_external_network_that_names_cannot_work_on_is_refused_by_name()
+    public async Task An_external_network_that_cannot_support_DNS_is_refused_by_name()
     {
         var stack = RandomStack.CreateName("ext");
         await using var server = await ServerProcess.StartAsync(engine, Ct);

@@ -21,7 +21,7 @@ public sealed class FirstLookupTests(SharedServer shared) : IClassFixture<Shared
         """;
 
     [Fact]
-    public Task A_container_on_two_networks_finds_names_of_both_from_its_first_moment() =>
+    public Task A_container_on_two_networks_resolves_names_on_both_from_startup() =>
         shared.Process.DeployAndWaitAsync(
             RandomStack.CreateName("first"),
             Compose,

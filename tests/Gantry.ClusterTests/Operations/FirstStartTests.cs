@@ -71,7 +71,7 @@ public sealed class FirstStartTests(LocalEngine engine)
     }
 
     [Fact]
-    public async Task A_browser_that_was_given_http_is_sent_on_to_https()
+    public async Task An_HTTP_request_from_a_browser_is_redirected_to_HTTPS()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var server = await ServerProcess.StartAsync(Place, ct);
@@ -143,7 +143,7 @@ public sealed class FirstStartTests(LocalEngine engine)
     [Theory]
     [InlineData("gantry.test", "https://gantry.test:")]
     [InlineData("::1", "https://[::1]:")]
-    public async Task The_certificate_and_the_context_name_what_is_advertised(string advertised, string address)
+    public async Task The_certificate_and_the_context_contain_the_advertised_address(string advertised, string address)
     {
         var ct = TestContext.Current.CancellationToken;
 

@@ -39,7 +39,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task A_killed_process_is_replaced_and_the_worker_is_not_needed_for_it()
+    public async Task A_killed_ingress_process_is_replaced_without_the_worker()
     {
         (await DeployAsync("v1")).Expect(0);
         await WaitUntilAnsweredAsync("v1");
@@ -54,7 +54,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task A_killed_keeper_is_replaced_while_the_connections_of_the_old_one_go_on()
+    public async Task A_killed_supervisor_is_replaced_while_existing_connections_stay_open()
     {
         (await DeployAsync("v1")).Expect(0);
         await WaitUntilAnsweredAsync("v1");
@@ -75,7 +75,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task Ten_thousand_idle_and_slow_clients_keep_nobody_out()
+    public async Task Ten_thousand_idle_and_slow_clients_do_not_block_other_clients()
     {
         (await DeployAsync("v1")).Expect(0);
         await WaitUntilAnsweredAsync("v1");
@@ -106,7 +106,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task Neither_a_restart_of_the_worker_nor_an_upgrade_cuts_an_answer()
+    public async Task Neither_a_worker_restart_nor_an_upgrade_interrupts_a_response()
     {
         (await DeployAsync("v1")).Expect(0);
         await WaitUntilAnsweredAsync("v1");
@@ -226,7 +226,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task A_service_without_a_ready_task_is_named_at_once()
+    public async Task A_request_to_a_service_without_a_ready_task_fails_fast_and_names_the_service()
     {
         (await DeployAsync("v1")).Expect(0);
         await WaitUntilAnsweredAsync("v1");
@@ -238,7 +238,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task A_long_answer_goes_on_while_routes_change()
+    public async Task A_long_response_continues_while_routes_change()
     {
         (await DeployAsync("v1")).Expect(0);
         await WaitUntilAnsweredAsync("v1");
@@ -251,7 +251,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task Https_has_a_certificate_of_the_cluster_and_plain_http_leads_there()
+    public async Task HTTPS_uses_a_cluster_certificate_and_HTTP_redirects_to_it()
     {
         (await DeployAsync("v1", "tls: internal, ")).Expect(0);
         await WaitUntilAnsweredAsync(
@@ -269,7 +269,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
 
     /// <summary>No package of Debian has libmsquic: put it on <c>LD_LIBRARY_PATH</c> for the second half.</summary>
     [Fact]
-    public async Task Http3_is_announced_only_where_it_is_answered_also_by_a_new_process()
+    public async Task HTTP3_is_advertised_only_where_it_is_served_even_after_a_process_restart()
     {
         (await DeployAsync("v1", "tls: internal, ")).Expect(0);
         var authority = (await RunAsync("certificate", "inspect", "internal-ca", "--pem")).Expect(0).Output;

@@ -82,7 +82,7 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
     }
 
     [Fact]
-    public async Task A_failed_task_is_retried_after_a_growing_delay_and_a_run_fails_without_retries_left_or_at_its_deadline()
+    public async Task A_failed_task_is_retried_with_backoff_and_a_run_fails_at_its_retry_limit_or_deadline()
     {
         (await DeployAsync(Failing)).Expect(4);
 
@@ -109,7 +109,7 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
     }
 
     [Fact]
-    public async Task A_job_runs_as_many_tasks_as_its_file_says_and_no_more_at_a_time()
+    public async Task A_job_respects_its_configured_task_count_and_concurrency()
     {
         (await DeployAsync(Several)).Expect(0);
 

@@ -12,7 +12,7 @@ public sealed class LockedSecretsTests(LocalEngine engine)
         """;
 
     [Fact]
-    public async Task Containers_run_on_and_what_needs_secrets_waits_for_the_passphrase()
+    public async Task Containers_keep_running_while_operations_that_need_secrets_wait_for_the_passphrase()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("locked");

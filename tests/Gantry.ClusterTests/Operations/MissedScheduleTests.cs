@@ -31,7 +31,7 @@ public sealed class MissedScheduleTests(LocalEngine engine)
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_missed_run_is_made_up_for_or_skipped_or_replaces_an_earlier_one_and_jitter_is_as_announced()
+    public async Task A_missed_run_is_caught_up_skipped_or_replaces_an_earlier_run_and_jitter_is_as_announced()
     {
         await using var server = await ServerProcess.StartAsync(engine, Ct);
         await server.WaitForLocalNodeAsync(Ct);

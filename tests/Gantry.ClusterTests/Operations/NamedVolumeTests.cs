@@ -15,7 +15,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Data_stays_for_the_next_container_and_the_next_stack_of_that_name_and_goes_when_that_is_asked_for()
+    public async Task Volume_data_outlives_its_container_and_stack_and_is_removed_on_request()
     {
         var stack = RandomStack.CreateName("kept");
         await _server.Api.DeployAsync(stack, Marking(), Ct);
@@ -46,7 +46,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
     }
 
     [Fact]
-    public async Task Volumes_are_removed_by_name_or_pruned_once_neither_a_stack_nor_a_container_has_them()
+    public async Task Volumes_can_be_removed_or_pruned_once_no_stack_or_container_uses_them()
     {
         var stack = RandomStack.CreateName("rest");
         var (data, cache) = ($"{stack}_data", $"{stack}_cache");
@@ -98,7 +98,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
     }
 
     [Fact]
-    public async Task A_volume_of_somebody_else_is_used_and_named_in_the_plan_and_survives_the_removal_of_volumes()
+    public async Task A_foreign_volume_is_used_shown_in_the_plan_and_kept_when_volumes_are_removed()
     {
         var stack = RandomStack.CreateName("found");
         var volume = $"{stack}_data";
@@ -192,7 +192,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
     }
 
     [Fact]
-    public async Task A_network_of_somebody_else_is_refused_by_name_and_stays()
+    public async Task A_foreign_network_is_refused_by_name_and_kept()
     {
         var stack = RandomStack.CreateName("lan");
         var network = $"{stack}_default";

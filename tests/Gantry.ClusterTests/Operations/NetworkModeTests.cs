@@ -11,7 +11,7 @@ public sealed class NetworkModeTests(SharedServer shared) : IClassFixture<Shared
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_task_is_on_the_nodes_network_on_none_or_on_the_engines_bridge_when_its_file_says_so()
+    public async Task Network_modes_host_none_and_bridge_are_applied()
     {
         var port = Ports.FindFree(1)[0];
         var stack = RandomStack.CreateName("modes");

@@ -35,7 +35,7 @@ public sealed class NetworkSubnetCalculatorTests(SharedServer shared) : IClassFi
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Containers_have_addresses_of_the_part_of_the_range_that_the_file_names()
+    public async Task Containers_get_addresses_from_the_configured_IP_range()
     {
         var stack = RandomStack.CreateName("ranged");
         await _server.DeployAndWaitAsync(stack, Compose, Ct);

@@ -61,7 +61,7 @@ public sealed class NodeAddTests
     }
 
     [Fact]
-    public async Task A_machine_whose_host_key_is_unknown_or_another_is_told_nothing()
+    public async Task Nothing_is_sent_to_a_machine_with_an_unknown_or_mismatched_host_key()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await LabCluster.StartAsync(workers: 0, ct, spares: 1);
@@ -105,7 +105,7 @@ public sealed class NodeAddTests
     }
 
     [Fact]
-    public async Task What_goes_wrong_is_told_with_the_last_words_of_the_machine_and_leaves_no_token_open()
+    public async Task A_failed_node_add_shows_the_last_remote_output_and_leaves_no_valid_token()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await LabCluster.StartAsync(workers: 0, ct, spares: 1);

@@ -11,7 +11,7 @@ public sealed class OlderEngineTests(SharedServer shared) : IClassFixture<Shared
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_interval_of_the_start_takes_effect_or_is_left_out_with_a_warning_that_strict_refuses()
+    public async Task The_start_interval_is_applied_or_dropped_with_a_warning_that_fails_strict_mode()
     {
         var version = await HostTool.RunAsync(Ct, "docker", "version", "--format", "{{.Server.APIVersion}}");
         var isOlder = Version.Parse(version) < new Version(1, 44);

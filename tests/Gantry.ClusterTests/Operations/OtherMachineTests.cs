@@ -24,7 +24,7 @@ public sealed class OtherMachineTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_task_elsewhere_is_asked_as_one_here_and_what_is_missing_of_a_machine_that_is_cut_off_is_named()
+    public async Task Remote_tasks_are_queried_like_local_ones_and_a_partitioned_node_is_reported_as_missing()
     {
         await _cluster.Server.DeployAndWaitAsync(
             _stack,

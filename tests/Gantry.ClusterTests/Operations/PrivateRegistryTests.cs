@@ -44,7 +44,7 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
     }
 
     [Fact]
-    public async Task A_login_is_tried_listed_used_for_pulls_and_forgotten_and_its_password_is_to_be_read_nowhere()
+    public async Task A_login_is_verified_listed_used_for_pulls_and_removed_without_exposing_its_password()
     {
         await _registry.PushAsync("team/app", "v1", Ct, EnoughToWatch);
 
@@ -102,7 +102,7 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
     }
 
     [Fact]
-    public async Task A_pull_with_a_password_that_is_wrong_by_now_says_so_while_the_old_tasks_go_on()
+    public async Task A_pull_with_an_outdated_password_reports_the_error_while_old_tasks_keep_running()
     {
         await _registry.PushAsync("team/app", "v1", Ct);
         await _registry.PushAsync("team/app", "v2", Ct);

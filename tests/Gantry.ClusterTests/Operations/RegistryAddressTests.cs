@@ -18,7 +18,7 @@ public sealed class RegistryAddressTests(LocalEngine engine)
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_deployer_gets_no_connection_to_a_program_on_the_node_neither_as_a_registry_nor_by_one_of_their_own()
+    public async Task A_deployer_cannot_reach_a_local_port_as_a_registry_or_through_their_own_registry()
     {
         await using var server = await ServerProcess.StartAsync(
             new ServerPlace(engine.Engine, engine.Address.SocketPath),
@@ -56,7 +56,7 @@ public sealed class RegistryAddressTests(LocalEngine engine)
     }
 
     [Fact]
-    public async Task A_name_for_loopback_or_link_local_is_no_registry_unless_the_nodes_administrator_chose_it()
+    public async Task A_loopback_or_link_local_registry_name_is_refused_unless_the_node_administrator_allows_it()
     {
         var resolver = new IPAddress([127, .. RandomNumberGenerator.GetBytes(2), 153]);
         await using var names = new OneNameServer(resolver, "registry.test", IPAddress.Loopback);
@@ -110,7 +110,7 @@ public sealed class RegistryAddressTests(LocalEngine engine)
     }
 
     [Fact]
-    public async Task A_deployers_registry_is_never_asked_so_it_can_neither_redirect_the_engine_nor_change_its_address()
+    public async Task A_registry_chosen_by_a_deployer_is_never_contacted_so_it_cannot_redirect_or_rebind()
     {
         await using var server = await ServerProcess.StartAsync(
             new ServerPlace(engine.Engine, engine.Address.SocketPath),

@@ -16,7 +16,7 @@ public sealed class ReleaseCommandTests(SharedServer shared) : IClassFixture<Sha
     public ValueTask DisposeAsync() => _project.DisposeAsync();
 
     [Fact]
-    public async Task A_rollout_that_is_paused_scaled_and_drained_on_its_way_ends_with_the_right_number_all_new()
+    public async Task A_rollout_that_is_paused_scaled_and_drained_ends_with_the_right_number_of_new_tasks()
     {
         (await _project.DeployAsync(Compose("v1"))).Expect(0);
         (await _project.DeployAsync(Compose("v2"), "--detach")).Expect(0);
@@ -47,7 +47,7 @@ public sealed class ReleaseCommandTests(SharedServer shared) : IClassFixture<Sha
     }
 
     [Fact]
-    public async Task An_aborted_rollout_leaves_the_tasks_from_before()
+    public async Task An_aborted_rollout_keeps_the_previous_tasks()
     {
         (await _project.DeployAsync(Compose("v1"))).Expect(0);
         var before = await _project.GetContainersAsync(Ct);
@@ -71,7 +71,7 @@ public sealed class ReleaseCommandTests(SharedServer shared) : IClassFixture<Sha
     }
 
     [Fact]
-    public async Task A_service_that_was_updated_by_hand_can_be_rolled_back_and_the_history_of_its_stack_shows_what_was_deployed()
+    public async Task A_manual_service_update_can_be_rolled_back_and_the_stack_history_shows_each_deploy()
     {
         (await _project.DeployAsync(Compose("v1", "parallelism: 0"))).Expect(0);
 

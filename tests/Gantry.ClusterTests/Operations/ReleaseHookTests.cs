@@ -19,7 +19,7 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
     public ValueTask DisposeAsync() => _project.DisposeAsync();
 
     [Fact]
-    public async Task A_pre_deploy_command_runs_once_before_any_task_is_replaced_and_gives_the_release_up_when_it_fails()
+    public async Task A_pre_deploy_command_runs_once_before_tasks_are_replaced_and_its_failure_aborts_the_release()
     {
         static string Version(string version) =>
             $$$"""

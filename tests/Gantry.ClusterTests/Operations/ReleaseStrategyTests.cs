@@ -128,7 +128,7 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
     }
 
     [Fact]
-    public async Task A_failed_update_returns_as_its_rollback_config_says()
+    public async Task A_failed_update_rolls_back_according_to_its_rollback_config()
     {
         const string Rules =
             "deploy: {replicas: 3, update_config: {parallelism: 2, order: start-first, delay: 2s}, rollback_config: {parallelism: 1, order: stop-first, delay: 1s, monitor: 2s}}";
@@ -170,9 +170,7 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
     [Theory]
     [InlineData("failure_action: continue")]
     [InlineData("max_failure_ratio: 0.4")]
-    public async Task A_version_that_cannot_return_yet_is_tried_again_where_its_rollback_config_accepts_failures(
-        string rule
-    )
+    public async Task A_failing_rollback_is_retried_if_the_rollback_config_tolerates_failures(string rule)
     {
         string Version(string version) =>
             Compose(

@@ -27,7 +27,7 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task No_request_is_lost_while_the_service_is_updated_again_and_again()
+    public async Task No_request_is_lost_during_repeated_service_updates()
     {
         (await DeployAsync("v1")).Expect(0);
         using var updated = CancellationTokenSource.CreateLinkedTokenSource(Ct);
@@ -47,7 +47,7 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
 
     /// <summary>swarmkit#1171.</summary>
     [Fact]
-    public async Task Old_tasks_keep_their_ports_while_an_update_with_others_runs_or_fails()
+    public async Task Old_tasks_keep_their_ports_while_an_update_that_changes_ports_runs_or_fails()
     {
         var host = $"{_stack}.test";
         using var http = new HttpClient(new SocketsHttpHandler { UseProxy = false })
@@ -115,7 +115,7 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task A_request_that_takes_long_is_finished_by_the_container_that_is_replaced()
+    public async Task A_container_being_replaced_finishes_its_slow_request()
     {
         (await DeployAsync("v1")).Expect(0);
         var slow = GetAsync("/cgi-bin/slow", Ct);

@@ -22,7 +22,7 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
     private CliContextFileEntry Context => new CliContextFile(_server.ConfigPath).Load().Contexts.Single();
 
     [Fact]
-    public async Task A_context_or_the_address_of_one_is_enough_before_or_after_the_verb()
+    public async Task A_context_or_server_address_is_accepted_before_or_after_the_subcommand()
     {
         var ct = TestContext.Current.CancellationToken;
         var command = new GantryCommand(_server.Folder) { ["GANTRY_CONFIG"] = _server.ConfigPath };
@@ -62,7 +62,7 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
     }
 
     [Fact]
-    public async Task A_user_logs_in_to_a_server_that_is_checked_first_and_out_again()
+    public async Task A_user_verifies_the_server_logs_in_and_logs_out()
     {
         var ct = TestContext.Current.CancellationToken;
         var home = Directory.CreateDirectory(Path.Combine(_server.Folder, RandomStack.CreateName("home"))).FullName;
@@ -134,7 +134,7 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
     }
 
     [Fact]
-    public async Task A_wrong_token_and_none_are_told_apart_from_a_server_that_is_away()
+    public async Task A_wrong_or_missing_token_is_distinguished_from_an_unreachable_server()
     {
         var ct = TestContext.Current.CancellationToken;
         var authority = Path.Combine(_server.Folder, "ca.pem");
@@ -175,7 +175,7 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
     }
 
     [Fact]
-    public async Task The_token_of_the_environment_counts_instead_of_the_context_and_of_the_socket()
+    public async Task A_token_in_the_environment_overrides_context_and_socket_credentials()
     {
         var ct = TestContext.Current.CancellationToken;
         var command = new GantryCommand(_server.Folder) { ["GANTRY_CONFIG"] = _server.ConfigPath };
@@ -199,7 +199,7 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
     [InlineData("group create twice --role viewer", "group update twice --role deployer")]
     [InlineData("secret create twice", "secret set twice")]
     [InlineData("config create twice", "config set twice")]
-    public async Task A_create_never_replaces_what_exists(string create, string update)
+    public async Task Create_never_replaces_an_existing_object(string create, string update)
     {
         var ct = TestContext.Current.CancellationToken;
         var command = new GantryCommand(_server.Folder)
@@ -215,7 +215,7 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
     }
 
     [Fact]
-    public async Task A_server_of_another_authority_is_not_trusted()
+    public async Task A_server_with_a_different_CA_is_not_trusted()
     {
         var ct = TestContext.Current.CancellationToken;
         var command = new GantryCommand(_server.Folder) { ["GANTRY_TOKEN"] = Token };
@@ -230,7 +230,7 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
     [InlineData("/?token=")]
     [InlineData("/v1?access_token=")]
     [InlineData("#")]
-    public async Task A_token_in_the_address_is_refused_unsent_and_unrepeated(string place)
+    public async Task A_token_in_the_address_is_refused_and_neither_sent_nor_echoed(string place)
     {
         var ct = TestContext.Current.CancellationToken;
         var command = new GantryCommand(_server.Folder) { ["GANTRY_CONFIG"] = _server.ConfigPath };

@@ -40,7 +40,7 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
     }
 
     [Fact]
-    public async Task A_tag_that_was_pushed_anew_is_run_when_a_deploy_asks_for_it_and_not_before()
+    public async Task A_repushed_tag_runs_only_after_a_deploy_asks_to_resolve_it()
     {
         await PushAsync();
         (

@@ -37,7 +37,7 @@ public sealed class RunCommandTests(SharedServer shared) : IClassFixture<SharedS
     }
 
     [Fact]
-    public async Task A_command_has_what_the_service_has_and_its_exit_code_is_returned()
+    public async Task A_command_inherits_the_service_configuration_and_returns_its_exit_code()
     {
         var ended = (
             await RunAsync(
@@ -55,7 +55,7 @@ public sealed class RunCommandTests(SharedServer shared) : IClassFixture<SharedS
 
     /// <summary>compose#2972. More than the engine keeps in its log.</summary>
     [Fact]
-    public async Task Its_output_is_passed_on_byte_for_byte()
+    public async Task Command_output_is_forwarded_byte_for_byte()
     {
         var file = Path.Combine(_home.FullName, "backup");
 
@@ -71,7 +71,7 @@ public sealed class RunCommandTests(SharedServer shared) : IClassFixture<SharedS
     }
 
     [Fact]
-    public async Task A_command_that_does_not_exist_says_so() =>
+    public async Task A_nonexistent_command_is_reported() =>
         Assert.Contains(
             "executable file not found",
             (await RunAsync("run", $"{_stack}_web", "nonesuch")).Expect(125).Errors,

@@ -21,7 +21,7 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
     }
 
     [Fact]
-    public async Task A_bad_version_is_rolled_back_and_the_one_before_goes_on()
+    public async Task A_bad_version_is_rolled_back_and_the_previous_one_keeps_running()
     {
         (await DeployAsync("rolling-update")).Expect(0);
         (await DeployAsync("rolling-update", ("VERSION", "2"))).Expect(0);
@@ -76,7 +76,7 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
     }
 
     [Fact]
-    public async Task A_sidecar_follows_the_tasks_that_it_runs_beside()
+    public async Task A_sidecar_follows_its_main_tasks()
     {
         (await DeployAsync("sidecar")).Expect(0);
         await UntilSaidAsync("localhost says: hello from ", "probe");
@@ -98,7 +98,7 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
     }
 
     [Fact]
-    public async Task A_website_has_https_and_leads_a_part_of_its_paths_to_another_service()
+    public async Task A_website_has_HTTPS_and_routes_some_paths_to_another_service()
     {
         (await DeployAsync("ingress-tls", ("HOST", "shop.test"))).Expect(0);
         var authority = "";

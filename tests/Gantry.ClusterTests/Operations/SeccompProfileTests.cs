@@ -11,7 +11,7 @@ public sealed class SeccompProfileTests(SharedServer shared) : IClassFixture<Sha
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task What_the_profile_forbids_the_process_cannot_do()
+    public async Task The_seccomp_profile_blocks_forbidden_operations()
     {
         var stack = RandomStack.CreateName("seccomp");
         await File.WriteAllTextAsync(

@@ -38,7 +38,7 @@ public sealed class SecretLeakTests(LocalEngine engine) : IDisposable
         ];
 
     [Fact]
-    public async Task A_secret_is_in_clear_only_in_its_containers()
+    public async Task A_secret_exists_in_plaintext_only_in_its_containers()
     {
         await using var server = await ServerProcess.StartAsync(engine, Ct);
         await server.WaitForLocalNodeAsync(Ct);

@@ -53,7 +53,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
     }
 
     [Fact]
-    public async Task A_container_gets_its_files_and_a_new_value_replaces_it()
+    public async Task A_container_gets_its_secret_files_and_is_replaced_when_a_value_changes()
     {
         (await DeployAsync()).Expect(0);
         var first = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct));
@@ -246,7 +246,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
     }
 
     [Fact]
-    public async Task A_secret_set_by_hand_reaches_the_services_that_use_it_and_cannot_be_removed_under_them()
+    public async Task A_manually_set_secret_reaches_its_services_and_cannot_be_removed_while_in_use()
     {
         var name = $"{_stack}-key";
         var file =

@@ -22,7 +22,7 @@ public sealed class SetUpScriptTests : IDisposable
     [InlineData("apt-get", "apt-get -q update|apt-get -q -y install --no-install-recommends docker.io")]
     [InlineData("dnf", "dnf -q -y install moby-engine")]
     [InlineData("apk", "apk add --quiet docker")]
-    public async Task Docker_is_installed_where_there_is_none_and_started(string installer, string asked)
+    public async Task Docker_is_installed_if_missing_and_started(string installer, string asked)
     {
         StandIn(installer, "case \"$*\" in *docker* | *moby*) touch \"$HERE/installed\" ;; esac");
         StandIn("rc-service", "touch \"$HERE/started\"");
@@ -45,7 +45,7 @@ public sealed class SetUpScriptTests : IDisposable
     }
 
     [Fact]
-    public async Task Systemd_is_given_the_unit_and_the_token_for_nobody_else_to_read()
+    public async Task The_systemd_unit_is_installed_with_a_private_token_file()
     {
         StandIn("systemctl", "");
         const string emptied =

@@ -27,7 +27,7 @@ public sealed class StackReleaseTests(SharedServer shared) : IClassFixture<Share
     }
 
     [Fact]
-    public async Task A_stack_goes_back_without_the_old_migration_that_refuses_the_newer_schema()
+    public async Task A_stack_rollback_skips_the_old_migration_that_rejects_the_newer_schema()
     {
         (await _project.DeployAsync(Compose(1))).Expect(0);
         (await _project.DeployAsync(Compose(2))).Expect(0);

@@ -18,7 +18,7 @@ public sealed partial class TelemetryPortTests(SharedServer shared) : IClassFixt
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task It_is_healthy_at_once_and_ready_when_its_parts_are()
+    public async Task The_server_is_healthy_immediately_and_ready_when_its_components_are()
     {
         using var health = await _http.GetAsync("/health", Ct);
         Assert.Equal(HttpStatusCode.OK, health.StatusCode);
@@ -48,7 +48,7 @@ public sealed partial class TelemetryPortTests(SharedServer shared) : IClassFixt
     }
 
     [Fact]
-    public async Task The_page_of_the_API_needs_nothing_but_the_binary()
+    public async Task The_API_page_is_served_entirely_from_the_binary()
     {
         var page = await _http.GetAsync("/swagger", Ct);
         var html = await page.Content.ReadAsStringAsync(Ct);

@@ -9,7 +9,7 @@ public sealed class TracesTests(LocalEngine engine)
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task With_the_last_stack_goes_every_rule_of_the_node_and_the_next_one_brings_them_back()
+    public async Task Packet_rules_are_removed_with_the_last_stack_and_restored_with_the_next()
     {
         var (first, second) = (RandomStack.CreateName("web"), RandomStack.CreateName("web"));
         var port = Ports.FindFree();
@@ -37,7 +37,7 @@ public sealed class TracesTests(LocalEngine engine)
     }
 
     [Fact]
-    public async Task A_server_of_a_test_takes_everything_of_its_cluster_along()
+    public async Task A_test_server_removes_all_its_cluster_resources_on_cleanup()
     {
         var stack = RandomStack.CreateName("web");
         var compose = Composes.Web(Ports.FindFree(), replicas: 2) + "\n    volumes: [data:/data]\nvolumes:\n  data:\n";

@@ -19,7 +19,7 @@ public sealed class VariableTests(SharedServer shared, LocalEngine engine) : ICl
     [InlineData("HERE", "nosuch")]
     [InlineData(Nowhere, "nosuch", "--host", "HERE")]
     [InlineData(Nowhere, "nosuch", "--context", "here")]
-    public async Task The_server_is_that_of_a_flag_or_of_GANTRY_HOST_or_of_GANTRY_CONTEXT(
+    public async Task The_server_is_selected_by_a_flag_GANTRY_HOST_or_GANTRY_CONTEXT(
         string? host,
         string? context,
         params string[] flags
@@ -37,7 +37,7 @@ public sealed class VariableTests(SharedServer shared, LocalEngine engine) : ICl
     [InlineData(null, "nosuch", 9)]
     [InlineData("HERE", null, 11, "--host", Nowhere)]
     [InlineData("HERE", "here", 9, "--context", "nosuch")]
-    public async Task What_names_no_server_is_not_passed_over(
+    public async Task An_invalid_host_or_context_is_not_silently_ignored(
         string? host,
         string? context,
         int exitCode,
@@ -91,7 +91,7 @@ public sealed class VariableTests(SharedServer shared, LocalEngine engine) : ICl
     }
 
     [Fact]
-    public async Task A_variable_that_cannot_work_is_refused_and_a_flag_wins_over_it()
+    public async Task An_invalid_variable_is_refused_unless_a_flag_overrides_it()
     {
         var command = new GantryCommand(_server.Folder)
         {
@@ -164,7 +164,7 @@ public sealed class VariableTests(SharedServer shared, LocalEngine engine) : ICl
     [InlineData("name: [\n", "error: Invalid YAML")]
     [InlineData("name: a b\n", "--name 'a b'")]
     [InlineData(null, "Cannot read the configuration file: Could not find file")]
-    public async Task A_configuration_that_is_wrong_starts_nothing(string? text, string reason)
+    public async Task An_invalid_configuration_prevents_startup(string? text, string reason)
     {
         var file = Path.Combine(_server.Folder, "wrong.yaml");
         if (text is null)

@@ -119,7 +119,7 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
     }
 
     [Fact]
-    public async Task A_writer_is_paused_while_its_volume_is_saved_and_writes_on_afterwards()
+    public async Task A_writer_is_paused_during_a_volume_backup_and_resumes_afterwards()
     {
         await WithVolumeAsync(async () =>
         {

@@ -12,7 +12,7 @@ public sealed class NotifyTests(LocalEngine engine) : IDisposable
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-notify-");
 
     [Fact]
-    public async Task The_service_manager_hears_that_it_is_ready_when_it_answers_and_that_it_stops_when_it_is_asked_to()
+    public async Task The_server_notifies_systemd_when_it_is_ready_and_when_it_is_stopping()
     {
         var ct = TestContext.Current.CancellationToken;
         using var socket = Listen(out var path);
@@ -29,7 +29,7 @@ public sealed class NotifyTests(LocalEngine engine) : IDisposable
     }
 
     [Fact]
-    public async Task A_worker_tells_it_the_same()
+    public async Task A_worker_notifies_systemd_when_it_is_ready_and_when_it_is_stopping()
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await LabCluster.StartAsync(workers: 1, ct);

@@ -52,7 +52,7 @@ public sealed class PackageTests(LocalEngine engine) : IDisposable
     }
 
     [Fact]
-    public async Task The_server_of_the_image_runs_a_stack()
+    public async Task A_server_started_from_the_container_image_runs_a_stack()
     {
         var loaded = await HostTool.RunAsync(
             Ct,

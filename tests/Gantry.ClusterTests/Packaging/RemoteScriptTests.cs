@@ -7,7 +7,7 @@ namespace Gantry.ClusterTests.Packaging;
 public sealed class RemoteScriptTests
 {
     [Fact]
-    public async Task Shellcheck_finds_nothing_in_what_is_run_on_other_machines()
+    public async Task Remote_scripts_pass_shellcheck()
     {
         var ct = TestContext.Current.CancellationToken;
         var folder = Directory.CreateTempSubdirectory("gc-scripts-");

@@ -9,7 +9,7 @@ public sealed class SystemdUnitTests
     [Theory]
     [InlineData("gantry.service")]
     [InlineData("gantry-worker.service")]
-    public async Task Systemd_has_nothing_to_say_against_the_unit_file(string name)
+    public async Task The_unit_file_passes_systemd_verification(string name)
     {
         var folder = Directory.CreateTempSubdirectory("gantry-unit-");
         try

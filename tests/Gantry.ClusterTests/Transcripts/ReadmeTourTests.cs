@@ -12,7 +12,7 @@ public sealed class ReadmeTourTests(Stages stages) : IClassFixture<Stages>
     private const string TourEnds = "<!-- /tour -->\n";
 
     [Fact]
-    public async Task The_tour_in_the_readme_shows_what_a_terminal_shows()
+    public async Task The_readme_tour_matches_the_real_terminal_output()
     {
         var ct = TestContext.Current.CancellationToken;
         var path = Path.Combine(Transcript.Folder(), "..", "..", "..", "..", "docs", "getting-started.md");

@@ -18,7 +18,7 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
     private Client Client => new(Server, Server.Folder);
 
     [Fact]
-    public async Task A_command_sees_the_size_of_the_terminal_and_is_told_when_it_changes()
+    public async Task A_command_sees_the_terminal_size_and_is_notified_of_resizes()
     {
         using var shell = await ExecAsync(
             "trap 'stty size' WINCH; until [ \"$(stty size)\" = '40 120' ]; do sleep 0.1; done; echo up; while :; do sleep 0.1; done"
@@ -43,7 +43,7 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
     }
 
     [Fact]
-    public async Task A_shell_that_Ctrl_C_ends_has_the_exit_code_that_shells_give_it()
+    public async Task A_shell_ended_by_Ctrl_C_returns_the_conventional_exit_code()
     {
         using var shell = await ExecAsync("echo up; sleep 1000; echo after");
         await shell.UntilPrintedAsync("up", Ct);
@@ -59,7 +59,7 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
     [InlineData("kill -9 $$", 137)]
     [InlineData("kill -TERM $$", 143)]
     [InlineData("true", 0)]
-    public async Task The_exit_code_of_the_command_is_that_of_gantry(string command, int exitCode)
+    public async Task Gantry_exits_with_the_exit_code_of_the_command(string command, int exitCode)
     {
         using var shell = await ExecAsync(command);
 
@@ -67,7 +67,7 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
     }
 
     [Fact]
-    public async Task A_command_that_is_killed_from_outside_ends_with_137()
+    public async Task A_command_that_is_killed_from_outside_exits_with_137()
     {
         using var shell = await ExecAsync("echo pid $$; while :; do sleep 0.1; done");
         await shell.UntilPrintedAsync("\n", Ct);
@@ -77,7 +77,7 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
     }
 
     [Fact]
-    public async Task What_is_typed_goes_to_the_command_and_afterwards_the_terminal_is_as_it_was()
+    public async Task Typed_input_reaches_the_command_and_the_terminal_is_restored_afterwards()
     {
         using var shell = await Client.AtTerminalAsync(Ct, "exec", "-it", running.Service, "sh");
         await shell.TypeAsync("echo $((6 * 7)) answers\n", Ct);
@@ -93,7 +93,7 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
     }
 
     [Fact]
-    public async Task A_shell_in_a_new_container_has_the_terminal_and_its_container_ends_with_it_or_with_its_connection()
+    public async Task A_shell_in_a_new_container_gets_a_terminal_and_the_container_ends_on_exit_or_disconnect()
     {
         using var shell = await Client.AtTerminalAsync(Ct, "run", "-it", running.Service, "sh");
         await shell.TypeAsync("stty size\n", Ct);
@@ -118,7 +118,7 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
     }
 
     [Fact]
-    public async Task Ctrl_C_during_a_deploy_leaves_it_going_and_says_how_to_follow_it()
+    public async Task Ctrl_C_leaves_the_deployment_running_and_prints_how_to_follow_it()
     {
         var stack = RandomStack.CreateName("unhurried");
         await File.WriteAllTextAsync(Path.Combine(Server.Folder, "unhurried.yaml"), NeverHealthy, Ct);
@@ -140,7 +140,7 @@ public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningS
     }
 
     [Fact]
-    public async Task A_deploy_that_replaces_what_runs_is_asked_for_on_a_terminal()
+    public async Task A_deploy_that_replaces_running_tasks_asks_for_confirmation_on_a_terminal()
     {
         var stack = RandomStack.CreateName("asked");
         await Server.DeployAndWaitAsync(stack, Composes.Sleeper(), Ct);

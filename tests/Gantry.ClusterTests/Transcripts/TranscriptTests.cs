@@ -12,6 +12,6 @@ public sealed class TranscriptTests(Stages stages) : IClassFixture<Stages>
 
     [Theory]
     [MemberData(nameof(Files))]
-    public Task Gantry_says_what_the_transcript_tells(string transcript) =>
+    public Task Output_matches_the_transcript(string transcript) =>
         Transcript.PlayAndCompareAsync(stages, transcript, TestContext.Current.CancellationToken);
 }

@@ -10,7 +10,7 @@ public sealed class InitContainerTests(VolumeCluster lab) : IClassFixture<Volume
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Steps_run_in_order_once_for_each_version_and_never_beside_the_previous_one()
+    public async Task Init_steps_run_in_order_once_per_version_and_never_alongside_the_previous_version()
     {
         await DeployAsync(0, GetKeys("v1"));
         var (node, first) = await lab.WaitForTaskAsync(_stack);

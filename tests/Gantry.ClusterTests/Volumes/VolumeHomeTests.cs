@@ -73,7 +73,7 @@ public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeClu
     }
 
     [Fact]
-    public async Task A_volume_that_exists_already_attracts_its_task_and_between_several_the_user_chooses()
+    public async Task A_task_is_placed_with_its_existing_volume_and_the_user_chooses_between_several_copies()
     {
         var stack = RandomStack.CreateName("old");
         var compose =

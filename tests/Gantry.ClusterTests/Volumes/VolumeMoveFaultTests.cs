@@ -50,7 +50,7 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
     }
 
     [Fact]
-    public async Task A_move_fails_on_a_full_disk_and_goes_on_without_its_client()
+    public async Task A_move_fails_on_a_full_disk_and_continues_after_its_client_disconnects()
     {
         var (stack, checksum) = await DeployAsync();
         var volume = $"{stack}_data";

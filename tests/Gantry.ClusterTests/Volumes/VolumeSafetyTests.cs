@@ -108,7 +108,7 @@ public sealed class VolumeSafetyTests(VolumeCluster lab) : IClassFixture<VolumeC
     }
 
     [Fact]
-    public async Task A_stack_that_is_deployed_again_is_told_of_its_kept_data_and_prune_leaves_that()
+    public async Task Redeploying_a_stack_reports_its_kept_data_and_prune_leaves_that_data()
     {
         var stack = RandomStack.CreateName("again");
         await ApplyAsync(0, "deploy", "/d");
