@@ -5,7 +5,7 @@
 # Guess: a transaction is atomic for packets too: each one meets the old table or the new one, and when both are equal nobody notices.
 # Seen:  a packet that is inside the old rules at the commit finds their maps empty, anonymous ones and verdict maps alike. It is not
 #        translated, and its connection is refused: 4 in 90 s of replacing and connecting without a pause. `flush table` instead of
-#        `delete table` does the same. Sets keep their elements, and with a rule without a map behind each map, none is refused.
+#        `delete table` does the same. Plain sets keep their elements, and with a rule without a map behind each map, none is refused.
 set -euo pipefail
 folder="$(mktemp -d)"
 trap 'rm -rf "$folder"' EXIT

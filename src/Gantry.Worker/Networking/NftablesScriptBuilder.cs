@@ -11,6 +11,7 @@ namespace Gantry.Worker.Networking;
 /// <para>
 /// A packet that is inside the old rules at that moment finds their maps empty, though not their sets
 /// (findings/nftables-replace-empties-maps.sh). So every rule with a map is followed by one that does without.
+/// Sets with <c>flags interval</c> can also be empty at that moment, so a miss in one must not refuse a connection.
 /// </para>
 /// </summary>
 internal static class NftablesScriptBuilder
@@ -219,7 +220,7 @@ internal static class NftablesScriptBuilder
         AppendLine(script, "  chain prerouting {");
         AppendLine(script, "    type nat hook prerouting priority -110; policy accept;");
         if (desired.Virtual.All.Count > 0)
-            AppendLine(script, "    ip saddr . ip daddr @virtual_callers jump virtual");
+            AppendLine(script, "    ip daddr @virtual_addresses jump virtual_callers");
         AppendLine(script, "    fib daddr type local jump ports");
         AppendLine(script, "  }");
         AppendLine(script, "  chain output {");

@@ -65,6 +65,12 @@ internal sealed record ServiceVirtualAddresses(
             script.Append("  }\n");
         }
 
+        // A set of subnets would be shorter, but is empty for a moment whenever the table is replaced.
+        script.Append("  chain virtual_callers {\n");
+        foreach (var caller in Callers.GroupBy(c => c.From, c => c.To))
+            script.Append($"    ip saddr {caller.Key} ip daddr {{ {string.Join(", ", caller)} }} goto virtual\n");
+        script.Append("  }\n");
+
         script.Append(
             $$"""
               map virtual_services {
@@ -81,10 +87,6 @@ internal sealed record ServiceVirtualAddresses(
               set virtual_addresses {
                 type ipv4_addr
                 elements = { {{string.Join(", ", All.Select(s => s.Address))}} }
-              }
-              set virtual_callers {
-                type ipv4_addr . ipv4_addr; flags interval
-                elements = { {{string.Join(", ", Callers.Select(c => $"{c.From} . {c.To}"))}} }
               }
               chain unserved {
                 type filter hook forward priority -20; policy accept;
