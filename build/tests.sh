@@ -9,6 +9,8 @@ test_all() {
   trap stop_background EXIT
   # dockerd runs itself again for each container, and spends a third of that start in Go's garbage collector.
   export GOGC=800
+  # The compilers run too briefly to profit from being profiled.
+  export DOTNET_TieredPGO=0
   step "install" ./dev install test || true
   step "workflow check" check_workflows || true
   background "format check" csharpier check .
