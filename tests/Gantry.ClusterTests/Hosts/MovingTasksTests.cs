@@ -52,7 +52,7 @@ public sealed class MovingTasksTests
         : (1, TimeSpan.FromSeconds(8));
 
     [Fact]
-    public async Task No_request_fails_while_tasks_move_or_later_than_one_second_after_a_task_is_killed()
+    public async Task No_request_is_lost_when_tasks_move_and_routing_recovers_after_a_kill_or_partition()
     {
         await using var cluster = await LabCluster.StartAsync(workers: 2, Ct);
         var machines = cluster.Lab.Machines;
@@ -102,14 +102,16 @@ public sealed class MovingTasksTests
         await File.WriteAllTextAsync(moved, "", Ct);
         var report = await throughIngress;
         File.Delete(moved);
+        await WaitUntilNoRequestIsLostAsync(cluster, stack, [machines[2]]);
         host.Thaw();
 
         // The ingress tries another task.
         AssertNoneLost([report]);
         Assert.Equal("", losses[1]);
-        Assert.DoesNotContain(lost.Split('\n', StringSplitOptions.RemoveEmptyEntries), l =>
-            double.Parse(l.Split(' ')[0], CultureInfo.InvariantCulture) > since + Noticed
-        );
+        if (LongRun.IsEnabled)
+            Assert.DoesNotContain(lost.Split('\n', StringSplitOptions.RemoveEmptyEntries), l =>
+                double.Parse(l.Split(' ')[0], CultureInfo.InvariantCulture) > since + Noticed
+            );
 
         async Task RunGantryAsync(params string[] args) => (await cluster.RunGantryAsync(Ct, args)).Expect(0);
     }
@@ -193,6 +195,27 @@ public sealed class MovingTasksTests
         );
     }
 
+    /// <summary>Waits for a whole round of requests without a loss. Only the long run also limits how soon.</summary>
+    private static async Task WaitUntilNoRequestIsLostAsync(
+        LabCluster cluster,
+        string stack,
+        IEnumerable<LabMachine> machines
+    )
+    {
+        var lost = "";
+        await Eventually.HoldsAsync(
+            async _ =>
+            {
+                var enough = $"[ $(cut -d. -f1 /proc/uptime) -ge {Uptime() + AskedAfterwards:0} ]";
+                lost = string.Concat(await Task.WhenAll(machines.SelectMany(m => Clients(m, stack, enough, enough))));
+                return lost.Length == 0;
+            },
+            Eventually.WaitTimeout,
+            () => cluster.FormatDiagnosticsAsync($"no request is lost: {lost}"),
+            Ct
+        );
+    }
+
     private static async Task ScaleAsync(LabCluster cluster, string stack, int replicas, params string[] options) =>
         (await cluster.RunGantryAsync(Ct, ["service", "scale", $"{stack}_web={replicas}", .. options])).Expect(0);
 
@@ -202,6 +225,12 @@ public sealed class MovingTasksTests
         await machines[1].CutAsync(Ct);
         await FaultRun.PassAsync(Partitions.Each, Ct);
         await machines[1].HealAsync(Ct);
+        if (!LongRun.IsEnabled)
+        {
+            await WaitUntilNoRequestIsLostAsync(cluster, stack, machines.Skip(1));
+            return;
+        }
+
         var since = Uptime();
         await FaultRun.PassAsync(TimeSpan.FromSeconds(Healed), Ct);
 
