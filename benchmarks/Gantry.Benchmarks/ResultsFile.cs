@@ -12,7 +12,7 @@ internal sealed class ResultsFile(string path, TimeProvider time)
         # Results
 
         Written by `./dev bench`. A ratio (×) compares with a baseline from the same run on the same machine. Targets are
-        goals, not gates: the rows marked FAIL are accepted, and [PROFILES.md](PROFILES.md) shows where time and memory go.
+        goals, not gates: FAIL marks a missed target, and [PROFILES.md](PROFILES.md) shows where time and memory go.
 
         | benchmark | figure | measured | target | verdict | date | machine |
         |---|---|---|---|---|---|---|
