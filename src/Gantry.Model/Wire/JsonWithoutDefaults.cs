@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Collections;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
@@ -12,11 +13,13 @@ namespace Gantry.Model.Wire;
 /// </remarks>
 public static class JsonWithoutDefaults
 {
-    public static JsonSerializerOptions Options { get; } = CreateOptions(ModelJsonContext.Default);
+    private static readonly ConditionalWeakTable<IJsonTypeInfoResolver, JsonSerializerOptions> OptionsByContext = [];
 
-    /// <summary>Creates the options of this format for the types of any JSON context.</summary>
-    public static JsonSerializerOptions CreateOptions(IJsonTypeInfoResolver types) =>
-        new(ModelJsonContext.Default.Options) { TypeInfoResolver = types.WithAddedModifier(SkipDefaults) };
+    public static JsonSerializerOptions Options { get; } = GetOptions(ModelJsonContext.Default);
+
+    /// <summary>Returns the options of this format for the types of any JSON context.</summary>
+    public static JsonSerializerOptions GetOptions(IJsonTypeInfoResolver types) =>
+        OptionsByContext.GetValue(types, static resolver => new(ModelJsonContext.Default.Options) { TypeInfoResolver = resolver.WithAddedModifier(SkipDefaults) });
 
     public static JsonTypeInfo<T> GetTypeInfo<T>() => (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));
 

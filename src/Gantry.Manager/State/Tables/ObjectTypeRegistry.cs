@@ -248,7 +248,6 @@ internal static class ObjectTypeRegistry
             (tables, change) => tables with { NameTables = tables.NameTables.SetItem(typeof(T), change.Table) }
         )
         {
-            JsonOptions =
-                json is ModelJsonContext ? JsonWithoutDefaults.Options : JsonWithoutDefaults.CreateOptions(json),
+            JsonOptions = JsonWithoutDefaults.GetOptions(json),
         };
 }
