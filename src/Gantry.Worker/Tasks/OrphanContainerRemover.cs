@@ -34,14 +34,19 @@ internal sealed partial class OrphanContainerRemover(TaskRunnerContext context, 
 
     public Task WaitForRemovalsAsync() => Task.WhenAll(_removals.Values);
 
+    /// <summary>Stops a container whose task is unknown, with the grace period that it was created with.</summary>
+    public static async Task StopAsync(IEngine engine, string container, CancellationToken ct)
+    {
+        var created = await engine.Containers.InspectAsync(container, ct);
+        var grace = created.Config.StopTimeout is { } seconds ? TimeSpan.FromSeconds(seconds) : EngineGrace;
+        await engine.Containers.StopAsync(container, grace, ct);
+    }
+
     private async Task RemoveAsync(string container, CancellationToken ct)
     {
         try
         {
-            // The task's spec is gone, but the container still has its grace period.
-            var created = await context.Engine.Containers.InspectAsync(container, ct);
-            var grace = created.Config.StopTimeout is { } seconds ? TimeSpan.FromSeconds(seconds) : EngineGrace;
-            await context.Engine.Containers.StopAsync(container, grace, ct);
+            await StopAsync(context.Engine, container, ct);
             await context.Engine.Containers.RemoveAsync(container, force: true, volumes: true, ct);
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)

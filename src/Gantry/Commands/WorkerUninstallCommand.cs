@@ -96,6 +96,9 @@ internal static class WorkerUninstallCommand
     {
         var ours = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={clusterId}");
         var containers = await engine.Containers.ListAsync(ours, all: true, ct);
+
+        // A database must close its files: its volume stays, and may be used again.
+        await Task.WhenAll(containers.Select(container => OrphanContainerRemover.StopAsync(engine, container.Id, ct)));
         foreach (var container in containers)
             await engine.Containers.RemoveAsync(container.Id, force: true, volumes: false, ct);
         var networks = await engine.Networks.ListAsync(ours, ct);
