@@ -1,4 +1,5 @@
 using Gantry.Model.Events;
+using Gantry.Model.Wire;
 
 namespace Gantry.Manager.State;
 
@@ -6,4 +7,8 @@ namespace Gantry.Manager.State;
 /// <param name="At">Time of the newest event.</param>
 /// <param name="Count">The number of events.</param>
 /// <param name="Value">An <see cref="EventBatch"/> as JSON.</param>
-internal sealed record EventBatchRow(long Revision, DateTimeOffset At, int Count, byte[] Value);
+internal sealed record EventBatchRow(long Revision, DateTimeOffset At, int Count, byte[] Value)
+{
+    public static EventBatchRow FromBatch(EventBatch batch) =>
+        new(batch.Revision, batch.Events.Max(e => e.At), batch.Events.Count, JsonWithoutDefaults.WriteBytes(batch));
+}

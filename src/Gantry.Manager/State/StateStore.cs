@@ -1,7 +1,5 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
-using System.Text.Json;
-using Gantry.Manager.State.Tables;
 using Gantry.Model.Faults;
 using Gantry.Model.Ids;
 using Gantry.Model.Settings;
@@ -75,7 +73,7 @@ internal sealed partial class StateStore : IAsyncDisposable
         try
         {
             var stored = await backend.LoadAsync(ct);
-            var store = new StateStore(backend, Restore(stored), time, log);
+            var store = new StateStore(backend, stored.ToSnapshot(), time, log);
             if (store.Current.GetModifiedRevision(StoredObjectKey.Settings) is null)
                 await store.BeginClusterAsync(ids.CreateClusterId(), ct);
             store.LogOpened(store.Current.Revision, stored.Objects.Count);
@@ -250,28 +248,6 @@ internal sealed partial class StateStore : IAsyncDisposable
         _isClosed = true;
         Volatile.Read(ref _changed).TrySetResult();
         await _backend.DisposeAsync();
-    }
-
-    private static Snapshot Restore(StoredState stored)
-    {
-        var builder = new StateTablesBuilder(StateTables.Empty);
-        foreach (var row in stored.Objects)
-        {
-            try
-            {
-                var entity = ObjectTypeRegistry.GetDescriptor(row.Kind).Read(row.Bytes);
-                builder.Set(StoredObjectKey.FromObject(entity), null, entity, row.ModifiedAt);
-            }
-            catch (JsonException ex)
-            {
-                throw new StoreOpenException(
-                    $"Cannot read an object of kind {row.Kind} from the database (revision {row.ModifiedAt}): {ex.Message} Restore the database from a backup.",
-                    ex
-                );
-            }
-        }
-
-        return new Snapshot(stored.Revision, builder.Freeze());
     }
 
     private static TaskCompletionSource CreateSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);

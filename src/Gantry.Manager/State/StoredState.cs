@@ -1,7 +1,44 @@
+using System.Text.Json;
+using Gantry.Manager.State.Tables;
+
 namespace Gantry.Manager.State;
 
 /// <summary>Everything but the events. For a new store: <see cref="ClusterRevision.First"/> and no objects.</summary>
-internal sealed record StoredState(ClusterRevision Revision, IReadOnlyList<StoredObject> Objects);
+internal sealed record StoredState(ClusterRevision Revision, IReadOnlyList<StoredObject> Objects)
+{
+    public static StoredState FromSnapshot(Snapshot state) =>
+        new(
+            state.Revision,
+            [
+                .. from type in ObjectTypeRegistry.All
+                from row in type.GetTable(state.Tables).Rows
+                select new StoredObject(type.Kind, row.ModifiedAt, type.Write(row.Value)),
+            ]
+        );
+
+    /// <exception cref="StoreOpenException">An object is damaged, or of a kind that this version does not know.</exception>
+    public Snapshot ToSnapshot()
+    {
+        var builder = new StateTablesBuilder(StateTables.Empty);
+        foreach (var row in Objects)
+        {
+            try
+            {
+                var entity = ObjectTypeRegistry.GetDescriptor(row.Kind).Read(row.Bytes);
+                builder.Set(StoredObjectKey.FromObject(entity), null, entity, row.ModifiedAt);
+            }
+            catch (JsonException ex)
+            {
+                throw new StoreOpenException(
+                    $"Cannot read an object of kind {row.Kind} from the database (revision {row.ModifiedAt}): {ex.Message} Restore the database from a backup.",
+                    ex
+                );
+            }
+        }
+
+        return new Snapshot(Revision, builder.Freeze());
+    }
+}
 
 /// <summary>One object as stored by a backend.</summary>
 internal sealed record StoredObject(StoredObjectKind Kind, long ModifiedAt, byte[] Bytes);

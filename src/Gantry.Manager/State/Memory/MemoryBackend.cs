@@ -1,6 +1,5 @@
 using Gantry.Manager.State.Tables;
 using Gantry.Model.Events;
-using Gantry.Model.Wire;
 
 namespace Gantry.Manager.State.Memory;
 
@@ -19,13 +18,7 @@ internal sealed class MemoryBackend(CommitSizeLimits? limits = null) : IStateBac
     public Task<StoredState> LoadAsync(CancellationToken ct)
     {
         lock (_lock)
-        {
-            var objects =
-                from type in ObjectTypeRegistry.All
-                from row in type.GetTable(_state.Tables).Rows
-                select new StoredObject(type.Kind, row.ModifiedAt, type.Write(row.Value));
-            return Task.FromResult(new StoredState(_state.Revision, [.. objects]));
-        }
+            return Task.FromResult(StoredState.FromSnapshot(_state));
     }
 
     public Task CommitAsync(WriteBatch batch)
@@ -65,12 +58,7 @@ internal sealed class MemoryBackend(CommitSizeLimits? limits = null) : IStateBac
             var rows =
                 from batch in _events
                 where batch.Revision > after && batch.Revision <= until
-                select new EventBatchRow(
-                    batch.Revision,
-                    batch.Events.Max(e => e.At),
-                    batch.Events.Count,
-                    JsonWithoutDefaults.WriteBytes(batch)
-                );
+                select EventBatchRow.FromBatch(batch);
             return Task.FromResult<IReadOnlyList<EventBatchRow>>([.. rows.Take(limit)]);
         }
     }

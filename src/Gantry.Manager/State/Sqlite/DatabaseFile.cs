@@ -53,7 +53,10 @@ internal sealed class DatabaseFile : IDisposable
             throw new StoreOpenException(
                 $"The database '{path}' is in use by another process. Stop that process, or use a different --data-dir.",
                 ex
-            );
+            )
+            {
+                IsInUse = true,
+            };
         }
     }
 

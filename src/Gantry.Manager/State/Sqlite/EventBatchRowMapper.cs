@@ -1,6 +1,3 @@
-using Gantry.Model.Events;
-using Gantry.Model.Wire;
-
 namespace Gantry.Manager.State.Sqlite;
 
 /// <summary>Rows of the event table, as <c>revision, at, count, checksum, value</c>.</summary>
@@ -12,16 +9,15 @@ internal static class EventBatchRowMapper
         RowChecksum.Compute(row.GetInt64(0), row.GetInt64(1), BitConverter.GetBytes(row.GetInt64(2)), row.GetBytes(4))
         == row.GetInt64(3);
 
-    public static void Bind(Statement insert, EventBatch batch)
+    public static void Bind(Statement insert, EventBatchRow row)
     {
-        var value = JsonWithoutDefaults.WriteBytes(batch);
-        var newest = batch.Events.Max(e => e.At).ToUnixTimeMilliseconds();
-        long count = batch.Events.Count;
+        var newest = row.At.ToUnixTimeMilliseconds();
+        long count = row.Count;
         insert
-            .Bind(1, batch.Revision)
+            .Bind(1, row.Revision)
             .Bind(2, newest)
             .Bind(3, count)
-            .Bind(4, RowChecksum.Compute(batch.Revision, newest, BitConverter.GetBytes(count), value))
-            .Bind(5, value);
+            .Bind(4, RowChecksum.Compute(row.Revision, newest, BitConverter.GetBytes(count), row.Value))
+            .Bind(5, row.Value);
     }
 }

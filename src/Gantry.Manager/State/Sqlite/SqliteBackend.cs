@@ -1,3 +1,4 @@
+using Gantry.Manager.State.Tables;
 using Gantry.Model.Events;
 
 namespace Gantry.Manager.State.Sqlite;
@@ -16,6 +17,30 @@ internal sealed class SqliteBackend(string path) : IStateBackend
 
     // 4,096 rows take about 50 ms: the longest that other callers have to wait.
     public CommitSizeLimits Limits { get; } = new(Operations: 4_096, Bytes: 32L << 20);
+
+    /// <summary>Creates a database with this content. If that fails, the caller must discard the file.</summary>
+    /// <exception cref="StoreUnavailableException">It cannot be written, or is not new.</exception>
+    public static async Task ImportAsync(
+        string path,
+        Snapshot state,
+        IEnumerable<EventBatchRow> events,
+        CancellationToken ct
+    )
+    {
+        await using var backend = new SqliteBackend(path);
+        await backend.LoadAsync(ct);
+        var writes =
+            from type in ObjectTypeRegistry.All
+            from row in type.GetTable(state.Tables).Rows
+            let write = new StoreWrite(type.GetKey(row.Value), Old: null, row.Value, Guard: 0, type.Write(row.Value))
+            select new VersionedWrite(write, row.ModifiedAt);
+        await backend.CommitAsync(new WriteBatch(ClusterRevision.First, state, [.. writes], []));
+        await backend._writing.RunAsync(() =>
+        {
+            backend.GetWriter().AddEvents(events);
+            return true;
+        });
+    }
 
     public Task<StoredState> LoadAsync(CancellationToken ct) => _writing.RunAsync(Load);
 
@@ -91,7 +116,10 @@ internal sealed class SqliteBackend(string path) : IStateBackend
             throw new StoreOpenException(
                 $"The database '{path}' is in use by another process. Stop that process, then start the server again.",
                 ex
-            );
+            )
+            {
+                IsInUse = true,
+            };
         }
         catch (SqliteException ex)
         {

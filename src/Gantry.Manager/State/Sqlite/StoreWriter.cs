@@ -78,6 +78,8 @@ internal sealed class StoreWriter : IDisposable
         return true;
     }
 
+    public void AddEvents(IEnumerable<EventBatchRow> events) => RunInTransaction(() => Write(events));
+
     public void RemoveEvents(long until) =>
         RunInTransaction(() => _database.Execute($"DELETE FROM events WHERE revision <= {until}"));
 
@@ -181,9 +183,14 @@ internal sealed class StoreWriter : IDisposable
         foreach (var (write, modifiedAt) in batch.Writes)
             Write(write, modifiedAt, name);
 
-        foreach (var events in batch.Events)
+        Write(batch.Events.Select(EventBatchRow.FromBatch));
+    }
+
+    private void Write(IEnumerable<EventBatchRow> events)
+    {
+        foreach (var row in events)
         {
-            EventBatchRowMapper.Bind(_addEvents, events);
+            EventBatchRowMapper.Bind(_addEvents, row);
             _addEvents.Run();
         }
     }

@@ -73,7 +73,9 @@ internal sealed class EventRig : IDisposable
         );
         EventBatchRowMapper.Bind(
             insert,
-            new EventBatch(revision, [new ClusterEvent(State.SampleObjects.Time, "test", message)])
+            EventBatchRow.FromBatch(
+                new EventBatch(revision, [new ClusterEvent(State.SampleObjects.Time, "test", message)])
+            )
         );
         insert.Run();
     }
