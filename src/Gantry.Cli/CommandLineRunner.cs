@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gantry.Backup;
 using Gantry.Cli.Commands;
 using Gantry.Cli.Commands.Tasks;
 using Gantry.Cli.Output;
@@ -48,6 +49,11 @@ internal static class CommandLineRunner
             if (isDebug)
                 printer.WriteNote(ex.ToString());
             return ex.ExitCode;
+        }
+        catch (BackupException ex)
+        {
+            printer.WriteError(new CliException(ExitCode.Error, ex.Message));
+            return ExitCode.Error;
         }
         catch (OperationCanceledException) when (ct.IsCancellationRequested)
         {

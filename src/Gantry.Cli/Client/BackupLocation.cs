@@ -1,4 +1,8 @@
+using Gantry.Backup;
+using Gantry.Backup.Archive;
+using Gantry.Backup.Storage;
 using Gantry.Cli.Output;
+using Gantry.Model.Backups;
 using Gantry.Model.Volumes;
 
 namespace Gantry.Cli.Client;
@@ -11,7 +15,7 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
 
     private bool IsStandardStream => place == "-";
 
-    private bool IsS3 => place.StartsWith(S3BackupClient.Scheme, StringComparison.Ordinal);
+    private bool IsS3 => place.StartsWith(S3Address.Scheme, StringComparison.Ordinal);
 
     public override string ToString() => IsStandardStream ? "standard output" : place;
 
@@ -32,8 +36,8 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
 
         if (IsS3)
         {
-            using var storage = new S3BackupClient(place, endpoint, environment.Variable);
-            await storage.WriteAsync(WriteToAsync, ct);
+            using var storage = OpenS3();
+            await storage.WriteAsync("", WriteToAsync, ct);
             return;
         }
 
@@ -43,7 +47,7 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
     }
 
     /// <summary>
-    /// Opens a backup. A file is checked first; the others are checked by the node that receives them.
+    /// Opens a volume backup. A file is checked first; the others are checked by the node that receives them.
     /// </summary>
     /// <exception cref="CliException">The backup is missing or damaged.</exception>
     public async Task<Stream> OpenAsync(CancellationToken ct)
@@ -51,7 +55,7 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
         if (IsStandardStream)
             return environment.In;
         if (IsS3)
-            return await new S3BackupClient(place, endpoint, environment.Variable).OpenAsync(ct);
+            return await OpenS3().OpenAsync("", ct);
         FileStream? file = null;
         try
         {
@@ -74,6 +78,33 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
                 ex
             );
         }
+    }
+
+    /// <summary>Reads a cluster backup, and compares its checksum.</summary>
+    /// <exception cref="CliException">The backup is missing or damaged.</exception>
+    public async Task<ClusterArchive> ReadClusterArchiveAsync(CancellationToken ct)
+    {
+        try
+        {
+            await using var stream = IsStandardStream || IsS3 ? await OpenAsync(ct) : File.OpenRead(place);
+            return await ClusterArchive.ReadAsync(stream, ct);
+        }
+        catch (Exception ex) when (ex is BackupException or IOException or UnauthorizedAccessException)
+        {
+            throw new CliException(
+                ex is FileNotFoundException ? ExitCode.NotFound : ExitCode.Error,
+                $"Cannot read {place}: {ex.Message}",
+                cause: ex
+            );
+        }
+    }
+
+    private S3BackupStorage OpenS3()
+    {
+        var (location, credentials) = S3Environment.Read(place, endpoint, environment.Variable);
+        return location.Split().Key.Length > 0
+            ? new S3BackupStorage(location, credentials)
+            : throw CliException.CreateUsageError($"{place} names no object. Use s3://BUCKET/KEY.");
     }
 
     private async Task WriteFileAsync(Func<Stream, Task> write, CancellationToken ct)

@@ -8,6 +8,9 @@ namespace Gantry.Model.Files;
 /// </summary>
 public static class DurableFile
 {
+    /// <summary>The extension of a file that is still being written.</summary>
+    public const string DraftExtension = ".new";
+
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     /// <summary>
@@ -20,7 +23,7 @@ public static class DurableFile
     public static void Write(string path, ReadOnlySpan<byte> content)
     {
         // Several commands may write the context file at the same time.
-        var draft = $"{path}.{Environment.ProcessId}.new";
+        var draft = $"{path}.{Environment.ProcessId}{DraftExtension}";
         File.Delete(draft);
         try
         {
@@ -33,7 +36,7 @@ public static class DurableFile
                 file.Flush(flushToDisk: true);
             }
 
-            File.Move(draft, path, overwrite: true);
+            Move(draft, path);
         }
         catch
         {
@@ -41,7 +44,12 @@ public static class DurableFile
             File.Delete(draft);
             throw;
         }
+    }
 
+    /// <summary>Renames a file, replacing any other of that name. The new name is on the disk when this returns.</summary>
+    public static void Move(string source, string path)
+    {
+        File.Move(source, path, overwrite: true);
         if (!OperatingSystem.IsWindows())
             FlushFolder(Path.GetDirectoryName(Path.GetFullPath(path)) ?? "/");
     }

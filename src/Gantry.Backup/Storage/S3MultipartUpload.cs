@@ -1,6 +1,6 @@
 using Gantry.Model.Wire;
 
-namespace Gantry.Cli.Client;
+namespace Gantry.Backup.Storage;
 
 /// <summary>
 /// Uploads what is written to it in parts, because the size of an archive is not known before its end.

@@ -1,0 +1,47 @@
+using System.Globalization;
+
+namespace Gantry.Backup.Storage;
+
+/// <summary>The scheduled backups of one thing. They share a folder, and are named after their time in UTC.</summary>
+/// <param name="extension">Includes the dot.</param>
+public sealed class BackupSeries(IBackupStorage storage, string folder, string extension)
+{
+    private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
+
+    /// <returns>When the backup was made; null if the file is not of any series.</returns>
+    public static DateTimeOffset? ParseTime(string path) =>
+        DateTimeOffset.TryParseExact(
+            Path.GetFileNameWithoutExtension(path),
+            TimeFormat,
+            CultureInfo.InvariantCulture,
+            DateTimeStyles.AssumeUniversal,
+            out var time
+        )
+            ? time
+            : null;
+
+    /// <summary>Adds a backup, and only then deletes the oldest ones. Other files in the folder are left alone.</summary>
+    /// <param name="keep">How many backups remain, including the new one.</param>
+    /// <returns>The location of the new backup.</returns>
+    /// <exception cref="BackupException">The storage has failed.</exception>
+    public async Task<string> AddAsync(DateTimeOffset now, int keep, Func<Stream, Task> write, CancellationToken ct)
+    {
+        var added = GetPath(now);
+        await storage.WriteAsync(added, write, ct);
+
+        // The new backup does not have the latest name if the clock was set back.
+        foreach (var expired in (await ListAsync(ct)).Where(path => path != added).Skip(keep - 1))
+            await storage.DeleteAsync(expired, ct);
+        return storage.GetLocation(added);
+    }
+
+    /// <summary>Returns the paths of the backups, newest first.</summary>
+    public async Task<IEnumerable<string>> ListAsync(CancellationToken ct) =>
+        (await storage.ListAsync(folder, ct))
+            .Select(backup => backup.Path)
+            .Where(path => ParseTime(path) is { } time && path == GetPath(time))
+            .OrderDescending(StringComparer.Ordinal);
+
+    private string GetPath(DateTimeOffset time) =>
+        $"{folder}/{time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)}{extension}";
+}

@@ -1,0 +1,19 @@
+using Gantry.Model.Api;
+using Gantry.Model.Wire;
+
+namespace Gantry.Backup.Storage;
+
+/// <summary>Fails a backup before it fills its disk, which usually also holds the manager's database.</summary>
+internal sealed class DiskReserveStream(Stream file, DriveInfo disk) : UnseekableStream
+{
+    private readonly long _reserveBytes = Math.Min(disk.TotalSize / 10, 1L << 30);
+
+    public override bool CanRead => false;
+
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
+        disk.AvailableFreeSpace - buffer.Length >= _reserveBytes
+            ? file.WriteAsync(buffer, cancellationToken)
+            : throw new BackupException(
+                $"The backup would leave less than {ByteSizeFormatter.Format(_reserveBytes)} free in {disk.Name}. Free some disk space, or keep fewer backups."
+            );
+}

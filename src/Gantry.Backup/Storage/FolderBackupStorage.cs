@@ -1,0 +1,87 @@
+using System.Runtime.Versioning;
+using Gantry.Model.Files;
+
+namespace Gantry.Backup.Storage;
+
+/// <summary>Keeps backups in a folder of this machine. Only their owner can read them.</summary>
+[UnsupportedOSPlatform("windows")]
+public sealed class FolderBackupStorage(string root) : IBackupStorage
+{
+    private const string PartialFile = ".partial";
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
+
+    /// <summary>Returns the storage in a manager's data directory.</summary>
+    public static FolderBackupStorage FromDataDirectory(string dataDirectory) =>
+        new(Path.Combine(dataDirectory, "backups"));
+
+    public string GetLocation(string path) =>
+        path.Split('/').Contains("..")
+            ? throw new BackupException($"'{path}' is not a valid name for a backup.")
+            : Path.Join(root, path);
+
+    /// <inheritdoc/>
+    /// <remarks>Each folder takes one write at a time, which replaces what a crash has left of the previous one.</remarks>
+    public Task WriteAsync(string path, Func<Stream, Task> write, CancellationToken ct) =>
+        TranslateErrorsAsync(path, async location =>
+        {
+            var folder = Directory
+                .CreateDirectory(Path.GetDirectoryName(location)!, OwnerOnly | UnixFileMode.UserExecute)
+                .FullName;
+            var partial = Path.Combine(folder, PartialFile);
+            try
+            {
+                await using var file = new FileStream(
+                    partial,
+                    new FileStreamOptions
+                    {
+                        Mode = FileMode.Create,
+                        Access = FileAccess.Write,
+                        UnixCreateMode = OwnerOnly,
+                        BufferSize = 0,
+                    }
+                );
+                await write(new DiskReserveStream(file, new DriveInfo(folder)));
+                RandomAccess.FlushToDisk(file.SafeFileHandle);
+                DurableFile.Move(partial, location);
+            }
+            finally
+            {
+                File.Delete(partial);
+            }
+        });
+
+    public async Task<IReadOnlyList<StoredBackup>> ListAsync(string folder, CancellationToken ct)
+    {
+        var backups = new List<StoredBackup>();
+        await TranslateErrorsAsync(folder, location =>
+        {
+            // The default options skip hidden files, such as a partial one.
+            if (new DirectoryInfo(location) is { Exists: true } directory)
+                backups.AddRange(
+                    directory
+                        .EnumerateFiles("*", new EnumerationOptions { RecurseSubdirectories = true })
+                        .Select(file => new StoredBackup(Path.GetRelativePath(root, file.FullName), file.Length))
+                );
+            return Task.CompletedTask;
+        });
+        return backups;
+    }
+
+    public Task DeleteAsync(string path, CancellationToken ct) => TranslateErrorsAsync(path, location =>
+        {
+            File.Delete(location);
+            return Task.CompletedTask;
+        });
+
+    private async Task TranslateErrorsAsync(string path, Func<string, Task> access)
+    {
+        try
+        {
+            await access(GetLocation(path));
+        }
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
+        {
+            throw new BackupException($"Cannot access {GetLocation(path)}: {ex.Message}", ex);
+        }
+    }
+}

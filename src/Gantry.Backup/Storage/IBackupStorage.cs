@@ -1,0 +1,20 @@
+namespace Gantry.Backup.Storage;
+
+/// <summary>A place that keeps backups under relative paths, such as <c>shop_db/shop_data/FILE</c>.</summary>
+/// <remarks>Every operation throws <see cref="BackupException"/> if the storage fails.</remarks>
+public interface IBackupStorage
+{
+    /// <summary>Returns the file name or URL by which commands read a backup.</summary>
+    string GetLocation(string path);
+
+    /// <summary>Writes a backup. It becomes visible only when it is complete.</summary>
+    Task WriteAsync(string path, Func<Stream, Task> write, CancellationToken ct);
+
+    /// <summary>Lists the backups in a folder and its subfolders, in any order.</summary>
+    Task<IReadOnlyList<StoredBackup>> ListAsync(string folder, CancellationToken ct);
+
+    Task DeleteAsync(string path, CancellationToken ct);
+}
+
+/// <summary>A backup in an <see cref="IBackupStorage"/>.</summary>
+public sealed record StoredBackup(string Path, long Bytes);

@@ -1,0 +1,133 @@
+using Amazon.Runtime;
+using Amazon.S3;
+using Amazon.S3.Model;
+using Gantry.Model.Backups;
+
+namespace Gantry.Backup.Storage;
+
+/// <summary>Keeps backups in S3 storage, of Amazon or another provider.</summary>
+public sealed class S3BackupStorage : IBackupStorage, IDisposable
+{
+    private readonly AmazonS3Client _s3;
+    private readonly string _bucket;
+    private readonly string _prefix;
+
+    /// <param name="location">Must be valid. The empty path stands for the object that it names itself.</param>
+    public S3BackupStorage(S3Address location, S3Credentials credentials)
+    {
+        // Not every provider supports buckets in host names, or Amazon's newer checksums. Backups have their own.
+        var config = new AmazonS3Config
+        {
+            ServiceURL = location.Endpoint,
+            AuthenticationRegion = location.Region,
+            ForcePathStyle = true,
+            RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,
+            ResponseChecksumValidation = ResponseChecksumValidation.WHEN_REQUIRED,
+        };
+        _s3 = credentials.SessionToken is { Length: > 0 } token
+            ? new AmazonS3Client(credentials.AccessKeyId, credentials.SecretAccessKey, token, config)
+            : new AmazonS3Client(credentials.AccessKeyId, credentials.SecretAccessKey, config);
+        (_bucket, _prefix) = location.Split();
+    }
+
+    public string GetLocation(string path) => $"{S3Address.Scheme}{_bucket}/{GetKey(path)}";
+
+    public async Task WriteAsync(string path, Func<Stream, Task> write, CancellationToken ct)
+    {
+        var key = GetKey(path);
+        var uploadId = (await TranslateErrorsAsync(path, _s3.InitiateMultipartUploadAsync(_bucket, key, ct))).UploadId;
+        try
+        {
+            await using var parts = new S3MultipartUpload(
+                (number, part) => UploadPartAsync(path, uploadId, number, part, ct)
+            );
+            await write(parts);
+            var request = new CompleteMultipartUploadRequest
+            {
+                BucketName = _bucket,
+                Key = key,
+                UploadId = uploadId,
+                PartETags = [.. (await parts.EndAsync()).Select((tag, index) => new PartETag(index + 1, tag))],
+            };
+            await TranslateErrorsAsync(path, _s3.CompleteMultipartUploadAsync(request, ct));
+        }
+        catch
+        {
+            // The provider keeps and bills the parts until the upload is aborted.
+            await TranslateErrorsAsync(
+                path,
+                _s3.AbortMultipartUploadAsync(_bucket, key, uploadId, CancellationToken.None)
+            );
+            throw;
+        }
+    }
+
+    /// <exception cref="BackupException">There is no such object, or the storage cannot be reached.</exception>
+    public async Task<Stream> OpenAsync(string path, CancellationToken ct) =>
+        (await TranslateErrorsAsync(path, _s3.GetObjectAsync(_bucket, GetKey(path), ct))).ResponseStream;
+
+    public async Task<IReadOnlyList<StoredBackup>> ListAsync(string folder, CancellationToken ct)
+    {
+        var backups = new List<StoredBackup>();
+        var request = new ListObjectsV2Request { BucketName = _bucket, Prefix = $"{GetKey(folder)}/" };
+        do
+        {
+            var page = await TranslateErrorsAsync(folder, _s3.ListObjectsV2Async(request, ct));
+            foreach (var item in page.S3Objects ?? [])
+                backups.Add(new StoredBackup($"{folder}/{item.Key[request.Prefix.Length..]}", item.Size ?? 0));
+            request.ContinuationToken = page.IsTruncated == true ? page.NextContinuationToken : null;
+        } while (request.ContinuationToken is not null);
+        return backups;
+    }
+
+    public Task DeleteAsync(string path, CancellationToken ct) =>
+        TranslateErrorsAsync(path, _s3.DeleteObjectAsync(_bucket, GetKey(path), ct));
+
+    public void Dispose() => _s3.Dispose();
+
+    private string GetKey(string path) =>
+        path.Length == 0 || _prefix.Length == 0 ? _prefix + path : $"{_prefix.TrimEnd('/')}/{path}";
+
+    /// <returns>The ETag of the part.</returns>
+    private async Task<string> UploadPartAsync(
+        string path,
+        string uploadId,
+        int number,
+        Stream part,
+        CancellationToken ct
+    )
+    {
+        var request = new UploadPartRequest
+        {
+            BucketName = _bucket,
+            Key = GetKey(path),
+            UploadId = uploadId,
+            PartNumber = number,
+            InputStream = part,
+            UseChunkEncoding = false,
+        };
+        return (await TranslateErrorsAsync(path, _s3.UploadPartAsync(request, ct))).ETag;
+    }
+
+    private async Task<T> TranslateErrorsAsync<T>(string path, Task<T> call)
+    {
+        try
+        {
+            return await call;
+        }
+        catch (Exception ex)
+            when (ex
+                    is AmazonServiceException
+                        or AmazonClientException
+                        or HttpRequestException
+                        or IOException
+                        or TimeoutException
+            )
+        {
+            throw new BackupException(
+                $"The S3 request for {GetLocation(path)} failed: {ex.Message.TrimEnd('.')}. Check the S3 URL, the access key and the region (AWS_REGION).",
+                ex
+            );
+        }
+    }
+}

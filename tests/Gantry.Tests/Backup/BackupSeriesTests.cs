@@ -1,0 +1,52 @@
+using Gantry.Backup;
+using Gantry.Backup.Storage;
+
+namespace Gantry.Tests.Backup;
+
+public sealed class BackupSeriesTests : IDisposable
+{
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-series-");
+
+    [Fact]
+    public async Task Retention_deletes_only_the_oldest_backups_of_its_own_series()
+    {
+        var other = await AddAsync(day: 1, keep: 1, folder: "data/node");
+        var notes = Path.Combine(_folder.FullName, "data", "0-notes.tar");
+        await File.WriteAllTextAsync(notes, "", TestContext.Current.CancellationToken);
+        await AddAsync(day: 2, keep: 2);
+
+        HashSet<string> expected = [other, notes, await AddAsync(day: 3, keep: 2), await AddAsync(day: 4, keep: 2)];
+
+        Assert.Equal(expected, ListFiles());
+    }
+
+    [Fact]
+    public async Task The_new_backup_is_kept_after_the_clock_was_set_back()
+    {
+        await AddAsync(day: 9, keep: 1);
+
+        Assert.Equal(await AddAsync(day: 1, keep: 1), Assert.Single(ListFiles()));
+    }
+
+    [Fact]
+    public async Task A_failed_backup_leaves_no_file_and_deletes_none()
+    {
+        var good = await AddAsync(day: 1, keep: 1);
+
+        await Assert.ThrowsAsync<BackupException>(() => AddAsync(day: 2, keep: 1, write: _ => throw new IOException()));
+
+        Assert.Equal(good, Assert.Single(ListFiles()));
+    }
+
+    public void Dispose() => _folder.Delete(recursive: true);
+
+    private HashSet<string> ListFiles() => [.. Directory.GetFiles(_folder.FullName, "*", SearchOption.AllDirectories)];
+
+    private Task<string> AddAsync(int day, int keep, string folder = "data", Func<Stream, Task>? write = null) =>
+        new BackupSeries(new FolderBackupStorage(_folder.FullName), folder, ".tar").AddAsync(
+            DateTimeOffset.UnixEpoch.AddDays(day),
+            keep,
+            write ?? (_ => Task.CompletedTask),
+            TestContext.Current.CancellationToken
+        );
+}
