@@ -11,6 +11,7 @@ internal static class CommandExamples
     {
         ["gantry"] = ["deploy -f compose.yaml shop", "ps", "logs --follow shop_web"],
         ["gantry deploy"] = ["", "-f compose.yaml -f production.yaml shop", "--yes --timeout 10m shop"],
+        ["gantry cluster backup"] = ["cluster.backup", "s3://backups/cluster.backup"],
         ["gantry plan"] = ["-f compose.yaml shop"],
         ["gantry validate"] = ["-f compose.yaml"],
         ["gantry ps"] = ["", "--watch"],

@@ -14,6 +14,10 @@ internal sealed class GroupedHelpAction(IReadOnlyList<CommandGroup> groups) : Sy
     public override int Invoke(ParseResult parseResult)
     {
         var (command, output) = (parseResult.CommandResult.Command, parseResult.InvocationConfiguration.Output);
+
+        // A group such as `cluster backup` takes either its argument or a subcommand, but the usage would show both.
+        foreach (var argument in command.Parents.OfType<Command>().SelectMany(parent => parent.Arguments))
+            argument.Hidden = true;
         if (command is RootCommand)
             WriteRootHelp(command, output);
         else

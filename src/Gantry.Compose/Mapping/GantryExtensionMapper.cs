@@ -43,6 +43,7 @@ internal static class GantryExtensionMapper
         {
             ["affinity"] = static (s, v) => AffinityMapper.Read(s, v, isApart: false),
             ["anti_affinity"] = static (s, v) => AffinityMapper.Read(s, v, isApart: true),
+            ["backup"] = static (s, v) => s.Backup = VolumeBackupPolicyMapper.Read(v),
             ["cron"] = static (s, v) => s.Cron = CronPolicyMapper.Read(v),
             ["ingress"] = IngressRouteMapper.Read,
             ["job"] = static (s, v) => s.Job = JobPolicyMapper.Read(v),

@@ -80,6 +80,7 @@ internal sealed class ServiceSpecBuilder(
             NodeLoss = declaration.NodeLoss,
             Job = declaration.Job?.Settings,
             Cron = declaration.Cron,
+            Backup = VolumeBackupPolicyMapper.Complete(declaration, container, Mode),
             ContainerName = declaration.ContainerName?.Value,
             Links = [.. declaration.Links.Select(l => l.Link).Where(l => active.ContainsKey(l.Service))],
             Labels = declaration.DeployLabels,

@@ -38,6 +38,7 @@ internal static class SupportedComposeKeys
         ExtendsAndIncludeMapper.IncludeTable,
         GantryExtensionMapper.Table,
         CronPolicyMapper.Table,
+        VolumeBackupPolicyMapper.Table,
         IngressRouteMapper.Table,
         IngressRouteMapper.ForwardAuthTable,
         IngressRouteMapper.HeadersTable,

@@ -14,6 +14,7 @@ internal static class GantryExtensionWriter
             .Add("anti_affinity", service.Placement.AntiAffinities.Count > 0, () =>
                 ToJson(service.Placement.AntiAffinities)
             )
+            .Add("backup", service.Backup is not null, () => ToJson(service.Backup!, stack))
             .Add("cron", service.Cron is not null, () => ToJson(service.Cron!))
             .Add("ingress", service.Ingress.Count > 0, () =>
                 new JsonArray([.. service.Ingress.Select(r => IngressRouteWriter.ToJson(r, stack))])
@@ -42,6 +43,16 @@ internal static class GantryExtensionWriter
 
     private static JsonObject ToJson(NodePreference preference) =>
         new() { ["constraint"] = WriteText(preference.Constraint), ["weight"] = preference.Weight };
+
+    private static JsonObject ToJson(VolumeBackupPolicy backup, StackSpec stack) =>
+        new JsonObject { ["keep"] = backup.Keep, ["schedule"] = WriteText(backup.Schedule) }
+            .Add("command", backup.Command is not null, () => WriteTexts(backup.Command!))
+            .Add("pause", backup.Pause, () => true)
+            .Add("timeout", backup.Timeout is not null, () => WriteDuration(backup.Timeout!.Value))
+            .Add("timezone", backup.TimeZone is not null, () => WriteText(backup.TimeZone!))
+            .Add("volumes", backup.Volumes is not null, () =>
+                WriteTexts(backup.Volumes!.Select(name => GetVolumeKey(name, stack)))
+            );
 
     private static JsonObject ToJson(CronPolicy cron) =>
         new JsonObject { ["schedule"] = WriteText(cron.Schedule) }

@@ -112,6 +112,36 @@ internal sealed class EncryptionKeyStore
     /// <returns>Null when the file does not exist.</returns>
     public string? Read(string name) => File.Exists(GetPath(name)) ? File.ReadAllText(GetPath(name)) : null;
 
+    /// <summary>Returns all files by name. They are not read at one instant.</summary>
+    public SortedDictionary<string, byte[]> ReadAll()
+    {
+        var files = new SortedDictionary<string, byte[]>(StringComparer.Ordinal);
+        foreach (
+            var file in new DirectoryInfo(Path).EnumerateFiles().Where(f => f.Extension != DurableFile.DraftExtension)
+        )
+        {
+            try
+            {
+                files[file.Name] = File.ReadAllBytes(file.FullName);
+            }
+            catch (FileNotFoundException)
+            {
+                // A rotation has just deleted it.
+            }
+        }
+
+        return files;
+    }
+
+    /// <summary>Makes these the only files. Not atomic: the server must not be running.</summary>
+    public void ReplaceAll(IReadOnlyDictionary<string, byte[]> files)
+    {
+        foreach (var (name, bytes) in files)
+            Write(System.IO.Path.GetFileName(name), bytes);
+        foreach (var name in ReadAll().Keys.Except(files.Keys))
+            Delete(name);
+    }
+
     public void Write(string name, string text) => Write(name, System.Text.Encoding.UTF8.GetBytes(text));
 
     /// <summary>Does nothing when the file does not exist.</summary>

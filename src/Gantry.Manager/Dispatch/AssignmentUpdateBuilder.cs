@@ -28,6 +28,7 @@ internal sealed class AssignmentUpdateBuilder(
     private volatile NodeAssignments? _lastSent;
     private long _version;
     private int _reserved;
+    private volatile bool _wantsInventory;
 
     /// <summary>The version of the link that the worker speaks.</summary>
     public int Version { get; init; } = WorkerProtocolVersion.Newest;
@@ -39,6 +40,7 @@ internal sealed class AssignmentUpdateBuilder(
     public bool IsUpToDate(ClusterWideAssignments shared) =>
         _lastSent is { } lastSent
         && shared.State.Find(node) is not null
+        && _wantsInventory == shared.State.Settings.IsRestoring
         && lastSent.IsUpToDate(shared, node)
         && (NamesDue is { IsCompleted: false } || lastSent.HasSameDnsNames(shared))
         && !(IsAnnouncing && lastSent.Tasks.Values.Any(t => t.IsAnnounced && IsEverywhere(t.Id)));
@@ -60,6 +62,17 @@ internal sealed class AssignmentUpdateBuilder(
             && lastSent.HasSameDnsNames(shared)
             && _applied.IsUpToDate
         );
+
+    /// <summary>Like <see cref="BuildNext"/>, but holds back all assignments until a restore is confirmed.</summary>
+    public ManagerToWorkerMessage? BuildNextMessage(ClusterWideAssignments shared, CancellationToken ct)
+    {
+        var settings = shared.State.Settings;
+        if (_wantsInventory != settings.IsRestoring)
+            return new ManagerToWorkerMessage(WantsInventory: _wantsInventory = settings.IsRestoring);
+        return settings.Restore is not { ConfirmedAt: null } && BuildNext(shared, ct) is { } next
+            ? new ManagerToWorkerMessage(next)
+            : null;
+    }
 
     /// <returns>
     /// All assignments on the first call, then only the changes. Null if nothing changed for this node.

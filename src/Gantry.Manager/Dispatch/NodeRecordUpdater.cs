@@ -2,6 +2,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Model.Settings;
 using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Dispatch;
@@ -116,7 +117,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
     {
         // Every ten seconds, a node repeats what it reported before.
         if (
-            report.Images is null
+            report is { Images: null, Inventory: null }
             && store.Current.Find(report.NodeId) is { } existing
             && ApplyReport(existing, report) == existing
             && DeriveState(existing, report) == existing.State
@@ -128,6 +129,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
                 if (tx.State.Find(report.NodeId) is not { } node)
                     return;
                 var next = WithState(tx, node, ApplyReport(node, report), DeriveState(node, report));
+                next = WithInventory(next, report.Inventory, tx.State.Settings);
                 AddEvents(tx, node, next.HeldPorts);
                 if (next.RulesRepairedAt != node.RulesRepairedAt)
                     tx.AddEvent(
@@ -173,6 +175,14 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
                     : node.HeldPorts,
             IngressProblem = report.IngressProblem,
         };
+
+    private static Node WithInventory(Node node, NodeInventory? reported, ClusterSettings settings) =>
+        reported is not null && settings.IsRestoring && !JsonWithoutDefaults.AreEqual([node.Inventory], [reported])
+            ? node with
+            {
+                Inventory = reported,
+            }
+            : node;
 
     // The heartbeat monitor handles the return of unreachable nodes, because it tracks how long and how often they were
     // unreachable.

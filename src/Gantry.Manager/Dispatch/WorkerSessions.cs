@@ -125,8 +125,8 @@ internal sealed class WorkerSessions(
             {
                 while (connection.DequeueRequest() is { } request)
                     yield return new ManagerToWorkerMessage(Stream: request);
-                if (connection.Feed.BuildNext(GetSharedAssignments(), open.Token) is { } next)
-                    yield return new ManagerToWorkerMessage(Assignments: next);
+                if (connection.Feed.BuildNextMessage(GetSharedAssignments(), open.Token) is { } next)
+                    yield return next;
                 else
                     await connection
                         .WaitAsync(open.Token)

@@ -1,3 +1,4 @@
+using Gantry.Backup.Storage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Events;
 using Gantry.Manager.Features.Nodes;
@@ -19,7 +20,7 @@ internal static class ControlApiRoutes
 {
     /// <summary>
     /// Registers the services of the control API, with all features. The host also registers an
-    /// <see cref="EventIntegrityVerifier"/>.
+    /// <see cref="EventIntegrityVerifier"/> and a <see cref="FolderBackupStorage"/>.
     /// </summary>
     /// <param name="reservedPorts">Ports that this server listens on, and that stacks therefore cannot publish.</param>
     public static IServiceCollection AddControlApi(

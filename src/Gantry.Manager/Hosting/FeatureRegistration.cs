@@ -1,3 +1,4 @@
+using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Cluster;
 using Gantry.Manager.Features.Deployments;
 using Gantry.Manager.Features.Events;
@@ -7,6 +8,7 @@ using Gantry.Manager.Features.Jobs;
 using Gantry.Manager.Features.Networks;
 using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.Features.Registries;
+using Gantry.Manager.Features.Restore;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Services;
 using Gantry.Manager.Features.Stacks;
@@ -25,6 +27,7 @@ internal static class FeatureRegistration
     public static IServiceCollection AddFeatures(this IServiceCollection services) =>
         services
             .AddSingleton<ControlOperationExecutor>()
+            .AddBackups()
             .AddCluster()
             .AddDeployments()
             .AddEvents()
@@ -34,6 +37,7 @@ internal static class FeatureRegistration
             .AddNetworks()
             .AddNodes()
             .AddRegistries()
+            .AddRestore()
             .AddSecrets()
             .AddServices()
             .AddStacks()

@@ -1,4 +1,5 @@
 using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Model.Api;
 
 namespace Gantry.Manager.Transport;
@@ -33,6 +34,15 @@ internal static class ApiProblemFactory
     {
         if (rejection is not null)
             throw CreateForbidden(rejection.Reason);
+    }
+
+    /// <exception cref="ApiProblemException">The store may be older than what is on the nodes.</exception>
+    public static void ThrowIfRestoring(Snapshot state)
+    {
+        if (state.Settings.IsRestoring)
+            throw CreateRefused(
+                "This is not possible while the cluster is being restored from a backup. Run 'gantry cluster status' to see what the restore waits for."
+            );
     }
 
     public static ApiProblemException CreateNotFound(string detail) => Create(404, "Not found", "not_found", detail);

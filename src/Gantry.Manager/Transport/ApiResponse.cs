@@ -1,4 +1,12 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+
 namespace Gantry.Manager.Transport;
 
 /// <summary>A complete response, kept so that a repeated request gets the same one.</summary>
-internal sealed record ApiResponse(int Status, byte[] Body, string ContentType = "application/json");
+internal sealed record ApiResponse(int Status, byte[] Body, string ContentType = "application/json")
+{
+    /// <summary>Creates a response with status 200.</summary>
+    public static ApiResponse FromJson<T>(T value, JsonTypeInfo<T> type) =>
+        new(200, JsonSerializer.SerializeToUtf8Bytes(value, type));
+}

@@ -235,7 +235,8 @@ internal sealed class ApiRouteTable(
                 Request = typeof(TRequest) == typeof(EmptyRequestBody) ? null : typeof(TRequest),
                 Response = typeof(StackChangeResponse),
             },
-            async request => ChangeResponseMapper.ToResponse(await change(request), request.WantsMinimum)
+            async request =>
+                ChangeResponseMapper.ToResponse(WarnIfRestoring(await change(request)), request.WantsMinimum)
         );
 
     /// <summary>
@@ -318,6 +319,18 @@ internal sealed class ApiRouteTable(
         : pattern.Contains('{') ? [404]
         : [];
 
+    private StackChangeReport WarnIfRestoring(StackChangeReport report) =>
+        api.Store.Current.Settings.IsRestoring
+            ? report with
+            {
+                Warnings =
+                [
+                    .. report.Warnings,
+                    "This change waits until the restore of the cluster is confirmed. See 'gantry cluster status'.",
+                ],
+            }
+            : report;
+
     private async Task HandleMutationAsync(
         HttpContext http,
         RouteMetadata metadata,
@@ -325,6 +338,8 @@ internal sealed class ApiRouteTable(
     )
     {
         var request = await MutatingApiRequest.ReadAsync(http);
+        if (metadata.NeedsCurrentState)
+            ApiProblemFactory.ThrowIfRestoring(api.Store.Current);
         if (metadata.Request is null)
             request.RejectBody();
         await WriteAsync(http, await idempotencyCache.ExecuteOnceAsync(request, async () =>

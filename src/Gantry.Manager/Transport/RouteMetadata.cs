@@ -32,6 +32,9 @@ internal sealed record RouteMetadata(AccessLevel Access, string Summary)
     /// <summary>Whether this route's change must not run concurrently with any other change.</summary>
     public bool IsExclusive { get; init; }
 
+    /// <summary>Whether the route could destroy data if the store is outdated, as it may be during a restore.</summary>
+    public bool NeedsCurrentState { get; init; }
+
     /// <summary>The type of the request body, or null if there is no body.</summary>
     public Type? Request { get; init; }
 

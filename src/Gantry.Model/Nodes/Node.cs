@@ -103,6 +103,9 @@ public sealed record Node(
     /// <summary>When its worker last repaired packet rules that another process had changed. Null: never.</summary>
     public DateTimeOffset? RulesRepairedAt { get; init; }
 
+    /// <summary>Set only while the cluster is being restored, once its worker has reported.</summary>
+    public NodeInventory? Inventory { get; init; }
+
     public DateTimeOffset? StateSince { get; init; }
 
     /// <summary>Why its engine does not respond, as reported by its worker; null while it does.</summary>

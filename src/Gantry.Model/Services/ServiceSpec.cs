@@ -53,6 +53,9 @@ public sealed record ServiceSpec(
     /// <summary>Null: a job runs when it is deployed.</summary>
     public CronPolicy? Cron { get; init; }
 
+    /// <summary>Null: its volumes have no scheduled backups.</summary>
+    public VolumeBackupPolicy? Backup { get; init; }
+
     public Placement Placement
     {
         get;

@@ -44,6 +44,12 @@ public sealed record ClusterSettings(
     /// <summary>Null when no CA rotation is in progress.</summary>
     public CaRotation? CaRotation { get; init; }
 
+    /// <summary>Null if the cluster was never restored from a backup.</summary>
+    public ClusterRestore? Restore { get; init; }
+
+    /// <summary>Whether the store may still be older than what runs on the nodes.</summary>
+    public bool IsRestoring => Restore is { CompletedAt: null };
+
     public TimeSpan NodeCertificateLife => ChosenNodeCertificateLife ?? DefaultNodeCertificateLifetime;
 
     public HeartbeatSettings Liveness => ChosenLiveness ?? HeartbeatSettings.Default;

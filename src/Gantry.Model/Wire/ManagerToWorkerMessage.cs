@@ -1,4 +1,9 @@
 namespace Gantry.Model.Wire;
 
 /// <summary>A message from the manager to a worker: exactly one member is set.</summary>
-public sealed record ManagerToWorkerMessage(Assignments? Assignments = null, WorkerStreamRequest? Stream = null);
+/// <param name="WantsInventory">Whether the reports of this session must include a <see cref="NodeReport.Inventory"/>.</param>
+public sealed record ManagerToWorkerMessage(
+    Assignments? Assignments = null,
+    WorkerStreamRequest? Stream = null,
+    bool? WantsInventory = null
+);

@@ -50,6 +50,9 @@ public sealed record NodeReport(
     /// <summary>See <see cref="Node.VolumeCopies"/>. Null while the engine does not respond.</summary>
     public IReadOnlyList<VolumeCopy>? VolumeCopies { get; init; }
 
+    /// <summary>Null unless the manager has asked for it, and the engine has listed its containers and volumes.</summary>
+    public NodeInventory? Inventory { get; init; }
+
     /// <summary>All images on its engine. Null: unchanged since the last report of this session.</summary>
     public IReadOnlyList<NodeImage>? Images { get; init; }
 

@@ -2,6 +2,7 @@ using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
+using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Usage;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Tasks;
@@ -50,6 +51,29 @@ internal sealed class NodeStatusCollector(
             MadeVolumes = volumes?.Made,
             VolumeCopies = volumes?.Copies,
         };
+    }
+
+    /// <param name="mesh">The last mesh that any manager assigned.</param>
+    /// <returns>The unchanged report if the engine does not respond.</returns>
+    public async Task<NodeReport> AddInventoryAsync(NodeReport report, AssignedMesh? mesh, CancellationToken ct)
+    {
+        var ours = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={context.ClusterId}");
+
+        // The manager takes an inventory as proof that it also knows the node's volumes.
+        if (
+            report.VolumeCopies is null
+            || await QueryEngineAsync(token => context.Engine.Containers.ListAsync(ours, all: false, token), ct)
+                is not { } running
+        )
+            return report;
+        var containers =
+            from container in running.OrderBy(c => c.Name, StringComparer.Ordinal)
+            let task = GantryObjectLabels.FindTaskId(container.Labels)
+                ?? GantryObjectLabels.FindTaskId(container.Labels, GantryObjectLabels.InitForTask)
+            where task is not null
+            select new InventoryContainer(task.Value, container.Name);
+        var peers = (mesh?.Nodes ?? []).Select(node => new InventoryPeer(node.Id, node.Name, node.Address));
+        return report with { Inventory = new NodeInventory([.. containers], [.. peers]) };
     }
 
     public NodeReport WithUsage(NodeReport report) =>

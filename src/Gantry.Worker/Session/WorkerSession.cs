@@ -48,6 +48,7 @@ internal sealed partial class WorkerSession(
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
 
     private IReadOnlyList<string> _volumesToRemove = [];
+    private volatile bool _sendsInventory;
     private long _term;
     private long _version;
 
@@ -80,6 +81,7 @@ internal sealed partial class WorkerSession(
                 };
                 var helloResponse = await managerClient.RegisterAsync(hello, stoppingToken);
                 (_term, _earlierVersions, _version) = (helloResponse.Term, _earlierVersions + _version, 0);
+                (_sendsInventory, _volumesToRemove) = (false, []);
                 contact.HeartbeatEvery =
                     helloResponse.HeartbeatEvery > TimeSpan.Zero
                         ? helloResponse.HeartbeatEvery
@@ -133,6 +135,7 @@ internal sealed partial class WorkerSession(
     {
         await foreach (var message in managerClient.ReceiveAsync(identity.Id, ct))
         {
+            _sendsInventory = message.WantsInventory ?? _sendsInventory;
             if (message.Stream is { } request)
                 streamHandler.Handle(request, ct);
             if (message.Assignments is { } assignments)
@@ -238,6 +241,8 @@ internal sealed partial class WorkerSession(
                         : mesh.RepairedAt,
                 IngressProblem = ingress.Problem,
             };
+            if (_sendsInventory)
+                report = await statusCollector.AddInventoryAsync(report, mesh.Assigned, ct);
             var lasting = JsonWithoutDefaults.WriteBytes(report);
             var images = statusCollector.Images.Images;
             if (

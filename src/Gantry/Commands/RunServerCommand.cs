@@ -59,6 +59,16 @@ internal static class RunServerCommand
             "PEM file with the CA that signed the ACME server's own certificate (default: the CAs that this machine trusts)",
             "FILE"
         );
+        var restore = TextOption.Create(
+            "--restore",
+            "Restore this cluster backup before starting: a file or s3://BUCKET/KEY. An existing database is moved aside",
+            "FILE"
+        );
+        var recoveryKey = TextOption.Create(
+            "--recovery-key-file",
+            "File with the recovery key for --restore (default: the key in the data directory)",
+            "FILE"
+        );
         var config = ServerAndWorkerOptions.CreateConfigOption();
         var command = new Command("server", "Run a Gantry server: a manager and a worker in one process")
         {
@@ -72,6 +82,8 @@ internal static class RunServerCommand
             directory,
             email,
             roots,
+            restore,
+            recoveryKey,
         };
         machineOptions.AddTo(command);
         command.SetAction(
@@ -113,6 +125,10 @@ internal static class RunServerCommand
                         configuration.FindValue(email),
                         configuration.FindValue(roots)
                     ),
+
+                    // Flags only: a setting that was left in a file must not restore an old backup months later.
+                    RestoreFrom = parseResult.GetValue(restore),
+                    RecoveryKeyFile = parseResult.GetValue(recoveryKey),
                     Ingress = worker.Ingress,
                     TlsSans =
                     [

@@ -17,7 +17,7 @@ internal static class RunWorkerCommand
         var machineOptions = new ServerAndWorkerOptions();
         var join = TextOption.Create(
             "--join",
-            "Address of a manager; only needed for the first start",
+            "Address of a manager; only needed for the first start, and after the manager has moved to another address",
             "https://HOST:4000"
         );
         var token = TextOption.Create(

@@ -1,5 +1,6 @@
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands;
+using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
@@ -151,6 +152,7 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
                     fix: null
                 );
             await CheckNodesAsync(ct);
+            await CheckBackupsAsync(ct);
         }
         catch (CliException ex)
         {
@@ -169,6 +171,27 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
                     Part = DoctorCheckComponent.Server,
                 }
             );
+    }
+
+    private async Task CheckBackupsAsync(CancellationToken ct)
+    {
+        try
+        {
+            var checks = BackupCheck.Evaluate(
+                await ClusterStatusCommand.ReadAsync(context, ct),
+                context.Time.GetUtcNow()
+            );
+            _checks.AddRange(checks.Select(check => check with { Part = DoctorCheckComponent.Server }));
+        }
+        catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
+        {
+            Add(
+                "backups",
+                DoctorCheckResult.Warn,
+                "This version of the server makes no backups.",
+                "Upgrade the server."
+            );
+        }
     }
 
     private async Task CheckNodesAsync(CancellationToken ct)

@@ -3,6 +3,7 @@ using Gantry.Cli.Output;
 using Gantry.Manager.State;
 using Gantry.Model.Files;
 using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
 
 namespace Gantry.Roles;
 
@@ -15,20 +16,38 @@ internal static class LocalNodeIdResolver
     /// <exception cref="CliException">The file is damaged.</exception>
     public static NodeId Resolve(string dataDirectory, Snapshot state)
     {
-        var path = Path.Combine(dataDirectory, "node.id");
-        var text = File.Exists(path) ? File.ReadAllText(path).Trim('\0', '\n', ' ') : null;
+        var text = Read(dataDirectory);
         if (text is { Length: > 0 })
-            return Parse(text, path);
+            return Parse(text, GetPath(dataDirectory));
 
         // A power loss could leave the file of earlier versions empty. The machine is still the same node: with another
         // id, its volumes would seem to be on a node that is gone.
-        var registered = text is null
-            ? null
-            : state.Nodes.Where(n => n is { IsManager: true, KeyHash: null }).MinBy(n => n.CreatedAt);
+        var registered = text is null ? null : FindManager(state);
         var id = registered?.Id ?? IdGenerator.CreateSecure().CreateNodeId();
-        DurableFile.Write(path, Encoding.ASCII.GetBytes(id.ToString()));
+        Save(dataDirectory, id);
         return id;
     }
+
+    /// <summary>
+    /// Returns the node of a restored manager. A machine that the backup does not know takes the place of the old
+    /// manager: it may be the same machine with a new disk, whose engine still has the containers and volumes.
+    /// </summary>
+    public static NodeId SelectForRestore(string dataDirectory, Snapshot backup)
+    {
+        var known = RandomId.TryParse(Read(dataDirectory) ?? "", out var id) ? backup.Find(new NodeId(id)) : null;
+        return (known ?? FindManager(backup))?.Id ?? IdGenerator.CreateSecure().CreateNodeId();
+    }
+
+    public static void Save(string dataDirectory, NodeId id) =>
+        DurableFile.Write(GetPath(dataDirectory), Encoding.ASCII.GetBytes(id.ToString()));
+
+    private static string GetPath(string dataDirectory) => Path.Combine(dataDirectory, "node.id");
+
+    private static string? Read(string dataDirectory) =>
+        File.Exists(GetPath(dataDirectory)) ? File.ReadAllText(GetPath(dataDirectory)).Trim('\0', '\n', ' ') : null;
+
+    private static Node? FindManager(Snapshot state) =>
+        state.Nodes.Where(n => n is { IsManager: true, KeyHash: null }).MinBy(n => n.CreatedAt);
 
     private static NodeId Parse(string text, string path)
     {

@@ -48,7 +48,7 @@ internal sealed class ManagerComponents
             time
         );
         var placer = new TaskPlacerCache();
-        Duties =
+        LeaderLoops =
         [
             new ReconcileLoop(
                 store,
@@ -86,5 +86,5 @@ internal sealed class ManagerComponents
     public WorkerSessions Sessions { get; }
 
     /// <summary>Background work that only the leading manager does.</summary>
-    public IReadOnlyList<LeaderLoop> Duties { get; }
+    public IReadOnlyList<LeaderLoop> LeaderLoops { get; }
 }

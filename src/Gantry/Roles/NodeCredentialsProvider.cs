@@ -107,7 +107,7 @@ internal sealed partial class NodeCredentialsProvider(
         throw new CliException(
             ExitCode.Error,
             $"{settings.DataDirectory} belongs to cluster {credentials.ClusterId}, but the token is for another cluster.",
-            "Use another --data-dir for this worker, or empty the directory."
+            "If the old cluster has a backup, restore its manager instead (gantry server --restore). Otherwise copy the secrets that you need from the running containers, run 'gantry worker uninstall', which keeps the volumes, and join again. See docs/backups.md."
         );
     }
 
@@ -118,16 +118,29 @@ internal sealed partial class NodeCredentialsProvider(
         CancellationToken ct
     )
     {
-        try
+        foreach (var address in credentials.GetAddresses(manager))
         {
-            using var managerClient = new HttpsManagerClient(folder, credentials, time);
-            await managerClient.RenewAsync(ct);
-            return false;
+            try
+            {
+                using var managerClient = new HttpsManagerClient(
+                    folder,
+                    credentials with
+                    {
+                        Managers = [address],
+                    },
+                    time
+                );
+                await managerClient.RenewAsync(ct);
+                return false;
+            }
+            catch (WorkerConnectionException ex)
+            {
+                if (ex.IsRefused)
+                    return true;
+            }
         }
-        catch (WorkerConnectionException ex)
-        {
-            return ex.IsRefused;
-        }
+
+        return false;
     }
 
     [LoggerMessage(LogLevel.Warning, "Could not join the cluster, retrying: {Reason}")]

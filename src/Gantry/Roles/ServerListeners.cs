@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Gantry.Backup.Storage;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Manager.Crypto;
@@ -7,6 +8,7 @@ using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Features.Telemetry;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Hosting;
+using Gantry.Manager.Leadership;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Transport;
 using Gantry.Manager.Transport.OpenApi;
@@ -71,7 +73,10 @@ internal sealed class ServerListeners : IAsyncDisposable
             logs,
             kestrel => ListenControl(kestrel, authority, time),
             services =>
-                services.AddControlApi(api, manager.Ids, keys, cipher, GetReservedPorts()).AddSingleton(manager.Events)
+                services
+                    .AddControlApi(api, manager.Ids, keys, cipher, GetReservedPorts())
+                    .AddSingleton(manager.Events)
+                    .AddSingleton(FolderBackupStorage.FromDataDirectory(settings.DataDirectory))
         );
         var authenticator = new RequestAuthenticator(
             token,
@@ -93,6 +98,9 @@ internal sealed class ServerListeners : IAsyncDisposable
             OpenApiDocumentBuilder.WriteAsync(_control.Services, ct)
         );
     }
+
+    /// <summary>The background work that features have registered.</summary>
+    public IEnumerable<LeaderLoop> LeaderLoops => _control.Services.GetServices<LeaderLoop>();
 
     public bool AreSecretsLocked => _cipher.IsLocked;
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
+using Gantry.Backup.Archive;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Manager.Crypto;
@@ -34,8 +35,14 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         using var logs = ServerLoggerFactory.Create();
         NodeProcess.Prepare(logs);
         Directory.CreateDirectory(settings.DataDirectory, OwnerOnly);
+        var restorer = new DataDirectoryRestorer(
+            settings.DataDirectory,
+            time,
+            logs.CreateLogger<DataDirectoryRestorer>()
+        );
+        await RestoreIfRequestedAsync(restorer, ct);
         var keys = EncryptionKeyStore.FromDataDirectory(settings.DataDirectory);
-        await using var store = await OpenStoreAsync(time, logs, ct);
+        await using var store = await OpenStoreAsync(restorer, time, logs, ct);
         var cipher = OpenCipher(keys, store.Current);
         if (!cipher.IsLocked)
             await new RotateDataKeyOperation(store, cipher, time).FinishAsync(ct);
@@ -95,8 +102,38 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         return ExitCode.Ok;
     }
 
-    private async Task<StateStore> OpenStoreAsync(TimeProvider time, ILoggerFactory logs, CancellationToken ct)
+    private async Task RestoreIfRequestedAsync(DataDirectoryRestorer restorer, CancellationToken ct)
     {
+        if (settings.RestoreFrom is { } place)
+        {
+            var archive = await new BackupLocation(place, endpoint: null, environment).ReadClusterArchiveAsync(ct);
+            await restorer.RestoreAsync(
+                archive,
+                settings.RecoveryKeyFile is { } file ? RecoveryKey.ReadFile(file) : null,
+                ct
+            );
+        }
+        else if (settings.RecoveryKeyFile is not null)
+        {
+            throw CliException.CreateUsageError("--recovery-key-file is only used with --restore.");
+        }
+
+        restorer.ThrowIfIncomplete();
+    }
+
+    private async Task<StateStore> OpenStoreAsync(
+        DataDirectoryRestorer restorer,
+        TimeProvider time,
+        ILoggerFactory logs,
+        CancellationToken ct
+    )
+    {
+        if (!File.Exists(settings.StorePath) && await restorer.FindRestoreHintAsync(ct) is { } hint)
+            throw new CliException(
+                ExitCode.StoreRefused,
+                $"The database '{settings.StorePath}' is missing, but it has backups. To start an empty cluster, move the folder 'backups' away too.",
+                hint
+            );
         try
         {
             return await StateStore.OpenAsync(
@@ -108,7 +145,11 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         }
         catch (StoreOpenException ex)
         {
-            throw new CliException(ExitCode.StoreRefused, ex.Message);
+            throw new CliException(
+                ExitCode.StoreRefused,
+                ex.Message,
+                ex.IsInUse ? null : await restorer.FindRestoreHintAsync(ct)
+            );
         }
     }
 
@@ -147,11 +188,16 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         using var leadership = new CancellationTokenSource();
         await api.StartAsync(ct);
         IReadOnlyList<BackgroundService> components = [manager.Inbox, .. worker.Parts];
-        var loops = manager.Duties.Select(d => d.RunAsync(leadership.Token)).ToList();
+        var loops = manager
+            .LeaderLoops.Concat(api.LeaderLoops)
+            .Select(loop => loop.RunAsync(leadership.Token))
+            .ToList();
         var retained = components.Select(component => supervisor.SuperviseAsync(component, leadership.Token)).ToList();
         LogReady(log, settings.Name, settings.SocketPath, settings.ApiListen);
         if (api.AreSecretsLocked)
             LogLocked(log);
+        if (manager.Store.Current.Settings.IsRestoring)
+            LogRestoring(log);
         await SystemdNotifier.NotifyAsync("READY=1", environment.Variable);
 
         var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -197,6 +243,12 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         "The secrets are locked: deploys and new tasks that use secrets wait until you run 'gantry unlock'"
     )]
     private static partial void LogLocked(ILogger log);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "No container is started or stopped until the nodes match the backup, or you confirm the restore. See 'gantry cluster status'"
+    )]
+    private static partial void LogRestoring(ILogger log);
 
     [LoggerMessage(LogLevel.Error, "{Problem}")]
     private static partial void LogUndecryptable(ILogger log, string problem);

@@ -20,12 +20,20 @@ internal sealed record ServerSettings(
     int MeshPort
 )
 {
+    public const string StoreFile = "state.db";
+
+    /// <summary>The backup to restore before the start: a file or an S3 URL. Null for a normal start.</summary>
+    public string? RestoreFrom { get; init; }
+
+    /// <summary>The file with the key for <see cref="RestoreFrom"/>; null for the one in the data directory.</summary>
+    public string? RecoveryKeyFile { get; init; }
+
     /// <summary>
     /// The passphrase that protects the keys of secrets. If it is null and the keys need one, the secrets stay locked.
     /// </summary>
     public string? SecretsPassphrase { get; init; }
 
-    public string StorePath => Path.Combine(DataDirectory, "state.db");
+    public string StorePath => Path.Combine(DataDirectory, StoreFile);
 
     /// <summary>The address that workers and clients on other machines connect to.</summary>
     public string ManagerAddress => $"https://{NetworkSubnetCalculator.JoinHostPort(Advertise, ApiListen.Port)}";

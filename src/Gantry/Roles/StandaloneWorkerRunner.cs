@@ -49,7 +49,7 @@ internal sealed partial class StandaloneWorkerRunner(
         )
             return ExitCode.Ok;
 
-        using var managerClient = new HttpsManagerClient(folder, credentials, time);
+        using var managerClient = new HttpsManagerClient(folder, credentials, time) { FallbackAddress = manager };
         var identity = new WorkerIdentity(credentials.Id, credentials.Name, settings.Advertise)
         {
             DetectAddress = settings.IsAdvertiseDetected ? AdvertiseAddressDetector.Detect : null,

@@ -59,6 +59,17 @@ internal sealed class LabCluster : IAsyncDisposable
         }
     }
 
+    public static ServerPlace CreateServerPlace(LabMachine machine) =>
+        new(machine.Engine.Engine, machine.Engine.SocketPath)
+        {
+            Host = machine.Network,
+            Advertise = machine.Address,
+            ApiListen = $"{machine.Address}:{Port}",
+            Name = machine.Name,
+            EngineGoesToo = true,
+            HasWebUi = true,
+        };
+
     /// <summary>Waits until every node is ready, the server's own too.</summary>
     /// <returns>How long that took.</returns>
     public Task<TimeSpan> WaitUntilReadyAsync(TimeSpan timeout, CancellationToken ct) =>
@@ -174,23 +185,8 @@ internal sealed class LabCluster : IAsyncDisposable
         _home.Delete(recursive: true);
     }
 
-    private async Task StartServerAsync(IReadOnlyDictionary<string, string> variables, CancellationToken ct)
-    {
-        var machine = ServerMachine;
-        _server = await ServerProcess.StartAsync(
-            new ServerPlace(machine.Engine.Engine, machine.Engine.SocketPath)
-            {
-                Host = machine.Network,
-                Advertise = machine.Address,
-                ApiListen = $"{machine.Address}:{Port}",
-                Name = machine.Name,
-                EngineGoesToo = true,
-                HasWebUi = true,
-                Variables = variables,
-            },
-            ct
-        );
-    }
+    private async Task StartServerAsync(IReadOnlyDictionary<string, string> variables, CancellationToken ct) =>
+        _server = await ServerProcess.StartAsync(CreateServerPlace(ServerMachine) with { Variables = variables }, ct);
 
     private async Task JoinAsync(CancellationToken ct)
     {

@@ -43,7 +43,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
     public bool HasExited => _process.HasExited;
 
     /// <summary>Starts it on the same data and does not wait.</summary>
-    public void StartAgain() => Launch();
+    public void StartAgain(params string[] arguments) => Launch(arguments);
 
     /// <inheritdoc cref="ServerProcess.StartWithFailpoint"/>
     public void StartWithFailpoint(string failpoint)

@@ -26,9 +26,19 @@ internal sealed class GantryCommand(string home)
     /// <summary>The standard input of the command.</summary>
     public string Input { get; init; } = "";
 
-    public async Task<CommandOutcome> RunAsync(CancellationToken ct, params string[] args)
+    public Task<CommandOutcome> RunAsync(CancellationToken ct, params string[] args) =>
+        RunProgramAsync([GantryBinary.Path, .. args], ct);
+
+    /// <summary>Runs a shell script that calls <c>gantry</c>. It stops at the first command that fails.</summary>
+    public Task<CommandOutcome> RunScriptAsync(string script, CancellationToken ct) =>
+        RunProgramAsync(
+            ["bash", "-euo", "pipefail", "-c", $"gantry() {{ \"$0\" \"$@\"; }}\n{script}", GantryBinary.Path],
+            ct
+        );
+
+    private async Task<CommandOutcome> RunProgramAsync(string[] command, CancellationToken ct)
     {
-        using var process = Start(args);
+        using var process = Start(command);
         try
         {
             await process.StandardInput.WriteAsync(Input.AsMemory(), ct);
@@ -51,7 +61,7 @@ internal sealed class GantryCommand(string home)
     /// <returns>The exit code.</returns>
     public async Task<int> WatchAsync(string[] args, Func<string, Task<bool>> isEnough, CancellationToken ct)
     {
-        using var process = Start(args);
+        using var process = Start([GantryBinary.Path, .. args]);
         process.StandardInput.Close();
         try
         {
@@ -78,17 +88,10 @@ internal sealed class GantryCommand(string home)
         }
     }
 
-    private Process Start(string[] args)
+    private Process Start(string[] command)
     {
         // Tests run as a background job inherit an ignored SIGINT. env resets the signal and executes the program.
-        IReadOnlyList<string> program =
-        [
-            .. Host?.Enter ?? [],
-            "env",
-            "--default-signal=INT",
-            GantryBinary.Path,
-            .. args,
-        ];
+        IReadOnlyList<string> program = [.. Host?.Enter ?? [], "env", "--default-signal=INT", .. command];
         var start = new ProcessStartInfo(program[0], program.Skip(1))
         {
             RedirectStandardInput = true,

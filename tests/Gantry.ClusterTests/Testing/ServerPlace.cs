@@ -29,6 +29,9 @@ internal sealed record ServerPlace(DockerEngine Engine, string EngineSocket)
     /// <summary>The engine was started for this one test and is thrown away with all that it has.</summary>
     public bool EngineGoesToo { get; init; }
 
+    /// <summary>Further arguments of <c>gantry server</c>.</summary>
+    public IReadOnlyList<string> Arguments { get; init; } = [];
+
     /// <summary>Further variables of its environment.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; init; } = new Dictionary<string, string>();
 

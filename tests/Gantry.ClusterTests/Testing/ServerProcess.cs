@@ -22,6 +22,7 @@ internal sealed class ServerProcess : IAsyncDisposable
     private ServerProcess(ServerPlace place)
     {
         _place = place;
+        Arguments = place.Arguments;
         _process = new GantryProcess(place.Host, place.WorkingDirectory) { Tracer = place.Tracer };
         Api = new ServerApi(SocketPath);
     }
@@ -47,6 +48,9 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     /// <summary>The <c>--secrets-passphrase-file</c> for the next start, or null for none.</summary>
     public string? PassphraseFile { get; set; }
+
+    /// <summary>Further arguments for the next start.</summary>
+    public IReadOnlyList<string> Arguments { get; set; }
 
     /// <summary>How far the clock of its next start is ahead of this machine's.</summary>
     public TimeSpan ClockAhead { get; set; }
@@ -217,6 +221,7 @@ internal sealed class ServerProcess : IAsyncDisposable
                 _place.Advertise,
                 "--name",
                 _place.Name,
+                .. Arguments,
             ],
             environment
         );

@@ -174,6 +174,30 @@ internal static class ComposeKeyRows
         ),
         ("services.*.extends.file", "extends: {file: base/base.yaml, service: b}", "\"user\":\"from-base\""),
         ("services.*.extends.service", "extends: {service: b, file: ./base/base.yaml}", "\"user\":\"from-base\""),
+        ("services.*.x-gantry.backup", "x-gantry: {backup: {}}", "\"backup\":{\"schedule\":\"@daily\"}"),
+        (
+            "services.*.x-gantry.backup.command",
+            "x-gantry: {backup: {command: pg_dump shop}}",
+            "\"command\":[\"pg_dump\",\"shop\"]"
+        ),
+        ("services.*.x-gantry.backup.keep", "x-gantry: {backup: {keep: 3}}", "\"keep\":3"),
+        ("services.*.x-gantry.backup.pause", "x-gantry: {backup: {pause: true}}", "\"pause\":true"),
+        (
+            "services.*.x-gantry.backup.schedule",
+            "x-gantry: {backup: {schedule: '0 3 * * *'}}",
+            "\"backup\":{\"schedule\":\"0 3 * * *\"}"
+        ),
+        ("services.*.x-gantry.backup.timeout", "x-gantry: {backup: {timeout: 5m}}", "\"timeout\":\"00:05:00\""),
+        (
+            "services.*.x-gantry.backup.timezone",
+            "x-gantry: {backup: {timezone: Europe/Berlin}}",
+            "\"timeZone\":\"Europe/Berlin\""
+        ),
+        (
+            "services.*.x-gantry.backup.volumes",
+            "<<: {volumes: ['v:/v'], x-gantry: {backup: {volumes: [v]}}}\nFILE volumes: {v: {name: mine}}",
+            "\"volumes\":[\"mine\"]"
+        ),
         (
             "services.*.x-gantry.cron",
             "x-gantry: {cron: {schedule: '0 3 * * *'}}",

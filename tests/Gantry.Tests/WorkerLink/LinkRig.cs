@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Gantry.Backup.Storage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Cluster;
@@ -283,6 +284,7 @@ internal sealed class LinkRig : IAsyncDisposable
         );
         builder
             .Services.AddControlApi(api, _ids, keys, new DataKeyCipher(new byte[32]), [])
+            .AddSingleton(FolderBackupStorage.FromDataDirectory(keys.Path))
             .AddSingleton(new EventIntegrityVerifier(store, EventSealSigner.Open(keys)));
         var presented = new ServerCertificateProvider(Authority, ["localhost"], [IPAddress.Loopback], shownTime);
         builder.WebHost.ConfigureKestrel(kestrel =>

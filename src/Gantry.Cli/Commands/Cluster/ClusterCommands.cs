@@ -12,7 +12,13 @@ namespace Gantry.Cli.Commands.Cluster;
 internal static class ClusterCommands
 {
     public static Command Create(SharedArguments shared) =>
-        new Command("cluster", "Manage cluster-wide settings").With(CreateInspect(shared), CreateUpdate(shared));
+        new Command("cluster", "Manage the settings and backups of the cluster").With(
+            ClusterStatusCommand.Create(shared),
+            CreateInspect(shared),
+            CreateUpdate(shared),
+            ClusterBackupCommands.Create(shared),
+            ConfirmRestoreCommand.Create(shared)
+        );
 
     private static Command CreateInspect(SharedArguments shared) =>
         new Command("inspect", "Show the cluster settings and the usage of the address pool")

@@ -123,7 +123,7 @@ internal static class VolumeBackupCommands
             : ""
         );
 
-    private static Option<string?> CreateEndpointOption() =>
+    public static Option<string?> CreateEndpointOption() =>
         new("--endpoint-url")
         {
             Description =

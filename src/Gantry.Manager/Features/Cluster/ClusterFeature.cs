@@ -15,6 +15,7 @@ internal static class ClusterFeature
             .AddSingleton<DecryptionCheck>()
             .AddSingleton<IApiRoutes, CaRoutes>()
             .AddSingleton<IApiRoutes, ClusterRoutes>()
+            .AddSingleton<IApiRoutes, ClusterStatusRoutes>()
             .AddSingleton<IApiRoutes, RebalanceRoutes>()
             .AddSingleton<IApiRoutes, ServerStatusRoutes>();
 }

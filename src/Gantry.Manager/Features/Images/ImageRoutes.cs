@@ -23,6 +23,7 @@ internal sealed class ImageRoutes(ControlApiDependencies api, ImageDigestLookup 
                 "Removes the images that Gantry put on the nodes and that no container or stored revision uses."
             )
             {
+                NeedsCurrentState = true,
                 Response = typeof(ImagePruneResponse),
             },
             async request =>

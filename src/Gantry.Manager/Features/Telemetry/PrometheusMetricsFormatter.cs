@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Gantry.Manager.Features.Backups;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 
@@ -69,6 +70,7 @@ internal static class PrometheusMetricsFormatter
             "Number of nodes by state.",
             CountByState(state.Nodes.Select(n => n.State.ToString().ToLowerInvariant()))
         );
+        AddBackups(text, state);
         AddNodes(text, state, usages);
         AddTasks(text, state, usages);
         AddIngress(text, state, usages);
@@ -87,6 +89,28 @@ internal static class PrometheusMetricsFormatter
             [("", Environment.CpuUsage.TotalTime.TotalSeconds)]
         );
         return text.ToString();
+    }
+
+    private static void AddBackups(StringBuilder text, Snapshot state)
+    {
+        var backups = BackupPlan
+            .FindAll(state)
+            .Select(plan => (Labels: $"{{name=\"{plan.Name}\"}}", plan.Status))
+            .ToList();
+        AppendFamily(
+            text,
+            "gantry_backup_last_success_timestamp_seconds",
+            "gauge",
+            "When the last good backup was made; 0 if there is none.",
+            backups.Select(b => (b.Labels, (double)(b.Status.LastSuccessAt?.ToUnixTimeSeconds() ?? 0)))
+        );
+        AppendFamily(
+            text,
+            "gantry_backup_failed",
+            "gauge",
+            "1 if the last attempt to back up has failed.",
+            backups.Select(b => (b.Labels, b.Status.Problem is null ? 0.0 : 1.0))
+        );
     }
 
     private static void AddNodes(StringBuilder text, Snapshot state, NodeResourceUsageCache usages)

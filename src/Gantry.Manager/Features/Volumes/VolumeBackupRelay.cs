@@ -21,23 +21,7 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyIn
             VolumeLocator.ToRead(api.Store.Current, volume, http.GetQueryText("node")),
             http.GetQueryFlag("pause")
         );
-        await using var worker = await api.Streams.OpenAsync(
-            node.Id,
-            id => new WorkerStreamRequest(id, WorkerStreamType.SendVolume)
-            {
-                Volume = volume,
-                IsPaused = isPaused,
-                MustBePlain = MustBePlain(http, volume),
-            },
-            ct
-        );
-        var result = await worker.ReadMessageAsync<VolumeOperationResult>(ct);
-        if (result.Problem is { } problem)
-            throw ApiProblemFactory.CreateRefused($"Node {node.Name} cannot read volume {volume}: {problem}");
-        if (isPaused && !result.IsPaused)
-            throw ApiProblemFactory.CreateRefused(
-                $"Node {node.Name} runs an older version of Gantry, which cannot pause containers. Upgrade Gantry on the node, or do not use --pause."
-            );
+        await using var worker = await OpenArchiveAsync(node, volume, isPaused, MustBePlain(http, volume), ct);
         http.Response.ContentType = "application/x-tar";
         try
         {
@@ -47,6 +31,46 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyIn
         {
             // Aborted, not ended: the client sees that its copy is incomplete.
             http.Abort();
+        }
+    }
+
+    /// <summary>Asks a node for the content of a volume. Read the result with a <see cref="ChunkedStreamReader"/>.</summary>
+    /// <param name="mustBePlain">See <see cref="WorkerStreamRequest.MustBePlain"/>.</param>
+    /// <exception cref="ApiProblemException">The node refuses.</exception>
+    /// <exception cref="WorkerConnectionException">The node cannot be reached.</exception>
+    public async Task<Stream> OpenArchiveAsync(
+        Node node,
+        string volume,
+        bool isPaused,
+        bool mustBePlain,
+        CancellationToken ct
+    )
+    {
+        var worker = await api.Streams.OpenAsync(
+            node.Id,
+            id => new WorkerStreamRequest(id, WorkerStreamType.SendVolume)
+            {
+                Volume = volume,
+                IsPaused = isPaused,
+                MustBePlain = mustBePlain,
+            },
+            ct
+        );
+        try
+        {
+            var result = await worker.ReadMessageAsync<VolumeOperationResult>(ct);
+            if (result.Problem is { } problem)
+                throw ApiProblemFactory.CreateRefused($"Node {node.Name} cannot read volume {volume}: {problem}");
+            if (isPaused && !result.IsPaused)
+                throw ApiProblemFactory.CreateRefused(
+                    $"Node {node.Name} runs an older version of Gantry, which cannot pause containers. Upgrade Gantry on the node, or do not use --pause."
+                );
+            return worker;
+        }
+        catch
+        {
+            await worker.DisposeAsync();
+            throw;
         }
     }
 
@@ -67,6 +91,7 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyIn
             throw ApiProblemFactory.CreateInvalidRequest(
                 $"Volumes are restored over a WebSocket with sub-protocol {VolumeOperationResult.Protocol}: use 'gantry volume restore'."
             );
+        ApiProblemFactory.ThrowIfRestoring(state);
         var node = VolumeLocator.ToWrite(api.Store.Current, volume, http.GetQueryText("node"));
         if (VolumeLocator.FindRestoreObstacle(api.Store.Current, volume, node, isForced) is { } used)
             throw ApiProblemFactory.CreateRefused(used);

@@ -97,7 +97,12 @@ internal sealed class VolumeHomeRoutes(
     }
 
     private static RouteMetadata Describe(string summary, Type? request) =>
-        new(AccessLevel.Operate, summary) { Request = request, Response = typeof(VolumeItem) };
+        new(AccessLevel.Operate, summary)
+        {
+            Request = request,
+            Response = typeof(VolumeItem),
+            NeedsCurrentState = true,
+        };
 
     private static Node? FindNode(ChangeContext context, string? name) =>
         name is null ? null : context.Tx.State.ResolveNode(name);

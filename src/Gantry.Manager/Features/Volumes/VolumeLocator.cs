@@ -126,6 +126,11 @@ internal static class VolumeLocator
 
     private static Node GetSingleHolder(Snapshot state, string volume, IReadOnlyList<Node> holders)
     {
+        if (state.Settings.IsRestoring)
+            throw ApiProblemFactory.CreateAmbiguous(
+                $"The cluster is being restored, so it is not known yet which node has the current data of volume '{volume}'. There are copies on {FormatNames(holders)}. Choose one with --node."
+            );
+
         // A stale copy is only read or written if the user names its node.
         var existing = state.FindVolume(volume);
         var current = holders

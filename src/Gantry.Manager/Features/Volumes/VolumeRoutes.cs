@@ -38,6 +38,7 @@ internal sealed class VolumeRoutes(
             )
             {
                 Response = typeof(VolumeItem),
+                NeedsCurrentState = true,
                 Query = [("node", "Only remove the volume from this node (default: from all nodes).")],
             },
             async request =>

@@ -85,7 +85,10 @@ internal sealed partial class ReconcileLoop(
         return await store.UpdateAsync(
             tx =>
             {
-                var schedule = decide(tx, scope, _time.GetUtcNow());
+                // The end of a restore changes the settings, which starts a full round.
+                var schedule = tx.State.Settings.IsRestoring
+                    ? new ReconcileSchedule()
+                    : decide(tx, scope, _time.GetUtcNow());
                 Failpoint.Hit("manager.after-decide");
                 return (schedule, tx.Writes.Count > 0, tx.IsFull);
             },

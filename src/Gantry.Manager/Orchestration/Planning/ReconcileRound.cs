@@ -41,7 +41,7 @@ internal static class ReconcileRound
             PendingTaskScheduler.GetGlobalNodes(tx.State, service)
         )
         {
-            WatchedSince = watchedSince,
+            WatchedSince = GetWatchedSince(tx.State, watchedSince),
             SlotsAtATime = slotsAtATime ?? (_ => 1),
             IsPlan = slotsAtATime is not null,
             MissingNodeOf = service => PendingTaskScheduler.DescribeNoEligibleNode(tx.State, service),
@@ -82,6 +82,10 @@ internal static class ReconcileRound
             Rebalancer.PutWhenCalm(tx, now);
         return context.Schedule;
     }
+
+    // No deadline may pass while a restore waits for its confirmation.
+    private static DateTimeOffset GetWatchedSince(Snapshot state, DateTimeOffset runsSince) =>
+        state.Settings.Restore?.CompletedAt is { } resumedAt && resumedAt > runsSince ? resumedAt : runsSince;
 
     // Jobs first: the services that wait for one must learn of its failure before their deployment does.
     private static void ReconcileServices(ReconcileContext context, SortedSet<ServiceId> services)

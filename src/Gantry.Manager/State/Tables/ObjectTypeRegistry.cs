@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Gantry.Model.Api;
+using Gantry.Model.Backups;
 using Gantry.Model.Certificates;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
@@ -200,6 +201,8 @@ internal static class ObjectTypeRegistry
             t => t.EventSeals,
             (t, change) => t with { EventSeals = change.GetTable<NameTable<EventSeal>>() }
         ),
+        DescribeNamed<BackupSettings>(21, "backup settings", BackupJsonContext.Default, _ => BackupSettings.Name),
+        DescribeNamed<BackupStatus>(22, "backup status", BackupJsonContext.Default, status => status.Name),
     ];
 
     private static readonly ObjectTypeDescriptor?[] ByKind =

@@ -43,6 +43,9 @@ internal sealed partial class MeshReconciler(
     /// <summary>When the mesh was last repaired after another process had changed it, or null if never.</summary>
     public DateTimeOffset? RepairedAt { get; private set; }
 
+    /// <summary>The last mesh that a manager assigned, also before this process started; null if there is none.</summary>
+    public AssignedMesh? Assigned => _assigned;
+
     /// <summary>Starts with the nodes that the previous process knew.</summary>
     public void Restore(AssignedMesh? mesh) => _assigned = mesh;
 

@@ -33,7 +33,14 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
     private ManagerConnection? _streams;
     private HeartbeatStream? _heartbeats;
     private TaskCompletionSource _behind = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _turn;
+    private volatile string _address = credentials.Managers[0];
+    private long _epoch = folder.ReadEpoch();
+
+    /// <summary>
+    /// The address of <c>--join</c>, for a manager that has moved. It is tried after the known ones, because unit
+    /// files keep the address of the first start.
+    /// </summary>
+    public Uri? FallbackAddress { get; init; }
 
     public NodeCredentials Credentials => Volatile.Read(ref _credentials);
 
@@ -48,12 +55,16 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
                 hello,
                 ct
             );
+            if (helloResponse.Term < _epoch)
+                throw new WorkerConnectionException(
+                    $"The manager at {main.Manager} is outdated: the cluster was restored from a backup since it last managed this node. Stop that manager. To return to its state, make a backup there and restore it."
+                );
             SaveManagers(helloResponse);
             return helloResponse;
         }
         catch (WorkerConnectionException)
         {
-            _turn++;
+            SelectNextAddress();
             throw;
         }
     }
@@ -81,7 +92,16 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
             main.Contact.RecordContact();
             var rest = read.Buffer;
             while (TryTake(ref rest, out var message))
+            {
+                if (message.Assignments is { } assignments && assignments.Term > _epoch)
+                {
+                    folder.SaveEpoch(assignments.Term);
+                    _epoch = assignments.Term;
+                }
+
                 yield return message;
+            }
+
             if (rest.Length > MaxMessageLength)
                 throw new WorkerConnectionException(
                     $"{main.Manager} sent a message larger than {MaxMessageLength >> 20} MiB."
@@ -242,12 +262,17 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
         (_main, _streams, _heartbeats) = (null, null, null);
     }
 
+    private void SelectNextAddress()
+    {
+        var addresses = Credentials.GetAddresses(FallbackAddress);
+        _address = addresses[(addresses.IndexOf(_address) + 1) % addresses.Count];
+    }
+
     private ManagerConnection Connect()
     {
         var known = Credentials;
-        var manager = known.Managers[_turn % known.Managers.Count];
         return new ManagerConnection(
-            new Uri(manager),
+            new Uri(_address),
             ManagerCertificateValidator.CreateOptions(known.Authorities, known.Certificate),
             time
         );

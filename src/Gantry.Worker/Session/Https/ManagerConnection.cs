@@ -165,7 +165,7 @@ internal sealed class ManagerConnection : IDisposable
         catch (HttpRequestException ex) when (GetInnermostException(ex) is AuthenticationException)
         {
             throw new WorkerConnectionException(
-                $"{Manager} has a certificate from an unknown CA: the cluster's CA was rotated while this machine was offline, or someone is intercepting the connection. If the CA was rotated, join again with a new token (gantry node token create). The machine then joins as the same node.",
+                $"{Manager} has a certificate from an unknown CA: the cluster's CA was rotated while this machine was offline, the manager has lost its data, or someone is intercepting the connection. If the CA was rotated, join again with a new token (gantry node token create). The machine then joins as the same node. If the manager has lost its data, keep this node as it is, and see docs/backups.md.",
                 ex
             );
         }

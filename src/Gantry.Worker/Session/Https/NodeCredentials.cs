@@ -34,6 +34,10 @@ internal sealed record NodeCredentials(
     /// <summary>Whether the node's certificate was issued by the current CA.</summary>
     public bool IsOfNewest { get; } = Authorities.Count > 0 && IsIssuedBy(Authorities[0], Certificate);
 
+    /// <summary>Returns the addresses to try, in order: those of the known managers, then the fallback.</summary>
+    public List<string> GetAddresses(Uri? fallback) =>
+        [.. Managers.Union(fallback is null ? [] : [fallback.GetLeftPart(UriPartial.Authority)])];
+
     // The old and the new CA have the same name: only the signature tells them apart.
     private static bool IsIssuedBy(X509Certificate2 authority, X509Certificate2 certificate)
     {

@@ -18,6 +18,11 @@ internal sealed class NodeCredentialsStore(string path)
     /// <summary>Fingerprints of all CAs that the node has ever trusted, one per line.</summary>
     private const string AuthoritiesFile = "authorities.sha256";
 
+    private const string EpochFile = "epoch";
+
+    /// <summary>The files that make a data directory that of a worker.</summary>
+    public static IReadOnlyList<string> Files { get; } = [JoinResponseFile, KeyFile, AuthoritiesFile, EpochFile];
+
     public string Path { get; } = path;
 
     /// <summary>
@@ -55,6 +60,10 @@ internal sealed class NodeCredentialsStore(string path)
     public NodeCredentials Save(JoinResponse response)
     {
         var credentials = CreateCredentials(response, File.ReadAllText(GetPath(KeyFile)));
+
+        // A node that joins afresh may be joining another cluster.
+        if (!File.Exists(GetPath(JoinResponseFile)))
+            File.Delete(GetPath(EpochFile));
         SaveKnownAuthorities(credentials.Fingerprints);
         Write(JoinResponseFile, JsonWithoutDefaults.WriteBytes(response));
         return credentials;
@@ -66,6 +75,16 @@ internal sealed class NodeCredentialsStore(string path)
     /// </summary>
     public bool HasKnown(string fingerprint) =>
         ReadKnownAuthorities().Contains(fingerprint) || Read()?.Fingerprints.Split(',').Contains(fingerprint) == true;
+
+    /// <summary>
+    /// Returns the highest epoch whose assignments the node has followed. It is 1 until a backup is restored.
+    /// </summary>
+    public long ReadEpoch() =>
+        File.Exists(GetPath(EpochFile)) && long.TryParse(File.ReadAllBytes(GetPath(EpochFile)), out var epoch)
+            ? epoch
+            : 1;
+
+    public void SaveEpoch(long epoch) => Write(EpochFile, Encoding.ASCII.GetBytes($"{epoch}"));
 
     private string[] ReadKnownAuthorities() =>
         File.Exists(GetPath(AuthoritiesFile)) ? File.ReadAllLines(GetPath(AuthoritiesFile)) : [];

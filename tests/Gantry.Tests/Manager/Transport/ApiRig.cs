@@ -4,6 +4,7 @@ using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Gantry.Backup.Storage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Events;
@@ -267,6 +268,7 @@ internal sealed class ApiRig : IAsyncDisposable
                 new DataKeyCipher([new byte[32]], _ => { }),
                 [new ServerListeningPort(4000, "tcp", null, "the control API")]
             )
+            .AddSingleton(FolderBackupStorage.FromDataDirectory(_folder.FullName))
             .AddSingleton(new EventIntegrityVerifier(Store, seals));
         App = builder.Build();
         var authenticator = new RequestAuthenticator(

@@ -51,6 +51,10 @@ public sealed partial class DryRunTests
         ["POST /v1/nodes/{node}/declare-lost"] = "",
         ["DELETE /v1/nodes/{node}"] = "",
         ["POST /v1/cluster/update"] = """{"strategy":"epvm"}""",
+        ["POST /v1/cluster/restore/confirm"] = "{}",
+        ["POST /v1/backups/recovery-key"] = "",
+        ["POST /v1/backups/run"] = "{}",
+        ["POST /v1/backups/settings"] = """{"keep":3}""",
         ["POST /v1/ca/rotate"] = "{}",
         ["POST /v1/rebalance"] = """{"moves":3}""",
         ["PUT /v1/registries/{host}"] = """{"username":"ann","password":"new"}""",
@@ -190,9 +194,12 @@ public sealed partial class DryRunTests
         Assert.Equal(0, tries);
     }
 
-    // No volume here has lost its data, or is moving.
+    // No volume here has lost its data, or is moving, and the cluster is not being restored.
     private static bool NeedsTrouble(HttpMethod method, string pattern) =>
-        $"{method} {pattern}" is "POST /v1/volumes/{volume}/reset" or "DELETE /v1/volumes/{volume}/move";
+        $"{method} {pattern}"
+            is "POST /v1/volumes/{volume}/reset"
+                or "DELETE /v1/volumes/{volume}/move"
+                or "POST /v1/cluster/restore/confirm";
 
     internal static async Task<ApiRig> PrepareRigAsync()
     {

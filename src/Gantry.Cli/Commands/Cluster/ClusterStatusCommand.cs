@@ -1,0 +1,127 @@
+using System.CommandLine;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Cluster;
+
+/// <summary><c>gantry cluster status</c></summary>
+internal static class ClusterStatusCommand
+{
+    public const string KeyWarning =
+        "The recovery key is only on the manager. If its disk fails, no backup can be restored.";
+
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+
+    public static Command Create(SharedArguments shared) =>
+        new Command("status", "Show the manager, the last backups, and what a restore waits for")
+            .With(shared.Common.Output, shared.Common.Format)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var format = context.GetDocumentFormat();
+                var status = await ReadAsync(context, ct);
+                context.PrintDocument(
+                    format,
+                    status,
+                    status.ClusterId,
+                    static () => BackupJsonContext.Default.ClusterStatus,
+                    _ => Print(context, status)
+                );
+                return ExitCode.Ok;
+            });
+
+    public static Task<ClusterStatus> ReadAsync(CommandContext context, CancellationToken ct) =>
+        context.Api.GetAsync(ApiPathBuilder.Build("cluster", "status"), BackupJsonContext.Default.ClusterStatus, ct);
+
+    /// <returns>The first status that meets the condition.</returns>
+    public static async Task<ClusterStatus> WaitAsync(
+        CommandContext context,
+        Func<ClusterStatus, bool> condition,
+        CancellationToken ct
+    )
+    {
+        while (true)
+        {
+            var status = await ReadAsync(context, ct);
+            if (condition(status))
+                return status;
+            await Task.Delay(PollInterval, context.Time, ct);
+        }
+    }
+
+    /// <summary>Whether there are backups, or will be in S3, whose key nobody has saved.</summary>
+    public static bool NeedsKeyExport(ClusterStatus status) =>
+        !status.IsRecoveryKeyExported
+        && (status.S3 is not null || (status.Backups[0].LastSuccessAt ?? status.Backups[0].LastDownloadAt) is not null);
+
+    public static void WarnAboutKey(Printer printer, ClusterStatus status)
+    {
+        printer.Flush();
+        if (NeedsKeyExport(status))
+            printer.WriteWarning($"{KeyWarning} Save the output of 'gantry cluster backup key' elsewhere.");
+    }
+
+    public static void PrintDifferences(Printer printer, RestoreItem restore)
+    {
+        foreach (var node in restore.SilentNodes)
+            printer.WriteWarningLine($"Node {node} has not reported.");
+        foreach (var difference in restore.Differences)
+            printer.WriteWarningLine(difference);
+    }
+
+    public static void Print(CommandContext context, ClusterStatus status)
+    {
+        var (printer, now) = (context.Printer, context.Time.GetUtcNow());
+        printer.WriteLine($"Cluster {status.ClusterId} has one manager: {status.Manager}, version {status.Version}.");
+        printer.WriteLine();
+        if (status.Restore is { } restore)
+        {
+            printer.WriteLine(
+                $"Restoring a backup from {AgeFormatter.FormatAgo(now, restore.BackupCreatedAt)}. No task is started or replaced yet."
+            );
+            PrintDifferences(printer, restore);
+            printer.WriteLine(
+                restore.IsConfirmed
+                    ? "Confirmed. Waiting for the containers that are not in the backup to stop."
+                    : "To continue, run: gantry cluster confirm-restore"
+            );
+            return;
+        }
+
+        PrintBackups(printer, status, now);
+        WarnAboutKey(printer, status);
+    }
+
+    private static void PrintBackups(Printer printer, ClusterStatus status, DateTimeOffset now)
+    {
+        var table = new TextTable(["BACKUP", "SCHEDULE", "KEEP", "LAST GOOD", "NEXT"]);
+        foreach (var backup in status.Backups)
+            table.Add([
+                backup.Name,
+                backup.Schedule,
+                $"{backup.Keep}",
+                backup.LastSuccessAt is { } at ? AgeFormatter.FormatAgo(now, at) : "none yet",
+                FormatNext(backup, now),
+            ]);
+        foreach (var line in table.FormatLines())
+            printer.WriteLine(line);
+        foreach (var backup in status.Backups.Where(b => b.Problem is not null))
+            printer.WriteWarningLine($"The last backup of {backup.Name} failed. {backup.Problem}");
+        printer.WriteLine();
+        printer.WriteLine(
+            status.S3 is { } s3
+                ? $"Backups are uploaded to {s3.Url}."
+                : "Backups stay on the manager. To upload them, run: gantry cluster backup configure --s3 URL"
+        );
+        if (status.Backups[0].LastDownloadAt is { } downloadedAt)
+            printer.WriteLine($"A backup was downloaded {AgeFormatter.FormatAgo(now, downloadedAt)}.");
+    }
+
+    private static string FormatNext(BackupItem backup, DateTimeOffset now) =>
+        backup switch
+        {
+            { IsInProgress: true } => "running",
+            { NextAt: { } next } => next <= now ? "due" : $"in {AgeFormatter.Format(next - now)}".ToLowerInvariant(),
+            _ => "none",
+        };
+}

@@ -1,0 +1,55 @@
+using System.CommandLine;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Cluster;
+
+/// <summary><c>gantry cluster confirm-restore</c></summary>
+internal static class ConfirmRestoreCommand
+{
+    public static Command Create(SharedArguments shared)
+    {
+        var force = new Option<bool>("--force")
+        {
+            Description = "Confirm although some nodes have not reported. Their tasks are replaced on other nodes",
+        };
+        return new Command(
+            "confirm-restore",
+            "Let a manager that was restored from a backup take over the nodes. Containers that are not in the backup are removed"
+        )
+            .With(force, shared.Common.Yes)
+            .WithAction(shared, async (context, ct) =>
+            {
+                ClusterStatusCommand.PrintDifferences(context.Printer, await ConfirmAsync(isDryRun: true));
+                context.Printer.Flush();
+                if (
+                    !context.Get(shared.Common.Yes)
+                    && !await ConfirmationPrompt.ConfirmAsync(
+                        context.Printer,
+                        "Return the cluster to the state of the backup?",
+                        ct
+                    )
+                )
+                    return ExitCode.Error;
+                await ConfirmAsync(isDryRun: false);
+                await ClusterStatusCommand.WaitAsync(context, status => status.Restore is null, ct);
+                context.Printer.WriteLine("The restore is complete.");
+                return ExitCode.Ok;
+
+                Task<RestoreItem> ConfirmAsync(bool isDryRun)
+                {
+                    var path = ApiPathBuilder.With(
+                        ApiPathBuilder.Build("cluster", "restore", "confirm"),
+                        ("dryRun", ApiPathBuilder.FormatFlag(isDryRun))
+                    );
+                    var request = ApiRequest.Post(
+                        path,
+                        new ConfirmRestoreRequest(context.Get(force)),
+                        BackupJsonContext.Default.ConfirmRestoreRequest
+                    );
+                    return context.Api.CallAsync(request, BackupJsonContext.Default.RestoreItem, ct);
+                }
+            });
+    }
+}

@@ -1,0 +1,70 @@
+using Gantry.Compose.Values;
+using Gantry.Model.Services;
+
+namespace Gantry.Compose.Mapping;
+
+/// <summary>Maps <c>x-gantry.backup</c> of a service: the scheduled backups of its volumes.</summary>
+internal static class VolumeBackupPolicyMapper
+{
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<VolumeBackupPolicy>> Table = new(
+        "services.*.x-gantry.backup",
+        new Dictionary<string, Action<ImmutableRecordBuilder<VolumeBackupPolicy>, YamlValue>>
+        {
+            ["command"] = static (d, v) => d.Value = d.Value with { Command = GantryExtensionMapper.ReadCommand(v) },
+            ["keep"] = static (d, v) => d.Value = d.Value with { Keep = v.ReadInt(min: 1) ?? d.Value.Keep },
+            ["pause"] = static (d, v) => d.Value = d.Value with { Pause = v.ReadBool() == true },
+            ["schedule"] = static (d, v) => d.Value = d.Value with { Schedule = CronPolicyMapper.ReadSchedule(v) },
+            ["timeout"] = static (d, v) =>
+                d.Value = d.Value with { Timeout = GantryExtensionMapper.ReadPositiveDuration(v) },
+            ["timezone"] = static (d, v) => d.Value = d.Value with { TimeZone = CronPolicyMapper.ReadZone(v) },
+            ["volumes"] = static (d, v) => d.Value = d.Value with { Volumes = ContainerSettingParser.ParseStrings(v) },
+        }
+    );
+
+    /// <returns>The policy, with the file's keys in place of volume names.</returns>
+    public static ValueWithPosition<VolumeBackupPolicy> Read(YamlValue value)
+    {
+        var builder = new ImmutableRecordBuilder<VolumeBackupPolicy>(new VolumeBackupPolicy("@daily"));
+        Table.Read(value, builder);
+        return new ValueWithPosition<VolumeBackupPolicy>(builder.Value, value.Position);
+    }
+
+    /// <summary>Checks the policy against the service, and resolves the names of its volumes.</summary>
+    public static VolumeBackupPolicy? Complete(ServiceDeclaration service, ContainerSpec container, ServiceMode mode)
+    {
+        if (service.Backup is not { Value: var policy, At: var position })
+            return null;
+        var path = $"{service.Value.Path}.x-gantry.backup";
+        if (mode.IsJob)
+            service.Scope.Log.AddError(
+                position,
+                "conflict",
+                $"{path} needs a service that keeps running, but this one is a job.",
+                "Move it to a service that mounts the same volume."
+            );
+        if (policy.Volumes is [])
+            service.Scope.Log.AddError(
+                position,
+                "conflict",
+                $"{path}.volumes is empty.",
+                "Remove it to back up all volumes of the service."
+            );
+        return policy with { Volumes = policy.Volumes?.Select(Resolve).ToList() };
+
+        string Resolve(string key)
+        {
+            if (
+                service.Scope.Volumes.TryGetValue(key, out var volume)
+                && container.GetVolumeNames().Contains(volume.Name)
+            )
+                return volume.Name;
+            service.Scope.Log.AddError(
+                position,
+                "undefined_volume",
+                $"{path} names the volume {ComposeProblemCollector.Quote(key)}, which the service does not mount.",
+                "Use a named volume from the service's `volumes`."
+            );
+            return key;
+        }
+    }
+}

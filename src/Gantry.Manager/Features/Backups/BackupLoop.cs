@@ -1,0 +1,135 @@
+using Gantry.Manager.Leadership;
+using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.State;
+using Gantry.Model.Backups;
+using Gantry.Model.Events;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Manager.Features.Backups;
+
+/// <summary>Makes backups when they are due, one at a time, and records their results.</summary>
+internal abstract partial class BackupLoop(StateStore store, TimeProvider time, ILogger log) : LeaderLoop(time, log)
+{
+    /// <summary>Limits the work in a busy cluster, and gives each backup a name of its own.</summary>
+    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>How late a backup may start in an idle cluster.</summary>
+    private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(20);
+
+    private readonly TimeProvider _time = time;
+    private readonly ILogger _log = log;
+
+    protected StateStore Store => store;
+
+    protected sealed override async Task WatchAsync(CancellationToken leadership)
+    {
+        while (true)
+        {
+            var (state, now) = (store.Current, _time.GetUtcNow());
+
+            // During a restore, new backups must not displace the old ones: the operator may still need another.
+            var plans = state.Settings.IsRestoring ? [] : FindPlans(state).ToList();
+            if (plans.Find(plan => plan.Status.IsRunning) is { } interrupted)
+                await RecordFailureAsync(interrupted, "The manager was interrupted.", leadership);
+            else if (
+                plans.Where(plan => plan.GetDueTime(now) <= now).MinBy(plan => plan.Status.LastAttemptAt ?? default) is
+                { } due
+            )
+                await AttemptAsync(due, now, leadership);
+            else if (FindObsolete(state).FirstOrDefault() is { } obsolete)
+                await store.UpdateAsync(tx => tx.Remove(obsolete), leadership);
+            await Task.Delay(MinInterval, _time, leadership);
+            await store.TryWaitForChangeAsync(state.Revision, MaxInterval, _time, leadership);
+        }
+    }
+
+    protected abstract IEnumerable<BackupPlan> FindPlans(Snapshot state);
+
+    /// <summary>Returns the records whose plan no longer exists. Their backups are kept.</summary>
+    protected virtual IEnumerable<BackupStatus> FindObsolete(Snapshot state) => [];
+
+    protected abstract TimeSpan GetTimeout(BackupPlan plan);
+
+    /// <returns>The locations that were written.</returns>
+    protected abstract Task<IReadOnlyList<string>> BackUpAsync(
+        BackupPlan plan,
+        DateTimeOffset now,
+        CancellationToken ct
+    );
+
+    private async Task AttemptAsync(BackupPlan plan, DateTimeOffset now, CancellationToken ct)
+    {
+        // Recorded first: a manager that keeps failing must not replace all older backups with a burst of new ones.
+        await store.UpdateAsync(
+            tx =>
+                tx.Put(
+                    tx.State.GetBackupStatus(plan.Name) with
+                    {
+                        IsRunning = true,
+                        LastAttemptAt = now,
+                        StartedRequests = plan.Status.Requests,
+                        KeyState = plan.KeyState,
+                    }
+                ),
+            ct
+        );
+        using var timeoutCts = new CancellationTokenSource(GetTimeout(plan), _time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
+        try
+        {
+            var locations = await BackUpAsync(plan, now, linkedCts.Token);
+            await RecordAsync(
+                plan,
+                BackupEventType.Succeeded,
+                $"Backed up {plan.Name} to {string.Join(", ", locations)}.",
+                status => status with { Problem = null, LastSuccessAt = now, Locations = locations },
+                ct
+            );
+        }
+        catch (Exception ex) when (!ct.IsCancellationRequested)
+        {
+            // Loop boundary: whatever went wrong, the user must see that there is no new backup.
+            var problem = timeoutCts.IsCancellationRequested
+                ? $"It did not finish within {SpecDiffBuilder.FormatDuration(GetTimeout(plan))}."
+                : ex.Message;
+            await RecordFailureAsync(plan, problem, ct);
+        }
+    }
+
+    private ValueTask RecordFailureAsync(BackupPlan plan, string problem, CancellationToken ct)
+    {
+        LogBackupFailed(_log, plan.Name, problem);
+        return RecordAsync(
+            plan,
+            BackupEventType.Failed,
+            $"The backup of {plan.Name} failed. {problem}",
+            status => status with { Problem = problem },
+            ct
+        );
+    }
+
+    private ValueTask RecordAsync(
+        BackupPlan plan,
+        string type,
+        string message,
+        Func<BackupStatus, BackupStatus> change,
+        CancellationToken ct
+    ) =>
+        store.UpdateAsync(
+            tx =>
+            {
+                tx.Put(change(tx.State.GetBackupStatus(plan.Name)) with { IsRunning = false });
+                tx.AddEvent(
+                    new ClusterEvent(_time.GetUtcNow(), type, message)
+                    {
+                        Stack = plan.Service?.Stack,
+                        Service = plan.Service?.Name,
+                    }
+                );
+            },
+            ct
+        );
+
+    [LoggerMessage(LogLevel.Error, "The backup of {Name} failed. {Problem}")]
+    private static partial void LogBackupFailed(ILogger log, string name, string problem);
+}

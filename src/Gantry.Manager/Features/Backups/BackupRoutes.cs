@@ -1,0 +1,144 @@
+using Gantry.Backup;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Backups;
+
+/// <summary>The API routes for backups.</summary>
+internal sealed class BackupRoutes(
+    ControlApiDependencies api,
+    BackupOperations backups,
+    UpdateBackupSettingsOperation updateSettings,
+    BackupStorageProvider storages
+) : IApiRoutes
+{
+    private const string ArchiveType = "application/octet-stream";
+
+    public void Map(ApiRouteTable routes)
+    {
+        routes.MapStream(
+            "/v1/backups",
+            new RouteMetadata(
+                AccessLevel.Operate,
+                "Returns the scheduled backups that are kept on the manager and in S3."
+            )
+            {
+                Response = typeof(ListResponse<BackupFileItem>),
+                Problems = [422, 503],
+            },
+            ListAsync
+        );
+        routes.MapStream(
+            "/v1/backups/archive",
+            new RouteMetadata(
+                AccessLevel.Admin,
+                "Returns a new backup of the cluster, encrypted with the recovery key."
+            )
+            {
+                ContentType = ArchiveType,
+                Problems = [422],
+            },
+            DownloadAsync
+        );
+        routes.MapMutation(
+            HttpMethods.Post,
+            "/v1/backups/recovery-key",
+            new RouteMetadata(
+                AccessLevel.Admin,
+                "Returns the key that opens the cluster's backups, and records that it was exported."
+            )
+            {
+                Response = typeof(RecoveryKeyItem),
+            },
+            ExportKeyAsync
+        );
+        routes.MapMutation(
+            HttpMethods.Post,
+            "/v1/backups/run",
+            new RouteMetadata(
+                AccessLevel.Operate,
+                "Starts a scheduled backup now. GET /v1/cluster/status shows its result."
+            )
+            {
+                Request = typeof(RunBackupRequest),
+                Response = typeof(BackupItem),
+                NeedsCurrentState = true,
+            },
+            RunAsync
+        );
+        routes.MapMutation(
+            HttpMethods.Post,
+            "/v1/backups/settings",
+            new RouteMetadata(
+                AccessLevel.Admin,
+                "Changes the schedule and retention of cluster backups, and the S3 storage of all backups."
+            )
+            {
+                Request = typeof(BackupSettingsRequest),
+                Response = typeof(BackupItem),
+            },
+            UpdateSettingsAsync
+        );
+    }
+
+    private static async Task<T> TranslateErrorsAsync<T>(Task<T> operation)
+    {
+        try
+        {
+            return await operation;
+        }
+        catch (BackupException ex)
+        {
+            throw ApiProblemFactory.CreateRefused(ex.Message);
+        }
+    }
+
+    private async Task ListAsync(HttpContext http, CancellationToken ct)
+    {
+        var state = api.Store.Current;
+        var files = await TranslateErrorsAsync(storages.ListAsync(state, ct));
+        await ApiRouteTable.WriteAsync(
+            http,
+            new ListResponse<BackupFileItem>(files, $"{state.Revision}"),
+            BackupJsonContext.Default.ListResponseBackupFileItem
+        );
+    }
+
+    private async Task DownloadAsync(HttpContext http, CancellationToken ct)
+    {
+        var archive = await TranslateErrorsAsync(backups.DownloadAsync(http.Caller.Actor, ct));
+        (http.Response.ContentType, http.Response.ContentLength) = (ArchiveType, archive.Bytes.Length);
+        await http.Response.Body.WriteAsync(archive.Bytes, ct);
+    }
+
+    private async Task<ApiResponse> ExportKeyAsync(MutatingApiRequest request)
+    {
+        request.RejectPrecondition("The recovery key");
+        var key = request.IsDryRun
+            ? ""
+            : await TranslateErrorsAsync(backups.ExportKeyAsync(request.Actor, request.Aborted));
+        return ApiResponse.FromJson(new RecoveryKeyItem(key), BackupJsonContext.Default.RecoveryKeyItem);
+    }
+
+    private async Task<ApiResponse> RunAsync(MutatingApiRequest request)
+    {
+        request.RejectPrecondition("A backup");
+        var name = request.Read(BackupJsonContext.Default.RunBackupRequest).Name;
+        return ToResponse(await backups.RequestAsync(name, request.Actor, request.IsDryRun, request.Aborted));
+    }
+
+    private async Task<ApiResponse> UpdateSettingsAsync(MutatingApiRequest request)
+    {
+        request.RejectPrecondition("The backup configuration");
+        var settings = request.Read(BackupJsonContext.Default.BackupSettingsRequest);
+        return ToResponse(await updateSettings.RunAsync(settings, request.Actor, request.IsDryRun, request.Aborted));
+    }
+
+    private ApiResponse ToResponse(ObjectChangeOutcome<BackupPlan> outcome) =>
+        ApiResponse.FromJson(
+            ChangeResponseMapper.GetResultOrThrow(outcome).ToItem(api.Time.GetUtcNow()),
+            BackupJsonContext.Default.BackupItem
+        );
+}

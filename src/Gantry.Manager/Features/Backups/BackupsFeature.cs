@@ -1,0 +1,23 @@
+using Gantry.Manager.Leadership;
+using Gantry.Manager.Transport;
+using Gantry.Manager.Transport.OpenApi;
+using Gantry.Model.Api;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gantry.Manager.Features.Backups;
+
+/// <summary>Registers the operations, routes and loops of this folder.</summary>
+internal static class BackupsFeature
+{
+    public static IServiceCollection AddBackups(this IServiceCollection services) =>
+        services
+            .AddOpenApiSchemas(BackupJsonContext.Default)
+            .AddSingleton<BackupOperations>()
+            .AddSingleton<BackupStorageProvider>()
+            .AddSingleton<ClusterArchiveBuilder>()
+            .AddSingleton<RecoveryKeyFile>()
+            .AddSingleton<UpdateBackupSettingsOperation>()
+            .AddSingleton<LeaderLoop, ClusterBackupLoop>()
+            .AddSingleton<LeaderLoop, VolumeBackupLoop>()
+            .AddSingleton<IApiRoutes, BackupRoutes>();
+}

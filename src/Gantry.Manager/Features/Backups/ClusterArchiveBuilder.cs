@@ -1,0 +1,57 @@
+using Gantry.Backup;
+using Gantry.Backup.Archive;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+
+namespace Gantry.Manager.Features.Backups;
+
+/// <summary>Makes a backup of the running cluster, consistent at one revision. No other work pauses.</summary>
+internal sealed class ClusterArchiveBuilder(
+    ControlApiDependencies api,
+    EncryptionKeyStore keys,
+    RecoveryKeyFile recoveryKey
+)
+{
+    /// <returns>A backup that has been decrypted and loaded once.</returns>
+    /// <exception cref="BackupException">The recovery key is damaged.</exception>
+    public async Task<ClusterArchive> BuildAsync(CancellationToken ct)
+    {
+        var key = recoveryKey.GetOrCreate();
+        while (true)
+        {
+            ct.ThrowIfCancellationRequested();
+            var (keyFiles, hasPassphrase, state) = (keys.ReadAll(), keys.HasPassphrase, api.Store.Current);
+
+            // If the keys did not change around the snapshot, the two are what a crash at that moment would have left.
+            // Every rotation recovers from that.
+            if (!AreEqual(keyFiles, keys.ReadAll()) || await ReadEventsAsync(state, ct) is not { } events)
+                continue;
+
+            var manifest = new BackupManifest(
+                $"{state.Settings.ClusterId}",
+                api.System.Version,
+                state.Revision.Epoch,
+                state.Revision.Number,
+                api.Time.GetUtcNow(),
+                key.Id,
+                hasPassphrase
+            );
+            var archive = ClusterArchive.Create(manifest, BackupContentMapper.ToContent(state, events, keyFiles), key);
+            _ = BackupContentMapper.ToSnapshot(archive.Decrypt(key), state.Revision);
+            return archive;
+        }
+    }
+
+    private static bool AreEqual(SortedDictionary<string, byte[]> first, SortedDictionary<string, byte[]> second) =>
+        first.Keys.SequenceEqual(second.Keys) && first.All(file => file.Value.AsSpan().SequenceEqual(second[file.Key]));
+
+    /// <returns>Null if events have expired since the snapshot, whose seals would report them as missing.</returns>
+    private async Task<IReadOnlyList<EventBatchRow>?> ReadEventsAsync(Snapshot state, CancellationToken ct)
+    {
+        var events = await api.Store.ReadEventRowsAsync(after: 0, state.Revision.Number, int.MaxValue, ct);
+        return state.EventSeals.FirstOrDefault()?.After == api.Store.Current.EventSeals.FirstOrDefault()?.After
+            ? events
+            : null;
+    }
+}

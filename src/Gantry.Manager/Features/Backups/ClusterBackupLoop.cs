@@ -1,0 +1,102 @@
+using Gantry.Backup;
+using Gantry.Backup.Archive;
+using Gantry.Backup.Storage;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Manager.Features.Backups;
+
+/// <summary>Makes the scheduled backups of the cluster: on the manager, and in S3 if that is configured.</summary>
+internal sealed partial class ClusterBackupLoop(
+    ControlApiDependencies api,
+    ClusterArchiveBuilder builder,
+    BackupStorageProvider storages,
+    EncryptionKeyStore keys,
+    ILogger<ClusterBackupLoop> log
+) : BackupLoop(api.Store, api.Time, log)
+{
+    // Workers do not trust a manager that is restored with an earlier CA, so a rotation needs a new backup at once.
+    protected override IEnumerable<BackupPlan> FindPlans(Snapshot state) =>
+        [BackupPlan.CreateForCluster(state) with { KeyState = $"{api.Authority.Fingerprint} {keys.HasPassphrase}" }];
+
+    protected override TimeSpan GetTimeout(BackupPlan plan) => TimeSpan.FromMinutes(15);
+
+    protected override async Task<IReadOnlyList<string>> BackUpAsync(
+        BackupPlan plan,
+        DateTimeOffset now,
+        CancellationToken ct
+    )
+    {
+        var archive = await builder.BuildAsync(ct);
+        var (locations, problems) = (new List<string>(), new List<string>());
+
+        // Each copy matters most when the other one fails.
+        foreach (var save in (Func<Task>[])[SaveLocallyAsync, UploadAsync])
+        {
+            try
+            {
+                await save();
+            }
+            catch (Exception ex) when (ex is BackupException or SecretsLockedException)
+            {
+                problems.Add(ex.Message);
+            }
+        }
+
+        return problems.Count == 0
+            ? locations
+            : throw new BackupException(
+                string.Join(' ', problems.Concat(locations.Select(location => $"It was saved only to {location}.")))
+            );
+
+        async Task SaveLocallyAsync()
+        {
+            var series = await AddAsync(storages.Local);
+            if (archive.Manifest.HasPassphrase)
+                await DeleteUnprotectedAsync(series, ct);
+        }
+
+        async Task UploadAsync()
+        {
+            using var s3 = storages.OpenS3(Store.Current);
+            if (s3 is not null)
+                await AddAsync(s3);
+        }
+
+        async Task<BackupSeries> AddAsync(IBackupStorage storage)
+        {
+            var series = new BackupSeries(
+                storage,
+                $"{archive.Manifest.ClusterId}/{plan.Name}",
+                ClusterArchive.Extension
+            );
+            locations.Add(
+                await series.AddAsync(now, plan.Keep, stream => stream.WriteAsync(archive.Bytes, ct).AsTask(), ct)
+            );
+            return series;
+        }
+    }
+
+    // The recovery key is on the same disk, so these backups would give away what the passphrase protects.
+    private async Task DeleteUnprotectedAsync(BackupSeries series, CancellationToken ct)
+    {
+        foreach (var path in await series.ListAsync(ct))
+        {
+            if (
+                await ClusterArchive.FindManifestAsync(storages.Local.GetLocation(path), ct)
+                is not { HasPassphrase: false }
+            )
+                continue;
+            await storages.Local.DeleteAsync(path, ct);
+            LogUnprotectedDeleted(path);
+        }
+    }
+
+    [LoggerMessage(
+        LogLevel.Information,
+        "Deleted the local backup {Path}, because it was made before the secrets had a passphrase"
+    )]
+    private partial void LogUnprotectedDeleted(string path);
+}

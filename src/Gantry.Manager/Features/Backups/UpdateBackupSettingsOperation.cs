@@ -1,0 +1,114 @@
+using System.Text.Json;
+using Gantry.Backup;
+using Gantry.Backup.Storage;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Backups;
+using Gantry.Model.Events;
+using Gantry.Model.Jobs;
+
+namespace Gantry.Manager.Features.Backups;
+
+/// <summary>Changes the schedule, the retention and the S3 storage of backups.</summary>
+internal sealed class UpdateBackupSettingsOperation(StateStore store, DataKeyCipher cipher, TimeProvider time)
+{
+    private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(30);
+
+    /// <param name="dryRun">Validates the request, but does not contact the S3 server.</param>
+    public async Task<ObjectChangeOutcome<BackupPlan>> RunAsync(
+        BackupSettingsRequest request,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    )
+    {
+        if (
+            (ValidateSchedule(request) ?? ValidateS3(request) ?? (dryRun ? null : await ProbeAsync(request, ct))) is
+            { } problem
+        )
+            return new ObjectChangeOutcome<BackupPlan>.Rejected(problem);
+        return new ObjectChangeOutcome<BackupPlan>.Succeeded(
+            await store.UpdateAsync(tx => Apply(tx, request, actor), dryRun, ct)
+        );
+    }
+
+    private static string? ValidateS3(BackupSettingsRequest request) =>
+        request switch
+        {
+            { S3: null, Credentials: null } => null,
+            { RemoveS3: true } => "S3 cannot be set and removed at the same time.",
+            { S3: null } or { Credentials: null } => "Give the S3 location and its credentials together.",
+            { Credentials.SessionToken.Length: > 0 } =>
+                "This S3 access key has a session token, so it will expire. Use a permanent key for scheduled backups.",
+            _ => request.S3.Validate(),
+        };
+
+    private string? ValidateSchedule(BackupSettingsRequest request)
+    {
+        if (request.Keep < 1)
+            return "Keep at least 1 backup. To stop scheduled backups, set the schedule to 'off'.";
+        return
+            request.Schedule is not (null or BackupSettings.Off)
+            && CronSchedule.TryParse(request.Schedule, timeZone: null)?.GetNextOccurrence(time.GetUtcNow()) is null
+            ? $"'{request.Schedule}' is not a valid schedule. Use a cron expression such as '0 3 * * *', @hourly, @daily, or off."
+            : null;
+    }
+
+    /// <returns>Why backups would fail in the requested storage; null if they would not.</returns>
+    private async Task<string?> ProbeAsync(BackupSettingsRequest request, CancellationToken ct)
+    {
+        if (request is not { S3: { } location, Credentials: { } credentials })
+            return null;
+        using var s3 = new S3BackupStorage(location, credentials);
+        using var timeoutCts = new CancellationTokenSource(ProbeTimeout, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
+        var (folder, token) = ($"{store.Current.Settings.ClusterId}", linkedCts.Token);
+        try
+        {
+            await s3.WriteAsync($"{folder}/probe", stream => stream.WriteAsync(new byte[1], token).AsTask(), token);
+            await s3.ListAsync(folder, token);
+            await s3.DeleteAsync($"{folder}/probe", token);
+            return null;
+        }
+        catch (BackupException ex)
+        {
+            return ex.Message;
+        }
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        {
+            return $"The manager got no response from {location.Endpoint} within {ProbeTimeout.TotalSeconds:0} s. Check the endpoint URL.";
+        }
+    }
+
+    private BackupPlan Apply(Transaction tx, BackupSettingsRequest request, Actor actor)
+    {
+        var settings = tx.State.GetBackupSettings();
+        settings = settings with
+        {
+            Schedule = request.Schedule ?? settings.Schedule,
+            Keep = request.Keep ?? settings.Keep,
+        };
+        if (request.RemoveS3)
+            settings = settings with { S3 = null, SealedCredentials = null };
+        if (request.Credentials is { } credentials)
+            settings = settings with
+            {
+                S3 = request.S3,
+                SealedCredentials = cipher.Seal(
+                    JsonSerializer.SerializeToUtf8Bytes(credentials, BackupJsonContext.Default.S3Credentials)
+                ),
+            };
+        tx.Put(settings);
+        var plan = BackupPlan.CreateForCluster(tx.State);
+        tx.AddEvent(
+            actor.CreateEvent(
+                time.GetUtcNow(),
+                BackupEventType.Configured,
+                $"{actor} configured backups: schedule {plan.Schedule}, keep {plan.Keep}, S3 {settings.S3?.Url ?? "off"}."
+            )
+        );
+        return plan;
+    }
+}

@@ -1,0 +1,91 @@
+using Gantry.Backup;
+using Gantry.Backup.Storage;
+using Gantry.Manager.Features.Volumes;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Backups;
+using Gantry.Model.Services;
+using Gantry.Model.Volumes;
+using Gantry.Model.Wire;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Manager.Features.Backups;
+
+/// <summary>Makes the backups of <c>x-gantry.backup</c>: in S3 if that is configured, else on the manager.</summary>
+internal sealed class VolumeBackupLoop(
+    ControlApiDependencies api,
+    VolumeBackupRelay relay,
+    BackupStorageProvider storages,
+    ILogger<VolumeBackupLoop> log
+) : BackupLoop(api.Store, api.Time, log)
+{
+    /// <summary>Timers cannot wait much longer.</summary>
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromDays(30);
+
+    protected override IEnumerable<BackupPlan> FindPlans(Snapshot state) => BackupPlan.FindForServices(state);
+
+    protected override IEnumerable<BackupStatus> FindObsolete(Snapshot state) =>
+        state
+            .GetAll<BackupStatus>()
+            .ExceptBy(BackupPlan.FindAll(state).Select(plan => plan.Name), status => status.Name);
+
+    protected override TimeSpan GetTimeout(BackupPlan plan)
+    {
+        var timeout = plan.Service?.FileSpec.Backup?.Timeout ?? VolumeBackupPolicy.DefaultTimeout;
+        return timeout < MaxTimeout ? timeout : MaxTimeout;
+    }
+
+    protected override async Task<IReadOnlyList<string>> BackUpAsync(
+        BackupPlan plan,
+        DateTimeOffset now,
+        CancellationToken ct
+    )
+    {
+        var (state, service) = (Store.Current, plan.Service!);
+        var policy = service.FileSpec.Backup!;
+        var sources = VolumeBackupSource.FindAll(state, service, policy);
+        using var s3 = storages.OpenS3(state);
+        var storage = (IBackupStorage?)s3 ?? storages.Local;
+        var locations = new List<string>();
+        foreach (var volumes in sources.Where(source => source.Task is not null).GroupBy(source => source.Task!))
+        {
+            if (policy.Command is { } command)
+                await BackupCommandRunner.RunAsync(api.Streams, volumes.Key, command, ct);
+            foreach (var source in volumes)
+            {
+                var series = new BackupSeries(
+                    storage,
+                    $"{state.Settings.ClusterId}/{plan.Name}/{source.Folder}",
+                    ".tar"
+                );
+                locations.Add(
+                    await series.AddAsync(now, plan.Keep, to => CopyAsync(state, source, policy, to, ct), ct)
+                );
+            }
+        }
+
+        return VolumeBackupSource.FindProblem(service, sources) is { } problem
+            ? throw new BackupException(problem)
+            : locations;
+    }
+
+    private async Task CopyAsync(
+        Snapshot state,
+        VolumeBackupSource source,
+        VolumeBackupPolicy policy,
+        Stream to,
+        CancellationToken ct
+    )
+    {
+        // The task already mounts the volume, so its deployer was allowed to read it.
+        var node = state.Find(source.Task!.NodeId!.Value)!;
+        await using var worker = await relay.OpenArchiveAsync(
+            node,
+            source.Volume,
+            policy.Pause,
+            mustBePlain: false,
+            ct
+        );
+        await VolumeArchiveChecksum.VerifyAsync(new ChunkedStreamReader(worker), to, ct);
+    }
+}

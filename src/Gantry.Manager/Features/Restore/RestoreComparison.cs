@@ -1,0 +1,81 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Nodes;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Features.Restore;
+
+/// <summary>Compares a restored store with what the nodes have reported. Pure.</summary>
+internal static class RestoreComparison
+{
+    /// <returns>Null unless the cluster is being restored.</returns>
+    public static RestoreItem? Compare(Snapshot state)
+    {
+        if (state.Settings is not { IsRestoring: true, Restore: { } restore })
+            return null;
+        var nodes = state.Nodes.OrderBy(node => node.Name, StringComparer.Ordinal).ToList();
+        return new RestoreItem(
+            restore.BackupCreatedAt,
+            restore.ConfirmedAt is not null,
+            [.. nodes.Where(node => !HasReported(node)).Select(node => node.Name)],
+            [
+                .. DescribeUnknownNodes(nodes),
+                .. nodes.Where(HasReported).SelectMany(node => DescribeContainers(state, node)),
+                .. DescribeVolumes(state),
+                .. DescribeUnfinishedWork(state),
+            ]
+        );
+    }
+
+    /// <summary>Whether a new task could start beside a container that does the same work.</summary>
+    public static bool AreUnknownContainersRunning(Snapshot state) =>
+        state.Nodes.Any(node => HasReported(node) && FindUnknownContainers(state, node).Any());
+
+    private static bool HasReported(Node node) => node is { Inventory: not null, State: NodeState.Ready };
+
+    private static IEnumerable<InventoryContainer> FindUnknownContainers(Snapshot state, Node node) =>
+        node.Inventory!.Containers.Where(container => state.Find(container.TaskId)?.NodeId != node.Id);
+
+    // A machine that has joined again has a new ID, but the same address.
+    private static IEnumerable<string> DescribeUnknownNodes(List<Node> nodes) =>
+        from peer in nodes.SelectMany(node => node.Inventory?.Peers ?? []).DistinctBy(peer => peer.Id)
+        where !nodes.Exists(node => node.Id == peer.Id || node.Address == peer.Address)
+        select $"Node {peer.Name} ({peer.Address}) joined after the backup, and will be cut off. Join it again first, with a new token: it may have newer data.";
+
+    private static IEnumerable<string> DescribeContainers(Snapshot state, Node node)
+    {
+        foreach (var container in FindUnknownContainers(state, node))
+            yield return $"Container {container.Name} on {node.Name} is not in the backup, and will be removed. Its volumes are kept.";
+
+        var running = node.Inventory!.Containers.Select(container => container.TaskId).ToHashSet();
+        foreach (
+            var task in state
+                .GetTasksOnNode(node.Id)
+                .Where(t => t is { IsLive: true, Run: null } && !running.Contains(t.Id))
+        )
+            yield return $"Task {TaskSlotQueries.GetName(state, task)} does not run on {node.Name}, and will {DescribeRestart(state, task)}.";
+    }
+
+    private static string DescribeRestart(Snapshot state, ServiceTask task) =>
+        state.FindStack(task.Stack) is { IsStopped: true }
+            ? "stay stopped"
+            : $"be started again with the image {state.FindRevision(task.ServiceId, task.Revision)?.Container.Image}";
+
+    private static IEnumerable<string> DescribeVolumes(Snapshot state) =>
+        from volume in state.Volumes
+        from home in RestoredVolumeDecision.AdoptNewerCopies(state, volume).Homes.Except(volume.Homes)
+        select $"Volume {volume.Name} has newer data on {state.GetNodeName(home.Node)}, which will be used.";
+
+    private static IEnumerable<string> DescribeUnfinishedWork(Snapshot state) =>
+        [
+            .. state
+                .JobRuns.Where(run => !run.HasFinished)
+                .Select(run => $"Job {run.Name} had not finished when the backup was made, and may run again."),
+            .. state
+                .Deployments.Where(d => d.FinishedAt is null)
+                .Select(d => $"Stack {d.Stack} has an unfinished change, which will continue.")
+                .Distinct(),
+        ];
+}

@@ -1,0 +1,128 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Backups;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Settings;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Features.Restore;
+
+/// <summary>The steps of a restore in the store: begin, confirm, complete. Pure. See decision 0040.</summary>
+internal static class RestoreTransitions
+{
+    /// <summary>Holds the cluster, and cancels what the backup had planned but may have happened since.</summary>
+    /// <param name="ownNode">The node on which the restored manager runs.</param>
+    public static void Begin(Transaction tx, ClusterRestore restore, NodeId ownNode, DateTimeOffset now)
+    {
+        var state = tx.State;
+        tx.Put(state.Settings with { Restore = restore });
+        foreach (var node in state.Nodes)
+            tx.Put(
+                (node.Id == ownNode ? node with { KeyHash = null, Authority = null } : node) with
+                {
+                    Inventory = null,
+                }
+            );
+
+        // A scheduled time that the backup counts as missed has probably had its run.
+        foreach (var service in state.Services)
+            tx.Put(service with { CronStart = null });
+        foreach (var status in state.GetAll<BackupStatus>())
+            tx.Put(status with { IsRunning = false, StartedRequests = status.Requests });
+        CancelVolumeChanges(tx, now);
+        tx.AddEvent(
+            new ClusterEvent(
+                now,
+                RestoreEventType.Started,
+                $"The manager was restored from a backup of {restore.BackupCreatedAt:u}."
+            )
+        );
+    }
+
+    /// <summary>Lets the workers follow the backup. Safe to repeat.</summary>
+    public static ObjectChangeOutcome<RestoreItem> Confirm(
+        Transaction tx,
+        bool isForced,
+        Actor actor,
+        DateTimeOffset now
+    )
+    {
+        if (RestoreComparison.Compare(tx.State) is not { } restore)
+            return new ObjectChangeOutcome<RestoreItem>.Rejected("No restore is waiting for a confirmation.");
+        if (restore.IsConfirmed)
+            return new ObjectChangeOutcome<RestoreItem>.Succeeded(restore);
+        if (restore.SilentNodes.Count > 0 && !isForced)
+            return new ObjectChangeOutcome<RestoreItem>.Rejected(
+                $"These nodes have not reported, and may have newer containers or data: {string.Join(", ", restore.SilentNodes)}. If the manager's address has changed, restart their workers with --join and the new address. If they are gone, confirm with --force."
+            );
+
+        Confirm(tx, actor.CreateEvent(now, RestoreEventType.Confirmed, $"{actor} confirmed the restore."));
+        return new ObjectChangeOutcome<RestoreItem>.Succeeded(restore with { IsConfirmed = true });
+    }
+
+    /// <summary>Takes the next step that needs no user, if there is one.</summary>
+    public static void Advance(Transaction tx, DateTimeOffset now)
+    {
+        var state = tx.State;
+        var restore = RestoreComparison.Compare(state);
+        if (restore is { IsConfirmed: false, SilentNodes: [], Differences: [] })
+            Confirm(
+                tx,
+                new ClusterEvent(
+                    now,
+                    RestoreEventType.Confirmed,
+                    "The restore needs no confirmation: all nodes match the backup."
+                )
+            );
+        else if (restore is { IsConfirmed: true } && !RestoreComparison.AreUnknownContainersRunning(state))
+            Complete(tx, now);
+    }
+
+    // A volume that was being removed may have been created again, and hold new data.
+    private static void CancelVolumeChanges(Transaction tx, DateTimeOffset now)
+    {
+        var state = tx.State;
+        foreach (var stack in state.Stacks)
+            tx.Put(stack with { RemovesVolumes = false });
+        foreach (var volume in state.Volumes.Where(v => v.IsRemoved))
+            tx.Remove(volume);
+        foreach (var volume in state.Volumes.Where(v => v is { IsRemoved: false, Move.IsActive: true }))
+            tx.Put(
+                volume with
+                {
+                    Move = volume.Move! with
+                    {
+                        Phase = VolumeMovePhase.Failed,
+                        EndedAt = now,
+                        Message = "The cluster was restored from a backup that was made during this move.",
+                    },
+                }
+            );
+    }
+
+    private static void Confirm(Transaction tx, ClusterEvent confirmation)
+    {
+        var state = tx.State;
+        foreach (var volume in state.Volumes)
+            tx.Put(RestoredVolumeDecision.AdoptNewerCopies(state, volume));
+        tx.Put(state.Settings with { Restore = state.Settings.Restore! with { ConfirmedAt = confirmation.At } });
+        tx.AddEvent(confirmation);
+    }
+
+    private static void Complete(Transaction tx, DateTimeOffset now)
+    {
+        var state = tx.State;
+        foreach (var node in state.Nodes)
+            tx.Put(node with { Inventory = null });
+        tx.Put(state.Settings with { Restore = state.Settings.Restore! with { CompletedAt = now } });
+        tx.AddEvent(
+            new ClusterEvent(
+                now,
+                RestoreEventType.Completed,
+                "The restore is complete: the manager starts and replaces tasks again."
+            )
+        );
+    }
+}

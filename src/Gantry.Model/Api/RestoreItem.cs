@@ -1,0 +1,12 @@
+namespace Gantry.Model.Api;
+
+/// <summary>How the nodes differ from the backup that the cluster is being restored from.</summary>
+/// <param name="IsConfirmed">If true, the restore only waits for the unknown containers to stop.</param>
+/// <param name="SilentNodes">The nodes that have not reported what they run.</param>
+/// <param name="Differences">One sentence for each difference, with what a confirmation does about it.</param>
+public sealed record RestoreItem(
+    DateTimeOffset BackupCreatedAt,
+    bool IsConfirmed,
+    IReadOnlyList<string> SilentNodes,
+    IReadOnlyList<string> Differences
+);

@@ -1,0 +1,38 @@
+using Gantry.Model.Secrets;
+
+namespace Gantry.Model.Backups;
+
+/// <summary>The stored settings of scheduled backups. A cluster without this record uses the defaults.</summary>
+/// <param name="Schedule">
+/// When the cluster is backed up: a cron expression in UTC, or <see cref="Off"/>. Null: once an hour.
+/// </param>
+/// <param name="Keep">How many cluster backups each storage keeps.</param>
+public sealed record BackupSettings(string? Schedule = null, int Keep = BackupSettings.DefaultKeep) : IEncryptedObject
+{
+    /// <summary>The name of the only record.</summary>
+    public const string Name = "backups";
+
+    public const string Off = "off";
+    public const int DefaultKeep = 48;
+
+    /// <summary>Null: backups stay on the manager.</summary>
+    public S3Address? S3 { get; init; }
+
+    /// <summary>The <see cref="S3Credentials"/> as JSON, encrypted with the data key.</summary>
+    public byte[]? SealedCredentials { get; init; }
+
+    /// <summary>The ID of the recovery key that an administrator has last exported; null if nobody has.</summary>
+    public string? ExportedKeyId { get; init; }
+
+    byte[] IEncryptedObject.Ciphertext => SealedCredentials ?? [];
+
+    string IEncryptedObject.Description => "the S3 access key for backups";
+
+    bool IEncryptedObject.IsNeededByTasks => false;
+
+    IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
+        this with
+        {
+            SealedCredentials = ciphertext,
+        };
+}

@@ -1,0 +1,39 @@
+namespace Gantry.Model.Backups;
+
+/// <summary>The stored results of the backups of the cluster, or of the volumes of one service.</summary>
+/// <param name="Name"><see cref="Cluster"/>, or the full name of a service.</param>
+public sealed record BackupStatus(string Name)
+{
+    /// <summary>No service has this full name, because it has no underscore.</summary>
+    public const string Cluster = "cluster";
+
+    /// <summary>How many backups users have requested outside the schedule.</summary>
+    public int Requests { get; init; }
+
+    /// <summary>The value of <see cref="Requests"/> when the last attempt began.</summary>
+    public int StartedRequests { get; init; }
+
+    /// <summary>When a user last downloaded a backup of the cluster.</summary>
+    public DateTimeOffset? LastDownloadAt { get; init; }
+
+    /// <summary>When the last attempt began.</summary>
+    public DateTimeOffset? LastAttemptAt { get; init; }
+
+    public bool IsRunning { get; init; }
+
+    /// <summary>Why the last finished attempt failed; null if it succeeded.</summary>
+    public string? Problem { get; init; }
+
+    /// <summary>When the last attempt that succeeded began.</summary>
+    public DateTimeOffset? LastSuccessAt { get; init; }
+
+    /// <summary>The files and URLs that it wrote.</summary>
+    public IReadOnlyList<string> Locations
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+
+    /// <summary>The CA and the protection of the keys at the last attempt. When they change, a backup is due.</summary>
+    public string? KeyState { get; init; }
+}

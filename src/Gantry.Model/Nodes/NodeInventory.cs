@@ -1,0 +1,14 @@
+using Gantry.Model.Ids;
+
+namespace Gantry.Model.Nodes;
+
+/// <summary>What a node runs, whatever it was assigned. A restored manager compares it with its backup.</summary>
+/// <param name="Containers">The cluster's running and paused containers, by name.</param>
+/// <param name="Peers">The nodes of the cluster, as its last manager listed them.</param>
+public sealed record NodeInventory(IReadOnlyList<InventoryContainer> Containers, IReadOnlyList<InventoryPeer> Peers);
+
+/// <summary>A container in a <see cref="NodeInventory"/>.</summary>
+public sealed record InventoryContainer(TaskId TaskId, string Name);
+
+/// <summary>A node in a <see cref="NodeInventory"/>.</summary>
+public sealed record InventoryPeer(NodeId Id, string Name, string Address);

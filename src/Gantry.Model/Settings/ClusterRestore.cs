@@ -1,0 +1,13 @@
+namespace Gantry.Model.Settings;
+
+/// <summary>The last restore of the cluster from a backup. See decision 0040.</summary>
+/// <param name="BackupChecksum">Identifies the backup.</param>
+/// <param name="BackupCreatedAt">Changes after this time are not in the store.</param>
+public sealed record ClusterRestore(string BackupChecksum, DateTimeOffset BackupCreatedAt)
+{
+    /// <summary>Until this is set, workers get no assignments: they keep running what they have.</summary>
+    public DateTimeOffset? ConfirmedAt { get; init; }
+
+    /// <summary>Until this is set, the manager does not reconcile: no task is created, placed or stopped.</summary>
+    public DateTimeOffset? CompletedAt { get; init; }
+}

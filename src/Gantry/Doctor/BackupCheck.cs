@@ -1,0 +1,43 @@
+using Gantry.Cli.Commands.Cluster;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Backups;
+
+namespace Gantry.Doctor;
+
+/// <summary>Checks that the cluster could be restored if its manager were lost. Pure.</summary>
+internal static class BackupCheck
+{
+    public static IEnumerable<DoctorCheck> Evaluate(ClusterStatus status, DateTimeOffset now)
+    {
+        if (status.Restore is not null)
+            yield return DoctorCheck.Fail(
+                "restore",
+                "The cluster is being restored, so no task is started or replaced.",
+                "gantry cluster status"
+            );
+        foreach (var backup in status.Backups)
+            yield return Evaluate(backup, now);
+        if (ClusterStatusCommand.NeedsKeyExport(status))
+            yield return DoctorCheck.Warn("recovery key", ClusterStatusCommand.KeyWarning, "gantry cluster backup key");
+    }
+
+    private static DoctorCheck Evaluate(BackupItem backup, DateTimeOffset now)
+    {
+        var name = $"backup of {backup.Name}";
+        var age = backup.LastSuccessAt is { } at ? $"last good one {AgeFormatter.FormatAgo(now, at)}" : "none yet";
+        if (backup.Problem is { } problem)
+            return DoctorCheck.Fail(
+                name,
+                $"{problem} ({age})",
+                $"Fix the cause, then run: gantry cluster backup run {backup.Name}"
+            );
+        return backup.Schedule == BackupSettings.Off
+            ? DoctorCheck.Warn(
+                name,
+                $"Scheduled backups are off ({age}).",
+                "gantry cluster backup configure --schedule @hourly"
+            )
+            : DoctorCheck.Pass(name, age);
+    }
+}

@@ -1,0 +1,206 @@
+using Gantry.Backup;
+using Gantry.Backup.Archive;
+using Gantry.Backup.Storage;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Backups;
+using Gantry.Manager.Features.Restore;
+using Gantry.Manager.State;
+using Gantry.Manager.State.Sqlite;
+using Gantry.Model.Events;
+using Gantry.Model.Faults;
+using Gantry.Model.Files;
+using Gantry.Model.Ids;
+using Gantry.Model.Settings;
+using Gantry.Worker.Session.Https;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Roles;
+
+/// <summary>Replaces the store and the keys in a data directory with those of a backup. The old ones are kept.</summary>
+internal sealed partial class DataDirectoryRestorer(string dataDirectory, TimeProvider time, ILogger log)
+{
+    /// <summary>Exists while the directory has a mix of old and new files.</summary>
+    private const string MarkerFile = "restore.incomplete";
+
+    private const string StagingFolder = "restore.new";
+
+    private static readonly string[] StoreFiles =
+    [
+        ServerSettings.StoreFile,
+        $"{ServerSettings.StoreFile}-wal",
+        $"{ServerSettings.StoreFile}-shm",
+    ];
+
+    private string StorePath => Path.Combine(dataDirectory, ServerSettings.StoreFile);
+
+    private string MarkerPath => Path.Combine(dataDirectory, MarkerFile);
+
+    /// <exception cref="CliException">A restore was interrupted.</exception>
+    public void ThrowIfIncomplete()
+    {
+        if (File.Exists(MarkerPath))
+            throw new CliException(
+                ExitCode.StoreRefused,
+                $"A restore into {dataDirectory} was interrupted.",
+                "Start the server with --restore again."
+            );
+    }
+
+    /// <returns>How to restore the newest intact local backup; null if there is none.</returns>
+    public async Task<string?> FindRestoreHintAsync(CancellationToken ct)
+    {
+        var storage = FolderBackupStorage.FromDataDirectory(dataDirectory);
+        var files = (await storage.ListAsync("", ct)).Select(backup => storage.GetLocation(backup.Path));
+        foreach (var file in files.OrderByDescending(BackupSeries.ParseTime))
+        {
+            if (
+                await ClusterArchive.FindManifestAsync(file, ct) is { } manifest
+                && !manifest.IsNewerThan(ProductVersion.Text)
+            )
+                return $"The newest intact backup on this machine is from {manifest.CreatedAt:u}. To restore it, start the server with --restore {file}";
+        }
+
+        return null;
+    }
+
+    /// <summary>Safe to repeat: a backup that the store was last restored from is not restored again.</summary>
+    /// <param name="key">Null to use the recovery key in the data directory.</param>
+    /// <exception cref="CliException">The backup or the directory cannot be used.</exception>
+    public async Task RestoreAsync(ClusterArchive archive, RecoveryKey? key, CancellationToken ct)
+    {
+        try
+        {
+            var existing = await LoadExistingAsync(ct);
+            if (existing?.Settings.Restore?.BackupChecksum == archive.Checksum && !File.Exists(MarkerPath))
+            {
+                LogAlreadyRestored(StorePath);
+                return;
+            }
+
+            using var workerLock = await WorkerSingleInstanceLock.AcquireAsync(dataDirectory, TimeSpan.Zero, time, ct);
+            using var storeLock = DatabaseFile.Acquire(StorePath);
+            var worker = new NodeCredentialsStore(dataDirectory).Read();
+            ThrowIfUnsuitable(archive.Manifest, existing, worker);
+            await ReplaceAsync(archive, key ?? GetLocalKey(), existing, worker, ct);
+        }
+        catch (Exception ex) when (IsExpected(ex))
+        {
+            throw new CliException(
+                ExitCode.StoreRefused,
+                $"Cannot restore the backup: {ex.Message}",
+                File.Exists(MarkerPath) ? "Start the server with --restore again." : "Nothing was changed.",
+                ex
+            );
+        }
+    }
+
+    private static bool IsExpected(Exception ex) =>
+        ex is BackupException or StoreOpenException or StoreUnavailableException or IOException or InvalidDataException;
+
+    /// <returns>Null if the store is missing, empty or damaged.</returns>
+    private async Task<Snapshot?> LoadExistingAsync(CancellationToken ct)
+    {
+        try
+        {
+            await using var backend = new SqliteBackend(StorePath);
+            return File.Exists(StorePath) && await backend.LoadAsync(ct) is { Objects.Count: > 0 } stored
+                ? stored.ToSnapshot()
+                : null;
+        }
+        catch (StoreOpenException ex) when (!ex.IsInUse)
+        {
+            return null;
+        }
+    }
+
+    private void ThrowIfUnsuitable(BackupManifest manifest, Snapshot? existing, NodeCredentials? worker)
+    {
+        if (manifest.IsNewerThan(ProductVersion.Text))
+            throw new BackupException(
+                $"It was made by Gantry {manifest.Version}, but this is {ProductVersion.Text}. Install {manifest.Version} or later."
+            );
+
+        // An empty cluster may be replaced: the server of a new machine is often started once before the restore.
+        var owner =
+            existing is not null && existing.Stacks.Any() ? $"{existing.Settings.ClusterId}" : worker?.ClusterId;
+        if (owner is not null && owner != manifest.ClusterId)
+            throw new BackupException(
+                $"It is of cluster {manifest.ClusterId}, but {dataDirectory} belongs to cluster {owner}. Use another machine, or move that directory away."
+            );
+    }
+
+    private RecoveryKey GetLocalKey() =>
+        new RecoveryKeyFile(EncryptionKeyStore.FromDataDirectory(dataDirectory)).Find()
+        ?? throw new BackupException("This machine does not have the recovery key. Pass it with --recovery-key-file.");
+
+    private async Task ReplaceAsync(
+        ClusterArchive archive,
+        RecoveryKey key,
+        Snapshot? existing,
+        NodeCredentials? worker,
+        CancellationToken ct
+    )
+    {
+        var (manifest, content, now) = (archive.Manifest, archive.Decrypt(key), time.GetUtcNow());
+
+        // Workers may have seen the epochs of restores that this backup does not know. Only the time is above those.
+        var epoch = Math.Max(now.ToUnixTimeSeconds(), Math.Max(manifest.Epoch, existing?.Revision.Epoch ?? 0) + 1);
+        var state = BackupContentMapper.ToSnapshot(content, new ClusterRevision(epoch, manifest.Revision));
+        var node = worker?.Id ?? LocalNodeIdResolver.SelectForRestore(dataDirectory, state);
+        var tx = new Transaction(state, new CommitSizeLimits(int.MaxValue, Bytes: null), static () => { });
+        RestoreTransitions.Begin(tx, new ClusterRestore(archive.Checksum, manifest.CreatedAt), node, now);
+        var events = BackupContentMapper
+            .ToEventRows(content)
+            .Append(EventBatchRow.FromBatch(new EventBatch(tx.State.Revision.Number, tx.Events)));
+
+        var staging = Path.Combine(dataDirectory, StagingFolder);
+        Directory.CreateDirectory(staging).Delete(recursive: true);
+        await SqliteBackend.ImportAsync(Path.Combine(staging, ServerSettings.StoreFile), tx.State, events, ct);
+        Install(staging, content, node, now);
+        LogRestored(manifest.ClusterId, manifest.CreatedAt);
+    }
+
+    private void Install(string staging, BackupContent content, NodeId node, DateTimeOffset now)
+    {
+        // The keys are copied, not moved: a second attempt may need the recovery key among them.
+        var keys = EncryptionKeyStore.FromDataDirectory(dataDirectory);
+        var previous = Path.Combine(dataDirectory, $"before-restore-{now.UtcDateTime:yyyyMMdd'T'HHmmss.fff}");
+        if (keys.ReadAll() is { Count: > 0 } oldKeys)
+            EncryptionKeyStore.FromDataDirectory(previous).ReplaceAll(oldKeys);
+
+        DurableFile.Write(MarkerPath, []);
+        LocalNodeIdResolver.Save(dataDirectory, node);
+        MoveFiles(dataDirectory, previous, [.. StoreFiles, .. NodeCredentialsStore.Files]);
+        Failpoint.Hit("restore.after-set-aside");
+        keys.ReplaceAll(content.KeyFiles);
+        MoveFiles(staging, dataDirectory, StoreFiles);
+        Failpoint.Hit("restore.after-files");
+
+        // Unlike a deletion, a rename is flushed to the disk.
+        DurableFile.Move(MarkerPath, MarkerPath + DurableFile.DraftExtension);
+        File.Delete(MarkerPath + DurableFile.DraftExtension);
+        Directory.Delete(staging, recursive: true);
+        if (Directory.Exists(previous))
+            LogKept(previous);
+    }
+
+    private static void MoveFiles(string from, string to, string[] names)
+    {
+        foreach (var name in names.Where(name => File.Exists(Path.Combine(from, name))))
+            DurableFile.Move(Path.Combine(from, name), Path.Combine(Directory.CreateDirectory(to).FullName, name));
+    }
+
+    [LoggerMessage(LogLevel.Information, "Restored cluster {Cluster} from a backup of {CreatedAt:u}")]
+    private partial void LogRestored(string cluster, DateTimeOffset createdAt);
+
+    [LoggerMessage(LogLevel.Information, "The previous database and keys are kept in {Folder}")]
+    private partial void LogKept(string folder);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Ignoring --restore: this backup is already restored, and later changes are kept. To restore it again, first move {Store} away"
+    )]
+    private partial void LogAlreadyRestored(string store);
+}

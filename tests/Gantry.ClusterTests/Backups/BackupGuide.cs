@@ -1,0 +1,21 @@
+using System.Runtime.CompilerServices;
+
+namespace Gantry.ClusterTests.Backups;
+
+/// <summary>The code blocks of docs/backups.md.</summary>
+internal static class BackupGuide
+{
+    /// <summary>Returns the blocks of one language below a heading, in order.</summary>
+    public static List<string> ReadBlocks(string heading, string language, [CallerFilePath] string here = "")
+    {
+        var guide = File.ReadAllText(
+            Path.GetFullPath(Path.Combine(here, "..", "..", "..", "..", "docs", "backups.md"))
+        );
+        var section = guide.Split("\n## ").Single(text => text.StartsWith($"{heading}\n", StringComparison.Ordinal));
+        var blocks = section.Split($"```{language}\n").Skip(1).Select(text => text.Split("```")[0]).ToList();
+        Assert.NotEmpty(blocks);
+        return blocks;
+    }
+
+    public static string ReadScript(string heading) => string.Join('\n', ReadBlocks(heading, "sh"));
+}

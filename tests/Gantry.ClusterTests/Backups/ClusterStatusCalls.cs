@@ -1,0 +1,39 @@
+using System.Text.Json;
+using Gantry.ClusterTests.Testing;
+using Gantry.Model.Api;
+
+namespace Gantry.ClusterTests.Backups;
+
+/// <summary>Reads the backups and the restore of a server.</summary>
+internal static class ClusterStatusCalls
+{
+    extension(ServerProcess server)
+    {
+        /// <summary>Creates a command line that works in the server's folder, as its administrator.</summary>
+        public GantryCommand CreateAdmin() => new(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}" };
+
+        /// <returns>The output of a shell script, which must succeed.</returns>
+        public async Task<string> RunScriptAsync(string script, CancellationToken ct) =>
+            (await server.CreateAdmin().RunScriptAsync(script, ct)).Expect(0).Output.Trim();
+
+        public async Task<ClusterStatus> WaitForStatusAsync(Func<ClusterStatus, bool> condition, CancellationToken ct)
+        {
+            var json = "";
+            var (status, _) = await Eventually.FindAsync(
+                async token =>
+                {
+                    json = await server.Api.GetTextAsync("/v1/cluster/status", token);
+                    return
+                        JsonSerializer.Deserialize(json, BackupJsonContext.Default.ClusterStatus) is { } read
+                        && condition(read)
+                        ? read
+                        : null;
+                },
+                3 * Eventually.WaitTimeout,
+                () => server.FormatDiagnosticsAsync($"the status changes from {json}"),
+                ct
+            );
+            return status;
+        }
+    }
+}

@@ -1,0 +1,84 @@
+using Gantry.Backup.Archive;
+using Gantry.Cli.Output;
+using Gantry.ClusterTests.Shop;
+using Gantry.ClusterTests.Testing;
+using Gantry.DockerTests.Testing;
+
+namespace Gantry.ClusterTests.Backups;
+
+/// <summary>Scheduled backups of one server, with PostgreSQL and S3 storage.</summary>
+public sealed class ScheduledBackupTests(LocalEngine engine)
+{
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task The_guide_backs_up_a_database_to_S3_and_a_failed_dump_keeps_the_earlier_backup()
+    {
+        using var s3 = await S3Server.StartAsync(Ct);
+        await using var server = await ServerProcess.StartAsync(engine, Ct);
+        var (admin, stack) = (server.CreateAdmin(), RandomStack.CreateName("dump"));
+        foreach (var (name, value) in s3.Variables)
+            admin[name] = value;
+        var compose = BackupGuide
+            .ReadBlocks("Back up volumes", "yaml")
+            .Single()
+            .Replace("postgres:15", ShopImages.Postgres, StringComparison.Ordinal)
+            .Replace("keep: 14", "keep: 1", StringComparison.Ordinal);
+        await File.WriteAllTextAsync(Path.Combine(server.Folder, "compose.yaml"), compose, Ct);
+
+        await RunAsync("AWS_SECRET_ACCESS_KEY=wrong gantry cluster backup configure --s3 s3://backups", ExitCode.Error);
+        await RunAsync(BackupGuide.ReadScript("Set up backups"));
+        await RunAsync(BackupGuide.ReadScript("Make a backup by hand"));
+        await RunAsync(
+            $"""
+            gantry secret set db-password --generate 16
+            gantry deploy {stack}
+            gantry cluster backup run shop_db
+            gantry exec shop_db psql -U postgres -c 'create table orders as select 42 as id' shop
+            """
+        );
+        await RunAsync(BackupGuide.ReadScript("Back up volumes"));
+        Assert.Equal(
+            "42\n",
+            (await RunAsync("gantry exec shop_db psql -U postgres -Atc 'table orders' restored")).Output
+        );
+        var kept = Assert.Single(ListDumps());
+
+        var failed = await RunAsync(
+            "gantry exec shop_db dropdb -U postgres shop; gantry cluster backup run shop_db",
+            ExitCode.Error
+        );
+        Assert.Contains("database \"shop\" does not exist", failed.Errors, StringComparison.Ordinal);
+        Assert.Equal([kept], ListDumps());
+
+        string[] ListDumps() => Directory.GetFiles(s3.GetFile("gantry"), "*.tar", SearchOption.AllDirectories);
+
+        async Task<CommandOutcome> RunAsync(string script, int exitCode = 0) =>
+            (await admin.RunScriptAsync(script.Replace("shop_", $"{stack}_", StringComparison.Ordinal), Ct)).Expect(
+                exitCode
+            );
+    }
+
+    [Fact]
+    public async Task A_backup_is_made_by_default_and_replaced_when_the_secrets_get_a_passphrase()
+    {
+        await using var server = await ServerProcess.StartAsync(engine, Ct);
+        await server.TerminateAsync(Ct);
+        server.ClockAhead = TimeSpan.FromMinutes(61);
+        await server.StartAgainAsync(Ct);
+        var first = (await server.WaitForStatusAsync(s => s.Backups[0].LastSuccessAt is not null, Ct)).Backups[0];
+
+        await server.TerminateAsync(Ct);
+        server.ClockAhead += TimeSpan.FromMinutes(1);
+        await File.WriteAllTextAsync(
+            server.PassphraseFile = Path.Combine(server.Folder, "passphrase"),
+            "correct horse",
+            Ct
+        );
+        await server.StartAgainAsync(Ct);
+        await server.WaitForStatusAsync(s => s.Backups[0].LastSuccessAt > first.LastSuccessAt, Ct);
+
+        var only = Assert.Single((await server.RunScriptAsync("gantry cluster backup ls -q", Ct)).Split('\n'));
+        Assert.True((await ClusterArchive.FindManifestAsync(only, Ct))?.HasPassphrase);
+    }
+}

@@ -1,0 +1,32 @@
+using Gantry.Manager.Features.Backups;
+using Gantry.Model.Backups;
+
+namespace Gantry.Tests.Manager.Features.Backups;
+
+public sealed class BackupPlanTests
+{
+    private static readonly DateTimeOffset Midnight = new(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
+
+    [Theory]
+    [InlineData("0 3 * * *", null, null, 3)]
+    [InlineData("0 3 * * *", 3, null, 27)]
+    [InlineData("0 3 * * *", 3, "The disk is full.", 4)]
+    [InlineData("0 3 * * *", 9_000, null, 12)]
+    [InlineData("off", 3, "The disk is full.", null)]
+    public void At_noon_the_next_backup_follows_from_the_last_attempt(
+        string schedule,
+        int? lastHour,
+        string? problem,
+        int? dueHour
+    )
+    {
+        var status = new BackupStatus("cluster") { LastAttemptAt = ToTime(lastHour), Problem = problem };
+
+        Assert.Equal(
+            ToTime(dueHour),
+            new BackupPlan(status, schedule, Keep: 1, Midnight).GetDueTime(Midnight.AddHours(12))
+        );
+    }
+
+    private static DateTimeOffset? ToTime(int? hour) => hour is null ? null : Midnight.AddHours(hour.Value);
+}
