@@ -62,6 +62,7 @@ public sealed class PageActionTests
         await Server.Api.DeployAsync("shop", Shop, Ct);
         await UseTokensAndUsersAsync();
         await UseConfigsAsync();
+        await UseBackupsAsync();
         await UseJobsAsync();
         await UseLogsAsync();
         var release = (
@@ -168,6 +169,18 @@ public sealed class PageActionTests
             await Button("Save").ClickAsync();
             await GoneAsync(Button("Save"));
         }
+    }
+
+    private async Task UseBackupsAsync()
+    {
+        await _browser.OpenAsync("backups");
+        await Button("Show recovery key").ClickAsync();
+        await Page.GetByText("gantry-recovery-1-").WaitForAsync();
+        await Button("Back up now: cluster").ClickAsync();
+        await GoneAsync(Cell("none yet"));
+        _problems.AddRange(await _browser.InspectAsync("recovery-key"));
+        await _browser.OpenAsync("");
+        await Page.GetByText("Last good backup").Locator("time").WaitForAsync();
     }
 
     private async Task UseJobsAsync()
