@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Net;
+using System.Net.Sockets;
 using System.Runtime.InteropServices;
 using Gantry.Model.Networks;
 
@@ -38,7 +39,14 @@ internal static class ConntrackMessageCodec
     private const byte TimeWait = 7;
     private const byte Close = 8;
 
-    public static byte[] DumpAll() => BuildMessage(Get, Request | Dump, AnyFamily, []);
+    public static byte[] List(AddressFamily family)
+    {
+        var kernelFamily =
+            family == AddressFamily.InterNetwork ? Ipv4
+            : family == AddressFamily.InterNetworkV6 ? Ipv6
+            : AnyFamily;
+        return BuildMessage(Get, Request | Dump, kernelFamily, []);
+    }
 
     public static byte[] Forget(NetworkFlow flow)
     {

@@ -18,14 +18,15 @@ internal static class ConntrackTable
     // The kernel splits a dump into parts of at most 32 KB.
     private const int PartBytes = 65_536;
 
+    /// <param name="family">The IP version of the flows to check; unspecified for both.</param>
     /// <returns>The number of deleted flows.</returns>
     /// <exception cref="NetworkingException">The kernel did not respond.</exception>
-    public static int Forget(Predicate<NetworkFlow> isStale)
+    public static int Forget(AddressFamily family, Predicate<NetworkFlow> isStale)
     {
         try
         {
             using var socket = Open();
-            var stale = List(socket, isStale);
+            var stale = List(socket, family, isStale);
             var buffer = new byte[PartBytes];
             foreach (var flow in stale)
             {
@@ -63,7 +64,7 @@ internal static class ConntrackTable
         var isConnecting = false;
         try
         {
-            Forget(flow =>
+            Forget(AddressFamily.Unspecified, flow =>
             {
                 if (!flow.IsRouted || !addresses.Contains(flow.Answering.Address))
                     return false;
@@ -88,7 +89,7 @@ internal static class ConntrackTable
         try
         {
             using var socket = Open();
-            return List(socket, flow =>
+            return List(socket, AddressFamily.Unspecified, flow =>
                     flow is { IsRouted: true, IsUnanswered: true } && containers.Contains(flow.Answering.Address)
                 ).Count > 0;
         }
@@ -98,11 +99,11 @@ internal static class ConntrackTable
         }
     }
 
-    private static List<NetworkFlow> List(Socket socket, Predicate<NetworkFlow> isWanted)
+    private static List<NetworkFlow> List(Socket socket, AddressFamily family, Predicate<NetworkFlow> isWanted)
     {
         var flows = new List<NetworkFlow>();
         var buffer = new byte[PartBytes];
-        socket.Send(ConntrackMessageCodec.DumpAll());
+        socket.Send(ConntrackMessageCodec.List(family));
         while (true)
         {
             ReadOnlySpan<byte> part = buffer.AsSpan(0, socket.Receive(buffer));

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Net.Sockets;
 using Gantry.Model.Ids;
 using Gantry.Worker.Networking.Mesh;
 
@@ -77,12 +78,12 @@ internal sealed class Ipv6NetworkReconciler(string table)
         return isRepair;
     }
 
-    // See NetworkFlow.IsStale. This walks over all connections of the host, so only when a replica has left.
+    // See NetworkFlow.IsStale. This walks over all IPv6 connections of the host, so only when a replica has left.
     private void ForgetStaleFlows(DesiredIpv6Networks desired)
     {
         var backends = desired.All.SelectMany(n => n.Virtual).SelectMany(v => v.Backends).ToHashSet();
         if (_backends?.IsSubsetOf(backends) != true)
-            ConntrackTable.Forget(flow =>
+            ConntrackTable.Forget(AddressFamily.InterNetworkV6, flow =>
                 flow.Protocol == PortProtocol.Udp
                 && (flow.Mark & ServiceVirtualAddresses.Mark) != 0
                 && desired.IsStale(flow.Destination.Address, flow.Answering.Address)

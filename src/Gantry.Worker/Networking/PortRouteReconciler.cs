@@ -1,7 +1,7 @@
 using System.Net;
+using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Gantry.Model.Networks;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Worker.Networking;
@@ -268,14 +268,12 @@ internal sealed partial class PortRouteReconciler
         var hasUdp = desired.Routes.Any(route => route.Protocol == PortProtocol.Udp);
         var backends = desired.Virtual.All.SelectMany(v => v.Backends).ToHashSet();
 
-        // This walks over all connections of the host, so skip it where none can be stale: without a published UDP
+        // This walks over all IPv4 connections of the host, so skip it where none can be stale: without a published UDP
         // port, only a replica that left a service has some.
         if (hasUdp || _mayHaveUdpFlows || !_virtualBackends.IsSubsetOf(backends))
         {
-            var forgotten = ConntrackTable.Forget(flow =>
-                flow.Protocol == PortProtocol.Udp
-                && !flow.Destination.Address.IsIpv6()
-                && flow.IsStale(desired, LocalBridges.IsLocal)
+            var forgotten = ConntrackTable.Forget(AddressFamily.InterNetwork, flow =>
+                flow.Protocol == PortProtocol.Udp && flow.IsStale(desired, LocalBridges.IsLocal)
             );
             if (forgotten > 0)
                 LogForgotten(forgotten);

@@ -226,7 +226,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
         await ApplyAsync([_backends[1]]);
 
         // Between the list and the deletion the client connects anew, from the same port to the other replica.
-        ConntrackTable.Forget(flow =>
+        ConntrackTable.Forget(AddressFamily.InterNetwork, flow =>
         {
             if (
                 after is not null
