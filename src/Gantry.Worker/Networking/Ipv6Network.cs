@@ -43,7 +43,7 @@ internal sealed record Ipv6Network(IPNetwork Subnet, IPNetwork Ipv4Subnet, IRead
             yield break;
         if (Exits.Count > 0)
             yield return $"ip6 saddr {{ {string.Join(", ", Exits)} }} return";
-        yield return $"ip6 saddr {Subnet} ip6 daddr != {{ {Subnet}, ff02::/16 }} ct direction original drop";
+        yield return $"ip6 saddr {Subnet} ip6 daddr != {Subnet} ip6 daddr != ff02::/16 ct direction original drop";
     }
 
     public IEnumerable<string> BuildAdmissionRules()
@@ -62,8 +62,8 @@ internal sealed record Ipv6Network(IPNetwork Subnet, IPNetwork Ipv4Subnet, IRead
     // bridge would bypass the translation in its reply.
     public IEnumerable<string> BuildSourceNatRules()
     {
-        if (Remote.Count > 0)
-            yield return $"ip6 saddr {Subnet} ip6 daddr {{ {string.Join(", ", Remote.Select(r => r.Block))} }} snat to ip6 saddr";
+        foreach (var match in SubnetMatchBuilder.MatchAny("ip6 daddr", Remote.Select(r => r.Block)))
+            yield return $"ip6 saddr {Subnet} {match} snat to ip6 saddr";
         yield return $"ip6 saddr {Subnet} ip6 daddr {Subnet} ct status dnat masquerade";
     }
 }

@@ -11,7 +11,7 @@ namespace Gantry.Worker.Networking;
 /// <para>
 /// A packet that is inside the old rules at that moment finds their maps empty, though not their sets
 /// (findings/nftables-replace-empties-maps.sh). So every rule with a map is followed by one that does without.
-/// Sets with <c>flags interval</c> can also be empty at that moment, so a miss in one must not refuse a connection.
+/// Match lists of subnets with <see cref="SubnetMatchBuilder"/>, because interval sets can also be empty then.
 /// </para>
 /// </summary>
 internal static class NftablesScriptBuilder
@@ -42,15 +42,9 @@ internal static class NftablesScriptBuilder
         AppendLine(script, $"add table ip {table}");
         AppendLine(script, $"delete table ip {table}");
         AppendLine(script, $"table ip {table} {{");
-        WriteSet(
-            script,
-            "container_subnets",
-            "ipv4_addr; flags interval; auto-merge",
-            SortSubnets(desired.ContainerSubnets)
-        );
         WriteSet(script, "bridges", "ifname", bridges.Order(StringComparer.Ordinal).Select(name => $"\"{name}\""));
         WriteGuard(script);
-        WritePorts(script, routes);
+        WritePorts(script, routes, desired.ContainerSubnets);
         WriteClosed(script, desired.Closed);
         if (desired.Virtual.All.Count > 0)
             desired.Virtual.Write(script, SetVirtualMark);
@@ -156,38 +150,40 @@ internal static class NftablesScriptBuilder
     {
         if (networks.Count == 0)
             return;
-        WriteSet(
-            script,
-            "closed_exits",
-            "ipv4_addr . ipv4_addr; flags interval",
-            networks.SelectMany(n => n.Exits).Select(e => $"{e.From} . {e.To}").Distinct().Order(StringComparer.Ordinal)
-        );
+        AppendLine(script, "  chain closed {");
+        var exits = networks.SelectMany(n => n.Exits).Select(e => (new IPNetwork(e.From, 32), IPNetwork.Parse(e.To)));
+        foreach (var match in SubnetMatchBuilder.MatchAnyPair(exits))
+            AppendLine(script, $"    {match} accept");
+        foreach (var network in networks)
+        {
+            // A container's address is known only once it runs. A first packet that is dropped is sent again; a
+            // rejected one fails.
+            var verdict = network.MayHaveExits ? "drop" : "reject with icmp type admin-prohibited";
+            var isOutside = SubnetMatchBuilder.MatchNone("ip daddr", network.Parts.Select(IPNetwork.Parse));
+            AppendLine(script, $"    ip saddr {network.Own} {isOutside} ct direction original {verdict}");
+        }
+
+        AppendLine(script, "  }");
         foreach (var hook in (string[])["forward", "input"])
         {
             AppendLine(script, $"  chain closed_{hook} {{");
             AppendLine(script, $"    type filter hook {hook} priority -15; policy accept;");
-            AppendLine(script, "    ip saddr . ip daddr @closed_exits accept");
-            foreach (var network in networks)
-            {
-                // A container's address is known only once it runs. A first packet that is dropped is sent again; a
-                // rejected one fails.
-                var verdict = network.MayHaveExits ? "drop" : "reject with icmp type admin-prohibited";
-                AppendLine(
-                    script,
-                    $"    ip saddr {network.Own} ip daddr != {{ {string.Join(", ", network.Parts)} }} ct direction original {verdict}"
-                );
-            }
-
+            AppendLine(script, "    jump closed");
             AppendLine(script, "  }");
         }
     }
 
-    private static void WritePorts(StringBuilder script, List<(PortRoute First, int Last)> routes)
+    private static void WritePorts(
+        StringBuilder script,
+        List<(PortRoute First, int Last)> routes,
+        IReadOnlyList<IPNetwork> containerSubnets
+    )
     {
         AppendLine(script, "  chain ports {");
 
         // Containers send DNS queries to port 53 of the gateway. A stack that publishes port 53 must not block them.
-        AppendLine(script, $"    ip daddr @container_subnets meta l4proto {{ tcp, udp }} th dport {DnsPort} return");
+        foreach (var match in SubnetMatchBuilder.MatchAny("ip daddr", containerSubnets))
+            AppendLine(script, $"    {match} meta l4proto {{ tcp, udp }} th dport {DnsPort} return");
         foreach (var (route, last) in routes)
         {
             foreach (var action in BuildActions(route, isRange: last > route.Port))
@@ -239,7 +235,8 @@ internal static class NftablesScriptBuilder
             $"ct mark and {FormatHex(Mark | ServiceVirtualAddresses.Mark)} == {FormatHex(Mark)} ct status dnat"
         );
         AppendLine(script, $"    {isOurs} ip saddr 127.0.0.0/8 masquerade");
-        AppendLine(script, $"    {isOurs} ip saddr @container_subnets masquerade");
+        foreach (var match in SubnetMatchBuilder.MatchAny("ip saddr", desired.ContainerSubnets))
+            AppendLine(script, $"    {isOurs} {match} masquerade");
         AppendLine(script, "  }");
     }
 
@@ -260,15 +257,13 @@ internal static class NftablesScriptBuilder
         )
             AppendLine(script, $"    ip daddr {subnet} ip saddr != {subnet} drop");
         AppendLine(script, "  }");
-        WriteSet(
-            script,
-            "masqueraded",
-            "ipv4_addr; flags interval; auto-merge",
-            SortSubnets([.. desired.Bridges.Where(b => b.IsMasqueraded).Select(b => b.Subnet)])
-        );
+
+        var masqueraded = desired.Bridges.Where(b => b.IsMasqueraded).Select(b => b.Subnet);
+        var isOutside = SubnetMatchBuilder.MatchNone("ip daddr", desired.ContainerSubnets);
         AppendLine(script, "  chain outbound {");
         AppendLine(script, "    type nat hook postrouting priority 110; policy accept;");
-        AppendLine(script, "    ip saddr @masqueraded ip daddr != @container_subnets ip daddr < 224.0.0.0 masquerade");
+        foreach (var match in SubnetMatchBuilder.MatchAny("ip saddr", masqueraded))
+            AppendLine(script, $"    {match} {isOutside} ip daddr < 224.0.0.0 masquerade");
         AppendLine(script, "  }");
     }
 

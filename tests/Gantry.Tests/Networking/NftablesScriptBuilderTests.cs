@@ -17,11 +17,15 @@ public sealed class NftablesScriptBuilderTests
     /// The engine gives a container its default route by the networks' names, and "back" comes before "front".
     /// </summary>
     [Theory]
-    [InlineData(false, "10.1.0.2 . 0.0.0.0/0")]
-    [InlineData(true, "10.1.0.2 . 10.2.0.0/25, 10.1.0.2 . 10.2.64.0/25, 10.2.0.2 . 10.1.0.0/25")]
+    [InlineData(false, "ip saddr == 10.1.0.2/32 ip daddr == 0.0.0.0/0 accept")]
+    [InlineData(
+        true,
+        "ip saddr == 10.1.0.2/32 ip daddr & 255.255.255.128 == { 10.2.0.0, 10.2.64.0 } accept",
+        "ip saddr == 10.2.0.2/32 ip daddr == 10.1.0.0/25 accept"
+    )]
     public void A_container_on_an_internal_network_reaches_what_its_other_networks_reach(
         bool isOtherInternal,
-        string exits
+        params string[] exits
     )
     {
         ServiceNetworkEndpoints app = new("shop", "app", [], []),
@@ -47,14 +51,15 @@ public sealed class NftablesScriptBuilderTests
             []
         );
 
-        Assert.Contains($"elements = {{ {exits} }}", script, StringComparison.Ordinal);
+        var rules = script.Split('\n', StringSplitOptions.TrimEntries);
+        Assert.Equal(exits, rules.Where(rule => rule.EndsWith(" accept", StringComparison.Ordinal)));
         Assert.Contains(
-            "ip saddr 10.1.0.0/25 ip daddr != { 10.1.0.0/25 } ct direction original drop",
+            "ip saddr 10.1.0.0/25 ip daddr != 10.1.0.0/25 ct direction original drop",
             script,
             StringComparison.Ordinal
         );
         Assert.Contains(
-            "ip saddr 10.3.0.0/25 ip daddr != { 10.3.0.0/25 } ct direction original reject",
+            "ip saddr 10.3.0.0/25 ip daddr != 10.3.0.0/25 ct direction original reject",
             script,
             StringComparison.Ordinal
         );
@@ -89,10 +94,6 @@ public sealed class NftablesScriptBuilderTests
             add table ip gantry_x
             delete table ip gantry_x
             table ip gantry_x {
-              set container_subnets {
-                type ipv4_addr; flags interval; auto-merge
-                elements = { 10.1.0.0/25, 10.2.0.0/25 }
-              }
               set bridges {
                 type ifname
                 elements = { "br-a", "br-b" }
@@ -103,7 +104,7 @@ public sealed class NftablesScriptBuilderTests
                 iifname @bridges ip saddr 127.0.0.0/8 drop
               }
               chain ports {
-                ip daddr @container_subnets meta l4proto { tcp, udp } th dport 53 return
+                ip daddr & 255.255.255.128 == { 10.1.0.0, 10.2.0.0 } meta l4proto { tcp, udp } th dport 53 return
                 ip daddr 127.0.0.1 tcp dport 8080 return
                 tcp dport 8080 ct mark set ct mark or 0x10000000 dnat ip to numgen inc mod 2 map { 0 : 10.1.0.2 . 80, 1 : 10.1.0.3 . 80 }
                 tcp dport 8080 ct mark set ct mark or 0x10000000 dnat ip to 10.1.0.2:80
@@ -121,7 +122,7 @@ public sealed class NftablesScriptBuilderTests
               chain postrouting {
                 type nat hook postrouting priority 90; policy accept;
                 ct mark and 0x10000000 == 0x10000000 ct status dnat ip saddr 127.0.0.0/8 masquerade
-                ct mark and 0x10000000 == 0x10000000 ct status dnat ip saddr @container_subnets masquerade
+                ct mark and 0x10000000 == 0x10000000 ct status dnat ip saddr & 255.255.255.128 == { 10.1.0.0, 10.2.0.0 } masquerade
               }
               chain refuse {
                 type filter hook input priority -10; policy accept;

@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Net;
 using System.Text;
 using Gantry.Model.Networks;
@@ -61,8 +60,9 @@ internal sealed record MeshFirewallRules(
     /// <param name="mark">Sets the connection mark with which connections pass the engine's own rules.</param>
     public void Write(StringBuilder script, string mark)
     {
-        var own = string.Join(", ", Plan.OwnBlocks.Prepend($"{Plan.Own}"));
-        var others = string.Join(", ", Plan.Others.SelectMany(MeshConfig.GetRanges));
+        List<IPNetwork> own = [Plan.Own, .. Plan.OwnBlocks.Select(IPNetwork.Parse)];
+        var fromOwn = SubnetMatchBuilder.MatchAny("ip saddr", own).ToList();
+        var toOwn = SubnetMatchBuilder.MatchAny("ip daddr", own);
         var nodes = string.Join(
             ", ",
             Plan.Others.Select(n => NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(n.Range)))
@@ -70,33 +70,13 @@ internal sealed record MeshFirewallRules(
         AppendLine(
             script,
             $$"""
-              set own_containers {
-                type ipv4_addr; flags interval
-                elements = { {{own}} }
-              }
-              set other_nodes {
-                type ipv4_addr; flags interval
-                elements = { {{others}} }
-              }
               set node_addresses {
                 type ipv4_addr
                 elements = { {{nodes}} }
               }
-              set allowed {
-                type ipv4_addr . ipv4_addr; flags interval
-            {{FormatElements(Allowed.Select(a => $"{a.From} . {a.To}"))}}
-              }
-              map sources {
-                type ipv4_addr . ipv4_addr : ipv4_addr; flags interval
-            {{FormatElements(Sources.Select(s => $"{s.From} . {s.To} : {s.As}"))}}
-              }
-              set has_source {
-                type ipv4_addr . ipv4_addr; flags interval
-            {{FormatElements(Sources.Select(s => $"{s.From} . {s.To}"))}}
-              }
               chain spoof {
                 type filter hook prerouting priority -150; policy accept;
-                iifname @bridges ip saddr @own_containers ct direction original fib saddr . iif oif missing drop
+                {{FormatRules(fromOwn, "iifname @bridges ct direction original fib saddr . iif oif missing drop")}}
               }
               chain forward {
                 type filter hook forward priority -10; policy accept;
@@ -104,12 +84,19 @@ internal sealed record MeshFirewallRules(
                 ct state related accept
                 ct direction reply accept
                 ct status dnat accept
-                ip daddr @own_containers goto inbound
-                ip saddr @own_containers ip daddr @other_nodes {{mark}} accept
-                ip daddr @other_nodes drop
+                {{FormatRules(toOwn, "goto inbound")}}
+                {{FormatRules(MatchOtherNodes(), "goto mesh_outbound")}}
+              }
+              chain mesh_outbound {
+                {{FormatRules(fromOwn, $"{mark} accept")}}
+                drop
+              }
+              chain mesh_sources {
+                {{JoinLines(BuildSourceRules())}}
+                {{FormatRules(fromOwn, "snat to ip saddr")}}
               }
               chain inbound {
-                ip saddr . ip daddr @allowed {{mark}} accept
+                {{FormatRules(SubnetMatchBuilder.MatchAnyPair(Allowed), $"{mark} accept")}}
                 ip saddr @node_addresses {{mark}} accept
                 drop
               }
@@ -123,26 +110,30 @@ internal sealed record MeshFirewallRules(
     /// <param name="isPublished">Matches connections to published ports.</param>
     public void WriteSources(StringBuilder script, string isPublished)
     {
-        // The answer must come back here, where the connection was translated.
-        AppendLine(script, $"    {isPublished} ip daddr @other_nodes snat to {Plan.Address}");
-        AppendLine(
-            script,
-            $"    ip saddr @own_containers ip daddr @other_nodes snat to ip saddr . ip daddr map @sources"
-        );
+        foreach (var match in MatchOtherNodes())
+        {
+            // The answer must come back here, where the connection was translated.
+            AppendLine(script, $"    {isPublished} {match} snat to {Plan.Address}");
+            AppendLine(script, $"    {match} jump mesh_sources");
 
-        // Reached only while the table is replaced. The packet is sent again; with a wrong source, the connection would
-        // hang.
-        AppendLine(script, "    ip saddr @own_containers ip daddr @other_nodes ip saddr . ip daddr @has_source drop");
-        AppendLine(script, $"    ip saddr @own_containers ip daddr @other_nodes snat to ip saddr");
-
-        // Matches the node's own processes: any other traffic to other nodes was dropped earlier.
-        AppendLine(script, $"    ip daddr @other_nodes snat to {Plan.Address}");
+            // Matches the node's own processes: any other traffic to other nodes was dropped earlier.
+            AppendLine(script, $"    {match} snat to {Plan.Address}");
+        }
     }
 
-    private static string FormatElements(IEnumerable<string> all) =>
-        string.Join(", ", all.Distinct().Order(StringComparer.Ordinal)) is { Length: > 0 } list
-            ? string.Create(CultureInfo.InvariantCulture, $"    elements = {{ {list} }}")
-            : "";
+    private IEnumerable<string> MatchOtherNodes() =>
+        SubnetMatchBuilder.MatchAny("ip daddr", Plan.Others.SelectMany(MeshConfig.GetRanges).Select(IPNetwork.Parse));
+
+    private IEnumerable<string> BuildSourceRules() =>
+        Sources
+            .GroupBy(source => source.As, source => (new IPNetwork(source.From, 32), source.To))
+            .SelectMany(SubnetMatchBuilder.MatchAnyPair, (pairs, match) => $"{match} snat to {pairs.Key}")
+            .Order(StringComparer.Ordinal);
+
+    private static string FormatRules(IEnumerable<string> matches, string action) =>
+        JoinLines(matches.Select(match => $"{match} {action}"));
+
+    private static string JoinLines(IEnumerable<string> rules) => string.Join("\n    ", rules);
 
     private static void AppendLine(StringBuilder script, string line) => script.Append(line).Append('\n');
 }
