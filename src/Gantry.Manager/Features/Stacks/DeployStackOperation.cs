@@ -62,7 +62,7 @@ internal sealed class DeployStackOperation(
             { } forbidden
         )
             return CreateRejectionReport(forbidden, dryRun);
-        request = WithoutRenamedImages(retained?.Revision, read.Stack, request);
+        request = UploadedImageSelector.WithoutRenamedImages(retained?.Revision, read.Stack, request);
         var problems = new List<string>();
         var values = new ComposeBundleSecretReader(cipher).Read(
             read.Stack,
@@ -394,32 +394,6 @@ internal sealed class DeployStackOperation(
         && executor.State.FindStackRevision(name, stack.Revision) is { } revision
             ? new BaseRevision(revision, DecryptBundle(revision))
             : null;
-
-    // Keep an uploaded image only if the service's image name is unchanged and has not been resolved in a registry.
-    private static DeployRequest WithoutRenamedImages(StackRevision? deployed, StackSpec stack, DeployRequest request)
-    {
-        if (deployed is null)
-            return request;
-        var same = stack
-            .Services.Where(s =>
-                deployed.Services.Any(d =>
-                    d.Name == s.Name && d.Container.Image == s.Container.Image && d.Container.ImageDigest is null
-                )
-            )
-            .Select(s => s.Name)
-            .ToHashSet();
-        return request with
-        {
-            Bundle = request.Bundle with
-            {
-                BuiltImages = FilterUnchanged(request.Bundle.BuiltImages),
-                LocalImages = FilterUnchanged(request.Bundle.LocalImages),
-            },
-        };
-
-        Dictionary<string, string> FilterUnchanged(IReadOnlyDictionary<string, string> images) =>
-            images.Where(i => same.Contains(i.Key)).ToDictionary();
-    }
 
     private static Bundle MergeBundles(Bundle specified, Bundle deployed) =>
         deployed with

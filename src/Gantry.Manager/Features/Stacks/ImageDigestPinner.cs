@@ -1,4 +1,3 @@
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
@@ -55,12 +54,9 @@ internal static class ImageDigestPinner
             var service = state.FindService(stack.Name, spec.Name);
             var previousSpec = deployedSpecs.GetValueOrDefault(spec.Name) ?? service?.FileSpec;
 
-            // If the service starts to use an image that a client uploaded for another service, reuse that upload. The
-            // nodes may not have the image under its name.
             if (previousSpec?.Container.Image != spec.Container.Image)
-                previousSpec = deployedSpecs.Values.FirstOrDefault(s =>
-                    s.Container.Image == spec.Container.Image && s.Container.BuiltImage is not null && s.Build is null
-                ) ?? previousSpec;
+                previousSpec = UploadedImageSelector.FindServiceWithUpload(deployedSpecs.Values, spec.Container.Image)
+                    ?? previousSpec;
             return Pin(state, service, previousSpec, spec, request);
         }
     }
@@ -93,8 +89,7 @@ internal static class ImageDigestPinner
             };
     }
 
-    // A resolved digest is kept until the image name changes, so deploying the same file again changes nothing. An
-    // uploaded image is kept until the client sends a new one or CanKeepBuiltImage returns false.
+    // A resolved digest is kept until the image name changes, so deploying the same file again changes nothing.
     private static ServiceSpec ReuseDigest(
         Snapshot state,
         Service? service,
@@ -103,74 +98,17 @@ internal static class ImageDigestPinner
         PreparedStackDeployment request
     )
     {
-        var previousContainer = previousSpec?.Container.Image == spec.Container.Image ? previousSpec.Container : null;
-        var builtImage = request.BuiltImages.GetValueOrDefault(spec.Name)
-            ?? FindNewLocalImage(state, service, previousContainer, spec, request)
-            ?? (CanKeepBuiltImage(state, previousSpec, spec, request) ? previousContainer?.BuiltImage : null);
+        var previousOfImage = previousSpec?.Container.Image == spec.Container.Image ? previousSpec : null;
+        var builtImage = UploadedImageSelector.Select(state, service, previousOfImage, spec, request);
         return spec with
         {
             ImageByName = request.ResolveImage == ImageTagResolutionMode.Never && builtImage is null,
             Container = spec.Container with
             {
-                ImageDigest = builtImage is null ? previousContainer?.ImageDigest : null,
+                ImageDigest = builtImage is null ? previousOfImage?.Container.ImageDigest : null,
                 BuiltImage = builtImage,
             },
         };
-    }
-
-    // An uploaded image is dropped when `build` is removed from the service, or when the deploy resolves all images
-    // again and finds the name in a registry. For operators, an image of that name on a node counts too. It does not
-    // for deployers: their uploads are stored without a name, so that image may be unrelated.
-    private static bool CanKeepBuiltImage(
-        Snapshot state,
-        ServiceSpec? previousSpec,
-        ServiceSpec spec,
-        PreparedStackDeployment request
-    ) =>
-        (spec.Build is not null || previousSpec?.Build is null)
-        && (
-            request.ResolveImage != ImageTagResolutionMode.Always
-            || !(
-                IsInRegistry(spec, request)
-                || (
-                    request.Access >= AccessLevel.Operate
-                    && state.Images.Any(i => i.Find(spec.Container.Image) is not null)
-                )
-            )
-        );
-
-    private static bool IsInRegistry(ServiceSpec spec, PreparedStackDeployment request) =>
-        request.Images.Digests.ContainsKey(spec.Container.Image);
-
-    /// <returns>
-    /// The ID of the client's local image if the service must be pinned to it. Null if the client has no such image, a
-    /// registry has the name, or the name already selects that image on the nodes.
-    /// </returns>
-    private static string? FindNewLocalImage(
-        Snapshot state,
-        Service? service,
-        ContainerSpec? previousContainer,
-        ServiceSpec spec,
-        PreparedStackDeployment request
-    )
-    {
-        if (request.LocalImages.GetValueOrDefault(spec.Name) is not { } localId || IsInRegistry(spec, request))
-            return null;
-        var runningImage =
-            service is null || previousContainer is null
-                ? null
-                : state.FindRevision(service.Id, service.Revision)?.ImageIdentity;
-        if (runningImage is not null)
-            return runningImage == localId ? previousContainer?.BuiltImage : localId;
-
-        // A deployer's upload is stored without its name, so it must be pinned by ID. An image that no node has yet
-        // occurs only in a plan, and is not pinned.
-        var idsOnNodes = state.Images.Select(i => i.Find(spec.Container.Image)?.Id).OfType<string>().ToList();
-        var isNameSufficient =
-            idsOnNodes.Count > 0
-                ? idsOnNodes.TrueForAll(id => id == localId)
-                : state.Images.All(i => i.Find(localId) is null);
-        return isNameSufficient ? null : localId;
     }
 
     /// <returns>
