@@ -96,7 +96,7 @@ internal sealed record Caller(string Name, AccessLevel Access)
     public string? CheckImageName(string image) =>
         GetDeniedPrivileges([
             Privilege.Create(
-                "image.name",
+                PrivilegeField.ImageName,
                 ImageReferenceParser.GetRepository(ImageReferenceParser.ToFamiliarName(image))
             ),
         ])

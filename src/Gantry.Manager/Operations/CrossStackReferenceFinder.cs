@@ -16,25 +16,29 @@ internal static class CrossStackReferenceFinder
         [
             .. stack
                 .Networks.Where(n => n.External)
-                .Select(n => Privilege.Create($"networks.{n.Name}: external", "external.networks", n.Name)),
+                .Select(n => Privilege.Create($"networks.{n.Name}: external", PrivilegeField.ExternalNetworks, n.Name)),
             .. stack
                 .Networks.Where(n =>
                     !n.External && state.FindNetwork(n.Name) is { } existing && existing.Stack != stack.Name
                 )
-                .Select(n => Privilege.Create($"networks.{n.Name}: exists already", "external.networks", n.Name)),
+                .Select(n =>
+                    Privilege.Create($"networks.{n.Name}: exists already", PrivilegeField.ExternalNetworks, n.Name)
+                ),
             .. stack
                 .Volumes.Where(v => v.External)
-                .Select(v => Privilege.Create($"volumes.{v.Name}: external", "external.volumes", v.Name)),
+                .Select(v => Privilege.Create($"volumes.{v.Name}: external", PrivilegeField.ExternalVolumes, v.Name)),
             .. stack
                 .Volumes.Where(v => !v.External && IsOfOthers(state, stack.Name, v.Name))
-                .Select(v => Privilege.Create($"volumes.{v.Name}: exists already", "external.volumes", v.Name)),
+                .Select(v =>
+                    Privilege.Create($"volumes.{v.Name}: exists already", PrivilegeField.ExternalVolumes, v.Name)
+                ),
             .. from service in stack.Services
             from kind in (SecretKind[])[SecretKind.Secret, SecretKind.Config]
             from grant in service.Container.GetGrants(kind)
             where state.FindSecret(kind, grant.Source) is { } existing && existing.Stack != stack.Name
             select Privilege.Create(
                 $"services.{service.Name}.{SecretKindNames.Format(kind)}s: {grant.Source}",
-                $"external.{SecretKindNames.Format(kind)}s",
+                kind == SecretKind.Secret ? PrivilegeField.ExternalSecrets : PrivilegeField.ExternalConfigs,
                 grant.Source
             ),
             .. from service in stack.Services
@@ -42,7 +46,7 @@ internal static class CrossStackReferenceFinder
             where state.FindSecret(SecretKind.Secret, secret) is { } existing && existing.Stack != stack.Name
             select Privilege.Create(
                 $"services.{service.Name}.x-gantry.ingress.basic_auth: {secret}",
-                "external.secrets",
+                PrivilegeField.ExternalSecrets,
                 secret
             ),
         ];

@@ -16,7 +16,7 @@ namespace Gantry.Manager.Operations;
 /// </summary>
 internal static class StackHostPrivilegeDetector
 {
-    private const string RootRule = "user=root";
+    private static readonly string RootRule = $"{PrivilegeField.User}=root";
 
     /// <returns>One entry for each field that requests access to the host.</returns>
     public static IEnumerable<Privilege> Detect(Snapshot state, StackSpec stack) =>
@@ -80,11 +80,19 @@ internal static class StackHostPrivilegeDetector
     public static IEnumerable<Privilege> InspectCreation(Snapshot state, string service, ContainerSpec container) =>
         [
             .. container.Annotations.Keys.Select(key =>
-                Privilege.Create($"services.{service}.annotations: {key}", "annotations", key)
+                Privilege.Create($"services.{service}.annotations: {key}", PrivilegeField.Annotations, key)
             ),
             .. container.GetImages().SelectMany(image => InspectImage(state, $"services.{service}.image", image)),
             .. container.Logging is { Driver: not ("json-file" or "local" or "none" or "journald") } logging
-                ? [CreateDriverPrivilege("logging", $"services.{service}.logging", logging.Driver, logging.Options)]
+                ?
+                [
+                    CreateDriverPrivilege(
+                        PrivilegeField.LoggingDriver,
+                        $"services.{service}.logging",
+                        logging.Driver,
+                        logging.Options
+                    ),
+                ]
                 : (Privilege[])[],
         ];
 
@@ -98,7 +106,7 @@ internal static class StackHostPrivilegeDetector
     {
         var host = ImageReferenceParser.GetRegistryHost(image);
         if (ImageReferenceParser.IsOnLoopbackHost(image))
-            return [Privilege.Create($"{field}: registry {host} on the node", "image.registry", host)];
+            return [Privilege.Create($"{field}: registry {host} on the node", PrivilegeField.ImageRegistry, host)];
         return
             host is ImageReferenceParser.DefaultHost or $"index.{ImageReferenceParser.DefaultHost}"
             || state.Services.Any(s => !s.IsRemoved && ImageReferenceParser.GetRegistryHost(s.Container.Image) == host)
@@ -107,7 +115,7 @@ internal static class StackHostPrivilegeDetector
             [
                 Privilege.Create(
                     $"{field}: requests from the nodes to {host}, a registry that no service uses yet",
-                    "image.registry",
+                    PrivilegeField.ImageRegistry,
                     host
                 ),
             ];
@@ -262,7 +270,9 @@ internal static class StackHostPrivilegeDetector
         return new[] { network.Subnet, network.Ipv6Subnet }
             .Except([known?.Subnet, known?.Ipv6Subnet])
             .OfType<string>()
-            .Select(subnet => Privilege.Create($"networks.{network.Name}: subnet {subnet}", "networks.subnet", subnet));
+            .Select(subnet =>
+                Privilege.Create($"networks.{network.Name}: subnet {subnet}", PrivilegeField.NetworksSubnet, subnet)
+            );
     }
 
     // An existing volume is mounted with its current options, regardless of the file. This includes volumes of other
@@ -277,7 +287,14 @@ internal static class StackHostPrivilegeDetector
     private static IEnumerable<Privilege> InspectExternalNetwork(Snapshot state, string network) =>
         state.FindNetwork(network) is { Stack: not null } owned
             ? InspectNetworks([owned.Spec])
-            : [Privilege.Create($"networks.{network}: not created by Gantry", "external.networks", network)];
+            :
+            [
+                Privilege.Create(
+                    $"networks.{network}: not created by Gantry",
+                    PrivilegeField.ExternalNetworks,
+                    network
+                ),
+            ];
 
     private static IEnumerable<Privilege> InspectVolume(Snapshot state, string volume, bool isExternal)
     {
@@ -289,7 +306,7 @@ internal static class StackHostPrivilegeDetector
             ?
             [
                 .. InspectVolumes(known),
-                Privilege.Create($"volumes.{volume}: not created by Gantry", "external.volumes", volume),
+                Privilege.Create($"volumes.{volume}: not created by Gantry", PrivilegeField.ExternalVolumes, volume),
             ]
             : InspectVolumes(known);
     }
@@ -297,12 +314,14 @@ internal static class StackHostPrivilegeDetector
     private static IEnumerable<Privilege> InspectNetworks(IEnumerable<NetworkSpec> networks) =>
         networks
             .Where(HostPrivilegeDetector.HasHostAccess)
-            .Select(n => CreateDriverPrivilege("networks", $"networks.{n.Name}", n.Driver, n.Options));
+            .Select(n =>
+                CreateDriverPrivilege(PrivilegeField.NetworksDriver, $"networks.{n.Name}", n.Driver, n.Options)
+            );
 
     private static IEnumerable<Privilege> InspectVolumes(IEnumerable<VolumeSpec> volumes) =>
         volumes
             .Where(HostPrivilegeDetector.HasHostAccess)
-            .Select(v => CreateDriverPrivilege("volumes", $"volumes.{v.Name}", v.Driver, v.Options))
+            .Select(v => CreateDriverPrivilege(PrivilegeField.VolumesDriver, $"volumes.{v.Name}", v.Driver, v.Options))
             .Distinct();
 
     private static IEnumerable<Privilege> InspectContainer(Snapshot state, string service, ContainerSpec container) =>
@@ -331,7 +350,7 @@ internal static class StackHostPrivilegeDetector
         ];
 
     private static Privilege CreateDriverPrivilege(
-        string section,
+        PrivilegeField ruleField,
         string field,
         string driver,
         IReadOnlyDictionary<string, string> options
@@ -340,7 +359,7 @@ internal static class StackHostPrivilegeDetector
         List<string> pairs = [.. options.OrderBy(o => o.Key, StringComparer.Ordinal).Select(o => $"{o.Key}={o.Value}")];
         return Privilege.Create(
             $"{field}: driver {driver}{(pairs.Count > 0 ? $" with {string.Join(", ", pairs)}" : "")}",
-            $"{section}.driver",
+            ruleField,
             string.Join(';', [driver, .. pairs])
         );
     }

@@ -71,7 +71,7 @@ public static class HostPrivilegeDetector
                 .Select(m =>
                     Privilege.Create(
                         $"volumes: {m.Source} of the node",
-                        "volumes",
+                        PrivilegeField.Volumes,
                         $"{m.Source}:{(m is { ReadOnly: true, Recursive: not "writable" } ? "ro" : "rw")}"
                     )
                 ),
@@ -79,17 +79,23 @@ public static class HostPrivilegeDetector
             .. InspectNamespaces(container.Namespaces),
             .. container
                 .CapAdd.Where(c => !DefaultCapabilities.Contains(TrimCapabilityPrefix(c)))
-                .Select(c => Privilege.Create($"cap_add: {c}", "cap_add", TrimCapabilityPrefix(c).ToUpperInvariant())),
+                .Select(c =>
+                    Privilege.Create($"cap_add: {c}", PrivilegeField.CapAdd, TrimCapabilityPrefix(c).ToUpperInvariant())
+                ),
             .. container
                 .SecurityOpt.Where(o => !o.StartsWith("no-new-privileges", StringComparison.Ordinal))
-                .Select(o => Privilege.Create("security_opt", o)),
+                .Select(o => Privilege.Create(PrivilegeField.SecurityOpt, o)),
             .. container
                 .Sysctls.Keys.Where(k => !k.StartsWith("net.", StringComparison.Ordinal))
-                .Select(k => Privilege.Create("sysctls", k)),
-            .. container.Devices?.Mapped.Select(d => Privilege.Create("devices", d.Source)) ?? [],
-            .. container.Devices?.CgroupRules.Select(r => Privilege.Create("device_cgroup_rules", r)) ?? [],
+                .Select(k => Privilege.Create(PrivilegeField.Sysctls, k)),
+            .. container.Devices?.Mapped.Select(d => Privilege.Create(PrivilegeField.Devices, d.Source)) ?? [],
+            .. container.Devices?.CgroupRules.Select(r => Privilege.Create(PrivilegeField.DeviceCgroupRules, r)) ?? [],
             .. container.Devices?.Requests.Select(r =>
-                Privilege.Create($"devices: of driver {r.Driver ?? "any"}", "devices.driver", r.Driver ?? "any")
+                Privilege.Create(
+                    $"devices: of driver {r.Driver ?? "any"}",
+                    PrivilegeField.DevicesDriver,
+                    r.Driver ?? "any"
+                )
             )
                 ?? [],
             // A plug-in returns any requested secret, using the node's credentials.
@@ -97,35 +103,37 @@ public static class HostPrivilegeDetector
                 .Secrets.Select(s => s.Driver?.Name)
                 .OfType<string>()
                 .Distinct()
-                .Select(driver => Privilege.Create($"secrets: of driver {driver}", "secrets.driver", driver)),
+                .Select(driver =>
+                    Privilege.Create($"secrets: of driver {driver}", PrivilegeField.SecretsDriver, driver)
+                ),
         ];
 
     private static IEnumerable<Privilege> InspectFields(ContainerSpec container)
     {
         if (container.Privileged)
-            yield return Privilege.Create("privileged", "true");
+            yield return Privilege.Create(PrivilegeField.Privileged, "true");
         if (container.Runtime is { } runtime)
-            yield return Privilege.Create("runtime", runtime);
+            yield return Privilege.Create(PrivilegeField.Runtime, runtime);
         if (container.CgroupParent is { } parent)
-            yield return Privilege.Create("cgroup_parent", parent);
+            yield return Privilege.Create(PrivilegeField.CgroupParent, parent);
         if (container.PreStart.Any(step => step.Process.Privileged))
-            yield return Privilege.Create("pre_start.privileged", "true");
+            yield return Privilege.Create(PrivilegeField.PreStartPrivileged, "true");
         if (container.PostStart.Any(h => h.Privileged))
-            yield return Privilege.Create("post_start.privileged", "true");
+            yield return Privilege.Create(PrivilegeField.PostStartPrivileged, "true");
         if (container.PreStop.Any(h => h.Privileged))
-            yield return Privilege.Create("pre_stop.privileged", "true");
+            yield return Privilege.Create(PrivilegeField.PreStopPrivileged, "true");
     }
 
     // The target of `service:` is in the same stack and is reported separately.
     private static IEnumerable<Privilege> InspectNamespaces(LinuxNamespaces? namespaces) =>
         new[]
         {
-            ("network_mode", namespaces?.Network),
-            ("pid", namespaces?.Pid),
-            ("ipc", namespaces?.Ipc),
-            ("uts", namespaces?.Uts),
-            ("userns_mode", namespaces?.User),
-            ("cgroup", namespaces?.Cgroup),
+            (PrivilegeField.NetworkMode, namespaces?.Network),
+            (PrivilegeField.Pid, namespaces?.Pid),
+            (PrivilegeField.Ipc, namespaces?.Ipc),
+            (PrivilegeField.Uts, namespaces?.Uts),
+            (PrivilegeField.UsernsMode, namespaces?.User),
+            (PrivilegeField.Cgroup, namespaces?.Cgroup),
         }
             .Where(n =>
                 n.Item2 is not (null or "none" or "private" or "shareable")

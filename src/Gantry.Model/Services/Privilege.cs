@@ -17,46 +17,10 @@ public sealed record Privilege(string Description, string Rule)
     private const int MaxValueLength = 200;
     private const int MaxShownLength = 120;
 
-    private static readonly string[] RuleFields =
-    [
-        "annotations",
-        "cap_add",
-        "cgroup",
-        "cgroup_parent",
-        "device_cgroup_rules",
-        "devices",
-        "devices.driver",
-        "external.configs",
-        "external.networks",
-        "external.secrets",
-        "external.volumes",
-        "image.name",
-        "image.registry",
-        "ipc",
-        "logging.driver",
-        "network_mode",
-        "networks.driver",
-        "networks.subnet",
-        "pid",
-        "post_start.privileged",
-        "pre_start.privileged",
-        "pre_stop.privileged",
-        "privileged",
-        "runtime",
-        "secrets.driver",
-        "security_opt",
-        "sysctls",
-        "user",
-        "userns_mode",
-        "uts",
-        "volumes",
-        "volumes.driver",
-    ];
-
-    public static Privilege Create(string field, string value) => Create($"{field}: {value}", field, value);
+    public static Privilege Create(PrivilegeField field, string value) => Create($"{field}: {value}", field, value);
 
     /// <param name="value">A long one, such as a whole security profile, is named by its hash.</param>
-    public static Privilege Create(string description, string field, string value) =>
+    public static Privilege Create(string description, PrivilegeField field, string value) =>
         new(
             description,
             $"{field}={(value.Length <= MaxValueLength ? value : $"sha256:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(value)))}")}"
@@ -79,8 +43,8 @@ public sealed record Privilege(string Description, string Rule)
         {
             not [_, { Length: > 0 and <= MaxValueLength }] =>
                 $"'{rule}' is not a rule: write FIELD=VALUE as a refused deploy shows it, for example cap_add=NET_ADMIN.",
-            [var field, _] when !RuleFields.Contains(field) =>
-                $"The rule '{rule}' has an unknown field. Use one of: {string.Join(", ", RuleFields)}.",
+            [var field, _] when !PrivilegeField.Names.Contains(field) =>
+                $"The rule '{rule}' has an unknown field. Use one of: {string.Join(", ", PrivilegeField.Names)}.",
             ["volumes", var path] when !IsHostPath(path) =>
                 $"The rule '{rule}' needs one absolute path without wildcards, and :ro or :rw, for example volumes=/srv/shop:ro.",
             ["cap_add", var name] when name.Any(char.IsLower) || name.StartsWith("CAP_", StringComparison.Ordinal) =>
