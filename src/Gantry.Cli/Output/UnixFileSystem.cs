@@ -10,7 +10,6 @@ internal static class UnixFileSystem
 {
     private const int AtWorkingDirectory = -100;
     private const uint TypeField = 1;
-    private const int TypeMask = 0xf000;
 
     /// <summary>Returns the type of a file, following symbolic links.</summary>
     /// <returns>Null if the file does not exist or cannot be reached.</returns>
@@ -29,7 +28,7 @@ internal static class UnixFileSystem
         var status = new ushort[72];
         var isIntel = RuntimeInformation.ProcessArchitecture == Architecture.X64;
         var result = isIntel ? GetIntelMacStatus(path, status) : GetArmMacStatus(path, status);
-        return result < 0 ? null : (FileEntryType)(status[2] & TypeMask);
+        return result < 0 ? null : (FileEntryType)(status[2] & FileStatus.TypeMask);
     }
 
     [DllImport("libc", EntryPoint = "statx")]

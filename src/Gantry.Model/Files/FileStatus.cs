@@ -6,7 +6,8 @@ namespace Gantry.Model.Files;
 [StructLayout(LayoutKind.Explicit, Size = 256)]
 public readonly struct FileStatus
 {
-    private const int TypeMask = 0xf000;
+    /// <summary>The bits of a mode that hold the file type (<c>S_IFMT</c>), on Linux and macOS.</summary>
+    public const int TypeMask = 0xf000;
 
     [field: FieldOffset(16)]
     public uint Links { get; }
