@@ -15,6 +15,14 @@ internal sealed class CompletionNameCache(CliEnvironment environment, ParseResul
     private static readonly TimeSpan CacheLifetime = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromMilliseconds(250);
 
+    // Resolved on first use, so that the names of contexts are completed even if the current context is invalid.
+    private ApiClientConfiguration Target =>
+        field ??= ApiClientConfigurationResolver.Resolve(
+            parseResult.GetValue<string?>("--host"),
+            parseResult.GetValue<string?>("--context"),
+            environment.Variable
+        );
+
     public async Task FetchAsync(CompletionNameProvider names, CancellationToken ct)
     {
         using var timeoutCts = new CancellationTokenSource(RequestTimeout, environment.Time);
@@ -41,17 +49,12 @@ internal sealed class CompletionNameCache(CliEnvironment environment, ParseResul
         if (source == CompletionSource.Contexts)
             return ListContexts();
 
-        var target = ApiClientConfigurationResolver.Resolve(
-            parseResult.GetValue<string?>("--host"),
-            parseResult.GetValue<string?>("--context"),
-            environment.Variable
-        );
-        var path = GetCachePath(target, source);
+        var path = GetCachePath(source);
         var age = environment.Time.GetUtcNow() - File.GetLastWriteTimeUtc(path);
         if (age < CacheLifetime && age > -CacheLifetime && File.Exists(path))
             return await File.ReadAllLinesAsync(path, ct);
 
-        var names = await FetchNamesAsync(new ApiClient(target, environment.Time), source, ct);
+        var names = await FetchNamesAsync(new ApiClient(Target, environment.Time), source, ct);
         PrivateFolder.Create(Path.GetDirectoryName(path)!);
         var draft = $"{path}.{Environment.ProcessId}";
         await File.WriteAllLinesAsync(draft, names, ct);
@@ -60,12 +63,12 @@ internal sealed class CompletionNameCache(CliEnvironment environment, ParseResul
         return names;
     }
 
-    private string GetCachePath(ApiClientConfiguration target, CompletionSource source)
+    private string GetCachePath(CompletionSource source)
     {
         var folder = environment.Variable("XDG_CACHE_HOME") is { Length: > 0 } configured
             ? configured
             : Path.Combine(environment.Variable("HOME") ?? Path.GetTempPath(), ".cache");
-        return Path.Combine(folder, "gantry", $"names-{StableHash.ComputeSha256Hex($"{target} {source.List}")[..16]}");
+        return Path.Combine(folder, "gantry", $"names-{StableHash.ComputeSha256Hex($"{Target} {source.List}")[..16]}");
     }
 
     // Only one field of each item is needed. Initializing JSON for the full records takes longer than a completion may.
