@@ -1,6 +1,6 @@
-using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.RegularExpressions;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Cli.Commands.Stacks;
 
@@ -81,7 +81,7 @@ public sealed class ConfigTests : IDisposable
             "\\b[0-9a-f]{64}\\b",
             "HASH"
         );
-        await ExpectAsync("config.txt", text);
+        GeneratedFile.AssertIsCurrent("tests/Gantry.Tests/Cli/Commands/Stacks/Golden/config.txt", text);
     }
 
     [Fact]
@@ -163,12 +163,4 @@ public sealed class ConfigTests : IDisposable
             "config",
             .. line.Split(' ', StringSplitOptions.RemoveEmptyEntries),
         ]);
-
-    private static async Task ExpectAsync(string file, string reported, [CallerFilePath] string here = "")
-    {
-        var path = Path.Combine(Path.GetDirectoryName(here)!, "Golden", file);
-        if (Environment.GetEnvironmentVariable("UPDATE") == "1")
-            await File.WriteAllTextAsync(path, reported, TestContext.Current.CancellationToken);
-        Assert.Equal(await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken), reported);
-    }
 }
