@@ -174,7 +174,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
         own.Port >= range.First
         && own.Port <= range.Last
         && string.Equals(port.Protocol, own.Protocol, StringComparison.OrdinalIgnoreCase)
-        && PortClaim.SharesAddress(port.HostIp, own.HostIp);
+        && PublishedPort.SharesAddress(port.HostIp, own.HostIp);
 
     private static IEnumerable<string> ValidateNetworks(Snapshot state, StackSpec stack)
     {

@@ -1,6 +1,4 @@
-using Gantry.Manager.Orchestration.Allocate;
 using Gantry.Model.Ingress;
-using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Stacks;
@@ -16,11 +14,7 @@ internal static class StackResourceClaimCollector
                 from service in stack.Services
                 from port in StackAdmissionChecks.GetPorts(service)
                 where port.Published != 0
-                select new ExclusiveResourceClaim(
-                    $"port {port.Published}/{port.Protocol.ToLowerInvariant()}",
-                    PortClaim.IsEveryAddress(port.HostIp) ? null : port.HostIp,
-                    port.Mode == PublishMode.Host
-                )
+                select ExclusiveResourceClaim.FromPort(port)
             )
                 .Concat(
                     stack.Networks.Where(n => !n.External).Select(n => new ExclusiveResourceClaim($"network {n.Name}"))

@@ -1,5 +1,6 @@
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
+using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Orchestration.Allocate;
 
@@ -34,7 +35,7 @@ internal static class PublishedPortAllocator
                 offset >= 0
                 && offset < count
                 && string.Equals(claim.Port.Protocol, port.Protocol, StringComparison.OrdinalIgnoreCase)
-                && PortClaim.SharesAddress(claim.Port.HostIp, port.HostIp)
+                && PublishedPort.SharesAddress(claim.Port.HostIp, port.HostIp)
             )
             {
                 used[offset] = true;
@@ -105,19 +106,9 @@ internal abstract record PortAllocation
 /// <param name="Owner">The service's full name, for example <c>shop_web</c>.</param>
 internal sealed record PortClaim(string Owner, PublishedPort Port)
 {
-    /// <summary>
-    /// "Every address" conflicts with any address. Two ports of mode host conflict only on the same node, which the
-    /// scheduler prevents.
-    /// </summary>
+    // Comparing the numbers first avoids formatting two claims for each pair of ports.
     public bool ConflictsWith(PortClaim other) =>
         Port.Published > 0
         && Port.Published == other.Port.Published
-        && string.Equals(Port.Protocol, other.Port.Protocol, StringComparison.OrdinalIgnoreCase)
-        && (Port.Mode == PublishMode.Ingress || other.Port.Mode == PublishMode.Ingress)
-        && SharesAddress(Port.HostIp, other.Port.HostIp);
-
-    public static bool SharesAddress(string? left, string? right) =>
-        IsEveryAddress(left) || IsEveryAddress(right) || left == right;
-
-    public static bool IsEveryAddress(string? hostIp) => hostIp is null or "" or "0.0.0.0" or "::";
+        && ExclusiveResourceClaim.FromPort(Port).ConflictsWith(ExclusiveResourceClaim.FromPort(other.Port));
 }

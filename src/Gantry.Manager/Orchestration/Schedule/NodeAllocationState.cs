@@ -122,7 +122,5 @@ internal sealed record PortInUse(string? HostIp, int Port, string Protocol, stri
     public bool ConflictsWith(PublishedPort desired) =>
         Port == desired.Published
         && string.Equals(Protocol, desired.Protocol, StringComparison.OrdinalIgnoreCase)
-        && (IsEveryAddress(HostIp) || IsEveryAddress(desired.HostIp) || HostIp == desired.HostIp);
-
-    public static bool IsEveryAddress(string? hostIp) => hostIp is null or "" or "0.0.0.0" or "::";
+        && PublishedPort.SharesAddress(HostIp, desired.HostIp);
 }
