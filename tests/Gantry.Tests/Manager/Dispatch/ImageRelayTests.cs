@@ -6,6 +6,8 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
+using Gantry.Tests.Testing;
+using Gantry.Tests.Worker;
 using Microsoft.Extensions.Logging.Abstractions;
 using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
@@ -97,6 +99,47 @@ public sealed class ImageRelayTests : IAsyncLifetime
 
         Assert.Equal($"no task of this node uses {Image}", offer.Problem);
         Assert.Empty(Senders());
+    }
+
+    [Fact]
+    public async Task Concurrent_transfers_share_the_cluster_rate_limit()
+    {
+        // A tenth of a second at 1 Mbit/s.
+        const int ImageBytes = 12_500;
+        var time = new ManualTime();
+        var relay = new ImageRelay(Store, time, NullLogger<ImageRelay>.Instance);
+        await Store.UpdateAsync(tx => tx.Put(tx.State.Settings with { ImageRateMbits = 1 }), Ct);
+        await AddAsync("n0", hasImage: true, needsImage: false);
+
+        Task[] transfers =
+        [
+            TransferAsync(await AddAsync("n1", hasImage: false, needsImage: true)),
+            TransferAsync(await AddAsync("n2", hasImage: false, needsImage: true)),
+        ];
+        await WorkerNode.WaitUntilAsync(() => time.Waiting == 2);
+
+        time.Advance(TimeSpan.FromMilliseconds(99));
+        Assert.Equal(2, time.Waiting);
+        time.Advance(TimeSpan.FromMilliseconds(100));
+        await WorkerNode.WaitUntilAsync(() => transfers.Any(t => t.IsCompleted));
+        Assert.Equal(1, time.Waiting);
+        time.Advance(TimeSpan.FromMilliseconds(1));
+        await Task.WhenAll(transfers).WaitAsync(TimeSpan.FromSeconds(30), Ct);
+
+        async Task TransferAsync(Node node)
+        {
+            var (sender, fromSender) = DuplexStream.CreatePair();
+            var (receiver, toReceiver) = DuplexStream.CreatePair();
+            await sender.WriteMessageAsync(new ImageOffer("sha256:1", ImageBytes, []), Ct);
+            await sender.WriteAsync(new byte[ImageBytes], Ct);
+            await receiver.WriteMessageAsync(new ImageTransferRequest(Image), Ct);
+
+            var serving = relay.ServeAsync(node.Id, toReceiver, (_, _, _) => Task.FromResult(fromSender));
+            await receiver.ReadMessageAsync<ImageOffer>(Ct);
+            await receiver.ReadExactlyAsync(new byte[ImageBytes], Ct);
+            await receiver.DisposeAsync();
+            await serving;
+        }
     }
 
     private static async Task<IEnumerable<Task>> FirstAsync(List<Task<ImageOffer>> offers, int count)
