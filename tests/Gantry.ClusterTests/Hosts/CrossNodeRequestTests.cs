@@ -1,24 +1,26 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Gantry.ClusterTests.Testing;
-using Gantry.ClusterTests.Volumes;
 using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>Requests whose client, ingress and services are on different machines.</summary>
-public sealed class CrossNodeRequestTests(VolumeCluster lab) : IClassFixture<VolumeCluster>
+[Collection(nameof(SharedCluster))]
+public sealed class CrossNodeRequestTests(SharedCluster shared) : IAsyncDisposable
 {
     private readonly string _stack = RandomStack.CreateName("cross");
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
+    private LabCluster Cluster => shared.Cluster;
+
+    public ValueTask DisposeAsync() => shared.RemoveStackAsync(_stack);
+
     [Fact]
     public async Task Traefik_labels_guard_a_route_with_an_auth_service_and_close_what_they_cannot_guard()
     {
-        await lab.ApplyAsync(
-            0,
-            "deploy",
+        await Cluster.Server.DeployAndWaitAsync(
             _stack,
             """
             services:
@@ -40,22 +42,21 @@ public sealed class CrossNodeRequestTests(VolumeCluster lab) : IClassFixture<Vol
                     traefik.http.routers.adm.rule: Host(`guard.test`) && PathPrefix(`/hosts`)
                     traefik.http.routers.adm.middlewares: admins@file
                     traefik.http.services.web.loadBalancer.server.port: "80"
-            """
+            """,
+            Ct
         );
 
-        await lab.WaitAsync(async () => await GetStatusAsync("hostname", "ana:open") == "200", "the user is let in");
+        await WaitAsync(async () => await GetStatusAsync("hostname", "ana:open") == "200", "the user is let in");
         Assert.Equal("401", await GetStatusAsync("hostname", "ana:wrong"));
         Assert.Equal("403", await GetStatusAsync("hosts", "ana:open"));
-        await lab.RunAsync(0, "service", "scale", $"{_stack}_auth=0");
+        (await Cluster.RunGantryAsync(Ct, "service", "scale", $"{_stack}_auth=0")).Expect(0);
         Assert.StartsWith("50", await GetStatusAsync("hostname", "ana:open"), StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task The_kernel_keeps_the_translation_of_a_half_closed_connection()
     {
-        await lab.ApplyAsync(
-            0,
-            "deploy",
+        await Cluster.Server.DeployAndWaitAsync(
             _stack,
             """
             services:
@@ -65,11 +66,12 @@ public sealed class CrossNodeRequestTests(VolumeCluster lab) : IClassFixture<Vol
                 stop_signal: SIGKILL
                 command: sh -c 'while :; do echo | nc srv 7001; usleep 99999; done'
                 deploy: {placement: {constraints: [node.hostname == m2]}}
-            """
+            """,
+            Ct
         );
 
         var entry = Match.Empty;
-        await lab.WaitAsync(
+        await WaitAsync(
             async () =>
                 (
                     entry = Regex.Match(
@@ -106,6 +108,17 @@ public sealed class CrossNodeRequestTests(VolumeCluster lab) : IClassFixture<Vol
             $"http://127.0.0.1/{path}"
         );
 
-    private async Task<string> RunOnAsync(string machine, params string[] command) =>
-        (await HostTool.TryRunAsync(Ct, [.. lab.GetMachine(machine).Network.Enter, .. command])).Output;
+    private async Task<string> RunOnAsync(string machine, params string[] command)
+    {
+        var network = Cluster.Lab.Machines.Single(m => m.Name == machine).Network;
+        return (await HostTool.TryRunAsync(Ct, [.. network.Enter, .. command])).Output;
+    }
+
+    private Task<TimeSpan> WaitAsync(Func<Task<bool>> condition, string claim) =>
+        Eventually.HoldsAsync(
+            _ => condition(),
+            3 * Eventually.WaitTimeout,
+            () => Cluster.FormatDiagnosticsAsync(claim),
+            Ct
+        );
 }

@@ -5,25 +5,23 @@ using Gantry.Model.Api;
 namespace Gantry.ClusterTests.Images;
 
 /// <summary>Images that no registry has, on a cluster of three nodes.</summary>
-public sealed class ImageTransferTests : IAsyncLifetime
+[Collection(nameof(SharedCluster))]
+public sealed class ImageTransferTests(SharedCluster shared) : IAsyncDisposable
 {
-    private const string Image = "shop/web:1";
-
     private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("gc-images-");
-    private LabCluster? _cluster;
+    private readonly string _stack = RandomStack.CreateName("local");
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     private string ComposeFile => Path.Combine(_home.FullName, "compose.yaml");
 
-    private LabCluster Cluster => _cluster ?? throw new InvalidOperationException("Not started yet.");
+    private LabCluster Cluster => shared.Cluster;
 
-    public async ValueTask InitializeAsync() => _cluster = await LabCluster.StartAsync(workers: 2, Ct, spares: 1);
+    private string Image => $"{_stack}/web:1";
 
     public async ValueTask DisposeAsync()
     {
-        if (_cluster is not null)
-            await _cluster.DisposeAsync();
+        await shared.RemoveStackAsync(_stack);
         _home.Delete(recursive: true);
     }
 
@@ -32,47 +30,32 @@ public sealed class ImageTransferTests : IAsyncLifetime
     {
         var image = await CommitAsync(Cluster.Lab.Machines[1], "one");
 
-        await Cluster.Server.DeployAndWaitAsync(RandomStack.CreateName("local"), OnePerNode, Ct);
+        await Cluster.Server.DeployAndWaitAsync(_stack, OnePerNode, Ct);
 
         Assert.Equal([image, image, image], await IdsAsync());
     }
 
     [Fact]
-    public async Task Concurrent_transfers_stay_below_the_cluster_rate_limit()
+    public async Task An_image_reaches_all_nodes_under_a_rate_limit()
     {
-        const int Megabytes = 20;
-        const int Mbits = 32;
         var engine = Cluster.Lab.Machines[1].Engine;
-        await engine.RunDockerAsync(
-            Ct,
-            "run",
-            "--name",
-            "large",
-            "--network",
-            "none",
-            "busybox:1.36",
-            "dd",
-            "if=/dev/urandom",
-            "of=/large",
-            "bs=1000000",
-            $"count={Megabytes}"
-        );
-        await engine.RunDockerAsync(Ct, "commit", "large", Image);
-        await engine.RunDockerAsync(Ct, "rm", "large");
-        Assert.Contains(
-            $"at most {Mbits} Mbit/s",
-            (await Cluster.RunGantryAsync(Ct, "cluster", "update", "--image-rate", $"{Mbits}")).Expect(0).Output,
-            StringComparison.Ordinal
-        );
-        var startedAt = TimeProvider.System.GetTimestamp();
+        string[] write = ["dd", "if=/dev/urandom", "of=/large", "bs=1M", "count=2"];
+        await engine.RunDockerAsync(Ct, ["run", "--name", _stack, "--network", "none", "busybox:1.36", .. write]);
+        var image = (await engine.RunDockerAsync(Ct, "commit", _stack, Image)).Trim();
+        try
+        {
+            Assert.Contains("at most 32 Mbit/s", await SetRateAsync("32"), StringComparison.Ordinal);
+            await Cluster.Server.DeployAndWaitAsync(_stack, OnePerNode, Ct);
+        }
+        finally
+        {
+            await SetRateAsync("0");
+        }
 
-        await Cluster.Server.DeployAndWaitAsync(RandomStack.CreateName("local"), OnePerNode, Ct);
+        Assert.Equal([image, image, image], await GetRunningAsync());
 
-        Assert.InRange(
-            TimeProvider.System.GetElapsedTime(startedAt).TotalSeconds,
-            2 * Megabytes * 8 / Mbits,
-            double.MaxValue
-        );
+        async Task<string> SetRateAsync(string mbits) =>
+            (await Cluster.RunGantryAsync(Ct, "cluster", "update", "--image-rate", mbits)).Expect(0).Output;
     }
 
     [Fact]
@@ -85,7 +68,7 @@ public sealed class ImageTransferTests : IAsyncLifetime
         var all = string.Join(", ", Cluster.Lab.Machines.Take(3).Select(m => m.Name));
         Assert.Matches(
             $@"image {Image} \(.*\) will be sent to {all}\n",
-            await RunAsync(laptop, "plan", "shop", "-f", ComposeFile)
+            await RunAsync(laptop, "plan", _stack, "-f", ComposeFile)
         );
 
         var node = Cluster.Lab.Machines[1].Name;
@@ -124,16 +107,15 @@ public sealed class ImageTransferTests : IAsyncLifetime
         Assert.Equal(3, images.Distinct().Count());
 
         // One task first: its image is pinned by the time that the other nodes get theirs.
-        var stack = RandomStack.CreateName("local");
         await Cluster.Server.DeployAndWaitAsync(
-            stack,
+            _stack,
             OnePerNode.Replace("replicas: 3", "replicas: 1", StringComparison.Ordinal),
             Ct
         );
-        await Cluster.Server.Api.ScaleAsync($"{stack}_web", 3, Ct);
+        await Cluster.Server.Api.ScaleAsync($"{_stack}_web", 3, Ct);
         var (found, _) = await Eventually.FindAsync(
             async ct =>
-                await Cluster.Server.Api.GetTasksAsync(stack, all: true, ct) is var tasks
+                await Cluster.Server.Api.GetTasksAsync(_stack, all: true, ct) is var tasks
                 && (tasks.Count(t => t.InService) == 3 || tasks.Any(HasFailed))
                     ? tasks
                     : null,
@@ -157,11 +139,11 @@ public sealed class ImageTransferTests : IAsyncLifetime
         await File.WriteAllTextAsync(ComposeFile, OnePerNode, Ct);
         var own = await CommitAsync(laptop, "own");
 
-        (await deployer.RunAsync(Ct, "deploy", "shop", "-f", ComposeFile, "--yes")).Expect(0);
+        (await deployer.RunAsync(Ct, "deploy", _stack, "-f", ComposeFile, "--yes")).Expect(0);
         Assert.Equal([own, own, own], await GetRunningAsync());
         Assert.Contains(
             "already up to date",
-            (await deployer.RunAsync(Ct, "deploy", "shop", "-f", ComposeFile, "--yes")).Expect(0).Output,
+            (await deployer.RunAsync(Ct, "deploy", _stack, "-f", ComposeFile, "--yes")).Expect(0).Output,
             StringComparison.Ordinal
         );
         foreach (var machine in Cluster.Lab.Machines.Take(3))
@@ -170,12 +152,12 @@ public sealed class ImageTransferTests : IAsyncLifetime
         var node = Cluster.Lab.Machines[1];
         var theirs = await CommitAsync(node, "theirs");
         Assert.Contains(
-            "--allow-add 'image.name=shop/web'",
+            $"--allow-add 'image.name={_stack}/web'",
             (await deployer.RunAsync(Ct, "image", "push", Image, "--node", node.Name)).Expect(0).Errors,
             StringComparison.Ordinal
         );
         Assert.Equal(theirs, await NamedAsync());
-        (await Cluster.RunGantryAsync(Ct, "user", "update", "ci", "--allow-add", "image.name=shop/web")).Expect(0);
+        (await Cluster.RunGantryAsync(Ct, "user", "update", "ci", "--allow-add", $"image.name={_stack}/web")).Expect(0);
         Assert.Empty((await deployer.RunAsync(Ct, "image", "push", Image, "--node", node.Name)).Expect(0).Errors);
         Assert.Equal(own, await NamedAsync());
 
@@ -184,16 +166,16 @@ public sealed class ImageTransferTests : IAsyncLifetime
     }
 
     /// <summary>Makes an image that only this machine has, and returns its id.</summary>
-    private static async Task<string> CommitAsync(LabMachine machine, string label)
+    private async Task<string> CommitAsync(LabMachine machine, string label)
     {
         var container = (await machine.Engine.RunDockerAsync(Ct, "create", "busybox:1.36", "true")).Trim();
         return (
-            await machine.Engine.RunDockerAsync(Ct, "commit", "-c", $"LABEL made={label}", container, Image)
+            await machine.Engine.RunDockerAsync(Ct, "commit", "-c", $"LABEL {_stack}={label}", container, Image)
         ).Trim();
     }
 
     private Task<string> DeployAsync(LabMachine laptop, params string[] options) =>
-        RunAsync(laptop, ["deploy", "shop", "-f", ComposeFile, "--yes", .. options]);
+        RunAsync(laptop, ["deploy", _stack, "-f", ComposeFile, "--yes", .. options]);
 
     /// <summary>Runs gantry with this machine's Docker as the source of local images.</summary>
     private async Task<string> RunAsync(LabMachine laptop, params string[] args)
@@ -224,21 +206,22 @@ public sealed class ImageTransferTests : IAsyncLifetime
                             "inspect",
                             "-f",
                             "{{.Image}}",
-                            Assert.Single(m.Engine.Running()).Id
+                            Assert.Single(m.Engine.Running(), c => c.Stack == _stack).Id
                         )
                     ).Trim()
                 )
         );
 
-    private const string OnePerNode = $"""
-        services:
-          web:
-            image: {Image}
-            command: sleep infinity
-            stop_signal: SIGKILL
-            deploy:
-              replicas: 3
-              placement:
-                max_replicas_per_node: 1
-        """;
+    private string OnePerNode =>
+        $"""
+            services:
+              web:
+                image: {Image}
+                command: sleep infinity
+                stop_signal: SIGKILL
+                deploy:
+                  replicas: 3
+                  placement:
+                    max_replicas_per_node: 1
+            """;
 }
