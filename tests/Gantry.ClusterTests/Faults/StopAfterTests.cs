@@ -20,10 +20,13 @@ public sealed class StopAfterTests
             command: [sleep, "3600"]
             stop_signal: SIGKILL
             deploy: {mode: global}
+          waits:
+            image: busybox:1.36
+            command: [sleep, "3600"]
+            stop_signal: SIGKILL
+            deploy: {mode: global}
+            x-gantry: {node_loss: {stop_after: 10m}}
         """;
-
-    private static readonly TimeSpan StopsAfter = TimeSpan.FromSeconds(5);
-    private static readonly TimeSpan Tolerance = TimeSpan.FromSeconds(2);
 
     [Fact]
     public async Task A_partitioned_node_stops_only_tasks_that_opted_in_and_only_after_their_timeout()
@@ -33,16 +36,15 @@ public sealed class StopAfterTests
         var stack = RandomStack.CreateName("cut");
         await cluster.Server.DeployAndWaitAsync(stack, Compose, ct);
         var machine = cluster.Workers[0].Machine;
-        Assert.Equal(["leaves", "stays"], ServicesOn(machine));
+        Assert.Equal(["leaves", "stays", "waits"], ServicesOn(machine));
 
         await machine.CutAsync(ct);
-        var after = await Eventually.HoldsAsync(
+        await Eventually.HoldsAsync(
             _ => Task.FromResult(!ServicesOn(machine).Contains("leaves")),
             Eventually.WaitTimeout,
-            () => cluster.FormatDiagnosticsAsync($"{machine.Name} has stopped what is to stop after {StopsAfter}"),
+            () => cluster.FormatDiagnosticsAsync($"{machine.Name} has stopped the task with the short timeout"),
             ct
         );
-        Assert.True(after >= StopsAfter - Tolerance, $"It stopped after {after} already.");
 
         await Eventually.HoldsAsync(
             async token => (await cluster.GetNodesAsync(token))?[machine.Name] == NodeState.Down,
@@ -50,8 +52,8 @@ public sealed class StopAfterTests
             () => cluster.FormatDiagnosticsAsync($"{machine.Name} is down"),
             ct
         );
-        Assert.Equal(["stays"], ServicesOn(machine));
-        Assert.Equal(["leaves", "stays"], ServicesOn(cluster.ServerMachine));
+        Assert.Equal(["stays", "waits"], ServicesOn(machine));
+        Assert.Equal(["leaves", "stays", "waits"], ServicesOn(cluster.ServerMachine));
     }
 
     private static IReadOnlyList<string> ServicesOn(LabMachine machine) =>
