@@ -61,7 +61,7 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     [Fact]
-    public async Task A_container_that_exits_immediately_is_restarted_with_increasing_backoff()
+    public async Task A_container_that_exits_immediately_is_restarted_after_each_exit()
     {
         var ct = TestContext.Current.CancellationToken;
         var stack = RandomStack.CreateName("crashing");
@@ -73,22 +73,17 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
                     .Where(t => t.Observed.FinishedAt is not null)
                     .OrderBy(t => t.CreatedAt)
                     .ToList()
-                    is { Count: >= 4 } ended
+                    is { Count: >= 3 } ended
                     ? ended
                     : null,
             Eventually.WaitTimeout,
-            () => _server.FormatDiagnosticsAsync("it was started four times"),
+            () => _server.FormatDiagnosticsAsync("it was started three times"),
             ct
         );
 
         Assert.All(runs, run => Assert.Equal(7, run.Observed.ExitCode));
-        var pauses = runs.Zip(runs.Skip(1), (ended, next) =>
-                (next.Observed.StartedAt - ended.Observed.FinishedAt)!.Value.TotalSeconds
-            )
-            .ToList();
-        Assert.True(
-            pauses is [>= 0.95, >= 1.95, >= 3.95, ..],
-            $"It paused {string.Join(", ", pauses.Select(p => $"{p:0.00}"))} s."
+        Assert.All(runs.Zip(runs.Skip(1)), pair =>
+            Assert.True(pair.First.Observed.FinishedAt < pair.Second.Observed.StartedAt)
         );
     }
 

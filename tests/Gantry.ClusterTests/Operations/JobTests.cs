@@ -1,4 +1,3 @@
-using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Gantry.ClusterTests.Testing;
@@ -10,12 +9,12 @@ namespace Gantry.ClusterTests.Operations;
 /// <summary>Jobs and their schedules with the command line, on a real engine.</summary>
 public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
-    // "flaky" writes down when it starts, in seconds since the machine did, and succeeds the third time.
+    // "flaky" records each start, and succeeds the third time.
     private const string Failing = """
         services:
           flaky:
             image: busybox:1.36
-            command: [sh, -c, "cut -d' ' -f1 /proc/uptime >>/data/starts; test $$(wc -l </data/starts) -eq 3 && cat /data/starts"]
+            command: [sh, -c, "echo start >>/data/starts; test $$(wc -l </data/starts) -eq 3 && cat /data/starts"]
             volumes: [data:/data]
             x-gantry: {job: {retries: 2}}
           hopeless:
@@ -82,7 +81,7 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
     }
 
     [Fact]
-    public async Task A_failed_task_is_retried_with_backoff_and_a_run_fails_at_its_retry_limit_or_deadline()
+    public async Task A_failed_task_is_retried_and_a_run_fails_at_its_retry_limit_or_deadline()
     {
         (await DeployAsync(Failing)).Expect(4);
 
@@ -94,18 +93,10 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
         var hopeless = await WaitForRunAsync("hopeless");
         Assert.Equal((JobRunState.Failed, 2), (hopeless.State, hopeless.Failed));
         Assert.Contains("code 3", hopeless.Reason, StringComparison.Ordinal);
-        Assert.True(hopeless.FinishedAt - hopeless.StartedAt > TimeSpan.FromSeconds(3));
 
         var flaky = await WaitForRunAsync("flaky");
         Assert.Equal((JobRunState.Succeeded, 2), (flaky.State, flaky.Failed));
-        var starts = (await LogsAsync("flaky"))
-            .Split('\n')
-            .Select(l => double.Parse(l, CultureInfo.InvariantCulture))
-            .ToList();
-        Assert.True(
-            starts is [var first, var second, var third] && second - first > 1 && third - second > 2,
-            string.Join(' ', starts)
-        );
+        Assert.Equal("start\nstart\nstart", await LogsAsync("flaky"));
     }
 
     [Fact]

@@ -157,8 +157,6 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
                 "two of the tasks have been stopped",
                 Ct
             );
-            var ends = (await _project.GetContainersAsync(Ct)).ToDictionary(c => c.Version, c => c.EndedAt);
-            Assert.True(ends["2s"] - ends["0s"] >= TimeSpan.FromSeconds(1), $"{ends["0s"]:O} {ends["2s"]:O}");
             Assert.True(await IsServedAsync(clients[2]));
 
             clients[2].Close();

@@ -7,7 +7,7 @@ namespace Gantry.ClusterTests.Operations;
 
 /// <summary>
 /// How new versions replace old ones on a real engine, as <c>update_config</c>, <c>rollback_config</c> and
-/// <c>x-gantry.release</c> say.
+/// <c>x-gantry.release</c> say. The scenarios in Gantry.Tests check the length of each delay on a simulated clock.
 /// </summary>
 public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
@@ -47,11 +47,6 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
             StringComparison.Ordinal
         );
         Assert.Equal(["1 v2", "2 v2", "3 v2"], await _project.GetRunningAsync(Ct));
-        var starts = (await _project.GetContainersAsync(Ct))
-            .Where(c => c.Version == "v2")
-            .Select(c => c.StartedAt)
-            .ToList();
-        Assert.True(starts[2] - starts[1] >= TimeSpan.FromSeconds(1), $"{starts[1]:O} {starts[2]:O}");
     }
 
     [Fact]
@@ -85,8 +80,8 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
         var containers = await _project.GetContainersAsync(Ct);
         Assert.True(
             containers.Where(c => c.Version == "v2").Min(c => c.EndedAt)
-                - containers.Where(c => c.Version == "v3").Max(c => c.StartedAt)
-                >= TimeSpan.FromSeconds(1)
+                > containers.Where(c => c.Version == "v3").Max(c => c.StartedAt),
+            "All new tasks start before an old one stops."
         );
     }
 
@@ -148,21 +143,21 @@ public sealed class ReleaseStrategyTests(SharedServer shared) : IClassFixture<Sh
             Assert.True(slot[1].EndedAt <= slot[2].StartedAt, "A task stops before the restored one starts.")
         );
         Assert.True(
-            (slots[1][2].StartedAt - slots[0][2].StartedAt).Duration() >= TimeSpan.FromSeconds(1),
-            "They return one after the other, with a delay."
+            slots.Min(slot => slot[2].StartedAt) < slots.Max(slot => slot[1].EndedAt),
+            "One slot is restored before the task of the other stops."
         );
         Assert.True(
-            containers.Single(c => c is { Slot: "3", Version: "bad3" }).StartedAt - slots.Max(slot => slot[1].StartedAt)
-                >= TimeSpan.FromSeconds(2),
-            "The third is updated after a delay."
+            containers.Single(c => c is { Slot: "3", Version: "bad3" }).StartedAt
+                > slots.Max(slot => slot[1].StartedAt),
+            "The third is updated after the first two."
         );
         var record = JsonSerializer.Deserialize(
             (await _project.RunAsync("deployment", "inspect", _project.Name)).Expect(0).Output,
             ApiJsonContext.Default.Deployment
         );
         Assert.True(
-            record?.FinishedAt - slots.Max(slot => slot[2].StartedAt) >= TimeSpan.FromSeconds(2),
-            "The restored tasks are watched for a while."
+            record?.FinishedAt > slots.Max(slot => slot[2].StartedAt),
+            "The deployment ends after the tasks are restored."
         );
     }
 
