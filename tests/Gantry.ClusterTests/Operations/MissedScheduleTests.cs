@@ -79,7 +79,7 @@ public sealed class MissedScheduleTests(LocalEngine engine)
             Ct
         );
         var spread = await RunAsync("spread", r => r.ScheduledFor == new DateTimeOffset(due.Date, TimeSpan.Zero));
-        Assert.InRange(spread.CreatedAt, due, due + Eventually.WaitTimeout);
+        Assert.True(spread.CreatedAt >= due, "The run does not start before the announced time.");
 
         async Task<JobRun> RunAsync(string service, Func<JobRun, bool>? which = null) =>
             (

@@ -18,6 +18,7 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
     [Fact]
     public async Task Every_line_is_sent_once_with_its_source_and_timestamp()
     {
+        var before = TimeProvider.System.GetUtcNow();
         var task = await _worker.RunAsync("echo one; echo two; echo bad >&2; sleep 1000", Ct);
         await WroteAsync(task, 3);
 
@@ -26,9 +27,7 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
         Assert.Equal(["one", "two"], Texts(lines, "stdout"));
         Assert.Equal(["bad"], Texts(lines, "stderr"));
         Assert.All(lines, l => Assert.Equal($"{task.Stack}_web.1", l.Task));
-        Assert.All(lines, l =>
-            Assert.InRange(TimeProvider.System.GetUtcNow() - l.At, TimeSpan.Zero, TimeSpan.FromMinutes(1))
-        );
+        Assert.All(lines, l => Assert.InRange(l.At, before, TimeProvider.System.GetUtcNow()));
     }
 
     [Fact]

@@ -65,6 +65,7 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
     [InlineData("503 Service Unavailable", "{}")]
     public async Task Any_bad_ACME_response_causes_a_backoff_and_the_reason_is_recorded(string status, string body)
     {
+        var before = TimeProvider.System.GetUtcNow();
         Lead();
         await RouteAsync("web", "bad.test", IngressTlsKeywords.Auto);
         using (var requested = await _acme.AcceptTcpClientAsync(Ct))
@@ -80,12 +81,13 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
 
         var certificate = await WhenAsync(GeneratedIngressCertificateNames.GetAcmeName("bad.test"));
         Assert.EndsWith(".", certificate.Problem, StringComparison.Ordinal);
-        Assert.True(certificate.RetryAt > TimeProvider.System.GetUtcNow().AddSeconds(30));
+        Assert.True(certificate.RetryAt > before.AddSeconds(30));
     }
 
     [Fact]
     public async Task The_retry_delay_of_a_rate_limiting_ACME_server_is_respected()
     {
+        var before = TimeProvider.System.GetUtcNow();
         Lead();
         await RouteAsync("web", "many.test", IngressTlsKeywords.Auto);
         var directory =
@@ -114,7 +116,7 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
 
         var certificate = await WhenAsync(GeneratedIngressCertificateNames.GetAcmeName("many.test"));
         Assert.Contains("Too many orders.", certificate.Problem, StringComparison.Ordinal);
-        Assert.Equal(TimeProvider.System.GetUtcNow().AddHours(3), certificate.RetryAt!.Value, TimeSpan.FromMinutes(1));
+        Assert.InRange(certificate.RetryAt!.Value.AddHours(-3), before, TimeProvider.System.GetUtcNow());
     }
 
     private void Lead()
