@@ -33,6 +33,7 @@ Benchmark[] all =
     StatefulSpeed.Benchmark,
     ImageTransferSpeed.Benchmark,
     EndpointSpeed.Benchmark,
+    RoutingRecoverySpeed.Benchmark,
     PageSpeed.Benchmark,
     TrafficSpeed.Vip,
     TrafficSpeed.Mesh,

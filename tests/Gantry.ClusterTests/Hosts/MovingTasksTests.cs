@@ -1,4 +1,3 @@
-using System.Globalization;
 using Gantry.ClusterTests.Testing;
 using Gantry.Tests.Testing;
 
@@ -6,42 +5,15 @@ namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
 /// Clients on one machine send requests by name, by published port and through the ingress, while tasks on all machines
-/// come and go. <c>./dev test-engines</c> runs it on newer engines, too.
+/// come and go. <c>./dev test-engines</c> runs it on newer engines, too. <c>./dev bench routing-recovery</c> measures
+/// how soon routing recovers.
 /// </summary>
 [Collection(nameof(Alone))]
 public sealed class MovingTasksTests
 {
-    private const string Compose = """
-        services:
-          web:
-            image: busybox:1.36
-            init: true
-            command: ["sh", "-c", "hostname >/index.html; exec httpd -f -p 8080 -h /"]
-            ports: ["8080:8080"]
-            healthcheck: {test: [CMD, wget, -q, -O, /dev/null, "http://127.0.0.1:8080/"], interval: 1s, timeout: 30s}
-            x-gantry:
-              ingress: {host: moving.test, port: 8080}
-            deploy: {replicas: 4}
-          client:
-            image: busybox:1.36
-            init: true
-            command: sleep 100000
-            deploy: {mode: global}
-        """;
-
-    /// <summary>How long requests may still be routed to a killed container.</summary>
-    private const double Noticed = 1;
-
-    private const double AskedAfterwards = 4;
-
     private const int Connections = 13;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
-    /// <summary>
-    /// How long after a partition has ended a request may still fail, on either side of it, in seconds.
-    /// </summary>
-    private const double Healed = 2;
 
     /// <summary>
     /// A hundred partitions with <c>./dev test-long</c>, otherwise one. Each lasts long enough for the isolated tasks
@@ -57,21 +29,22 @@ public sealed class MovingTasksTests
         await using var cluster = await LabCluster.StartAsync(workers: 2, Ct);
         var machines = cluster.Lab.Machines;
         var stack = RandomStack.CreateName("moving");
-        await cluster.Server.DeployAndWaitAsync(stack, Compose, Ct);
+        await cluster.Server.DeployAndWaitAsync(stack, RoutedStack.Compose, Ct);
 
         var moved = Path.Combine(Path.GetTempPath(), stack);
-        var clients = Clients(machines[2], stack, $"[ -e {moved} ]", "[ -e /moved ]");
+        var clients = RoutedStack.StartClients(machines[2], stack, $"[ -e {moved} ]", "[ -e /moved ]", Ct);
         var load = await LoadAsync(machines[2], stack, moved);
         await RunGantryAsync("service", "restart", $"{stack}_web");
         await RunGantryAsync("node", "drain", machines[1].Name);
         await RunGantryAsync("node", "uncordon", machines[1].Name);
         await ScaleAsync(cluster, stack, 6);
         await File.WriteAllTextAsync(moved, "", Ct);
-        await machines[2].Engine.RunDockerAsync(Ct, "exec", ClientOn(machines[2], stack), "touch", "/moved");
+        await machines[2]
+            .Engine.RunDockerAsync(Ct, "exec", RoutedStack.GetClientId(machines[2], stack), "touch", "/moved");
         if (await Task.WhenAll(clients) is not ["", "", ""] and var failures)
             Assert.Fail(
                 await cluster.FormatDiagnosticsAsync(
-                    $"Lost by port, ingress and name, until {Uptime()}:\n{string.Join("\n--\n", failures)}"
+                    $"Lost by port, ingress and name, until {RoutedStack.GetUptime()}:\n{string.Join("\n--\n", failures)}"
                 )
             );
         AssertNoneLost(await Task.WhenAll(load));
@@ -80,25 +53,15 @@ public sealed class MovingTasksTests
         await AssertTasksWaitForLatePacketsAsync(cluster, stack);
         await AssertTasksWaitForARestartingWorkerAsync(cluster, stack);
         for (var time = 0; time < Partitions.Times; time++)
-            await AssertPartitionIsOverSoonAsync(cluster, stack);
+            await AssertRoutingRecoversFromPartitionAsync(cluster, stack);
 
         // The engine reports container exits late. In this test it does not report them at all.
-        var (host, killed) = machines
-            .Take(2)
-            .SelectMany(m => m.Engine.Running(), (m, c) => (m.Engine, c))
-            .First(entry => entry.c.Slot.StartsWith($"{stack}_web", StringComparison.Ordinal));
-        var process = int.Parse(
-            await host.RunDockerAsync(Ct, "inspect", "-f", "{{.State.Pid}}", killed.Id),
-            CultureInfo.InvariantCulture
-        );
+        var (host, process) = await RoutedStack.FindWebProcessAsync(machines.Take(2), stack, Ct);
         var throughIngress = Load(machines[2], [], machines[2].Address, moved, connections: 3 * Connections);
         await FaultRun.PassAsync(TimeSpan.FromSeconds(1), Ct);
         host.Freeze();
         HostProcesses.Signal(HostProcesses.Kill, [process]);
-        var since = Uptime();
-        var enough = $"[ $(cut -d. -f1 /proc/uptime) -ge {since + AskedAfterwards:0} ]";
-        var losses = await Task.WhenAll(Clients(machines[2], stack, enough, enough));
-        var lost = string.Join('\n', losses);
+        var losses = await RoutedStack.SendRoundAsync([machines[2]], stack, Ct);
         await File.WriteAllTextAsync(moved, "", Ct);
         var report = await throughIngress;
         File.Delete(moved);
@@ -108,10 +71,6 @@ public sealed class MovingTasksTests
         // The ingress tries another task.
         AssertNoneLost([report]);
         Assert.Equal("", losses[1]);
-        if (LongRun.IsEnabled)
-            Assert.DoesNotContain(lost.Split('\n', StringSplitOptions.RemoveEmptyEntries), l =>
-                double.Parse(l.Split(' ')[0], CultureInfo.InvariantCulture) > since + Noticed
-            );
 
         async Task RunGantryAsync(params string[] args) => (await cluster.RunGantryAsync(Ct, args)).Expect(0);
     }
@@ -181,9 +140,9 @@ public sealed class MovingTasksTests
             Ct,
             "sh",
             "-c",
-            Asking(
+            RoutedStack.BuildRequestLoop(
                 $"busybox wget http://{machine.Address}:8080/",
-                $"[ $(cut -d. -f1 /proc/uptime) -ge {Uptime() + 8:0} ]"
+                RoutedStack.BuildEndCondition(seconds: 8)
             )
         );
 
@@ -195,7 +154,7 @@ public sealed class MovingTasksTests
         );
     }
 
-    /// <summary>Waits for a whole round of requests without a loss. Only the long run also limits how soon.</summary>
+    /// <summary>Waits for a whole round of requests without a loss.</summary>
     private static async Task WaitUntilNoRequestIsLostAsync(
         LabCluster cluster,
         string stack,
@@ -206,8 +165,7 @@ public sealed class MovingTasksTests
         await Eventually.HoldsAsync(
             async _ =>
             {
-                var enough = $"[ $(cut -d. -f1 /proc/uptime) -ge {Uptime() + AskedAfterwards:0} ]";
-                lost = string.Concat(await Task.WhenAll(machines.SelectMany(m => Clients(m, stack, enough, enough))));
+                lost = string.Concat(await RoutedStack.SendRoundAsync(machines, stack, Ct));
                 return lost.Length == 0;
             },
             Eventually.WaitTimeout,
@@ -219,27 +177,13 @@ public sealed class MovingTasksTests
     private static async Task ScaleAsync(LabCluster cluster, string stack, int replicas, params string[] options) =>
         (await cluster.RunGantryAsync(Ct, ["service", "scale", $"{stack}_web={replicas}", .. options])).Expect(0);
 
-    private static async Task AssertPartitionIsOverSoonAsync(LabCluster cluster, string stack)
+    private static async Task AssertRoutingRecoversFromPartitionAsync(LabCluster cluster, string stack)
     {
         var machines = cluster.Lab.Machines;
         await machines[1].CutAsync(Ct);
         await FaultRun.PassAsync(Partitions.Each, Ct);
         await machines[1].HealAsync(Ct);
-        if (!LongRun.IsEnabled)
-        {
-            await WaitUntilNoRequestIsLostAsync(cluster, stack, machines.Skip(1));
-            return;
-        }
-
-        var since = Uptime();
-        await FaultRun.PassAsync(TimeSpan.FromSeconds(Healed), Ct);
-
-        var enough = $"[ $(cut -d. -f1 /proc/uptime) -ge {since + Healed + AskedAfterwards:0} ]";
-        var lost = await Task.WhenAll(machines.Skip(1).SelectMany(machine => Clients(machine, stack, enough, enough)));
-        Assert.True(
-            lost.All(l => l.Length == 0),
-            await cluster.FormatDiagnosticsAsync($"Healed at {since}: {string.Join('\n', lost)}")
-        );
+        await WaitUntilNoRequestIsLostAsync(cluster, stack, machines.Skip(1));
     }
 
     /// <summary>
@@ -249,7 +193,7 @@ public sealed class MovingTasksTests
     /// <returns>The reports of wrk.</returns>
     private static async Task<List<Task<string>>> LoadAsync(LabMachine machine, string stack, string until)
     {
-        var client = ClientOn(machine, stack);
+        var client = RoutedStack.GetClientId(machine, stack);
         var address = (await machine.Engine.RunDockerAsync(Ct, "exec", client, "nslookup", "-type=a", "web"))
             .Split(' ')[^1]
             .Trim();
@@ -288,37 +232,4 @@ public sealed class MovingTasksTests
                 """,
             ]
         );
-
-    /// <param name="isOver">A shell condition.</param>
-    /// <returns>
-    /// For each client a line for each request that was not answered: when it began, in seconds since the machine's
-    /// start, and why.
-    /// </returns>
-    private static List<Task<string>> Clients(LabMachine machine, string stack, string isOver, string isOverInside) =>
-        [
-            machine.Network.RunAsync(Ct, "sh", "-c", Asking($"busybox wget http://{machine.Address}:8080/", isOver)),
-            machine.Network.RunAsync(
-                Ct,
-                "sh",
-                "-c",
-                Asking($"busybox wget --header 'Host: moving.test' http://{machine.Address}/", isOver)
-            ),
-            machine.Engine.RunDockerAsync(
-                Ct,
-                "exec",
-                ClientOn(machine, stack),
-                "sh",
-                "-c",
-                Asking("wget http://web:8080/", isOverInside)
-            ),
-        ];
-
-    private static string Asking(string wget, string isOver) =>
-        $"until {isOver}; do read now rest </proc/uptime; why=$(timeout 10 {wget} -q -O /dev/null 2>&1) || echo $now exit $? $why; sleep 0.02; done";
-
-    private static string ClientOn(LabMachine machine, string stack) =>
-        machine.Engine.Running().Single(c => c.Name.StartsWith($"{stack}-client", StringComparison.Ordinal)).Id;
-
-    private static double Uptime() =>
-        double.Parse(File.ReadAllText("/proc/uptime").Split(' ')[0], CultureInfo.InvariantCulture);
 }
