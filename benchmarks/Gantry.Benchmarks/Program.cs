@@ -16,6 +16,7 @@ Benchmark[] all =
     PlanBench.Benchmark,
     CronBench.Benchmark,
     StoreBench.Benchmark,
+    UsageHistoryMemory.Benchmark,
     ReadSpeed.Benchmark,
     IngressSpeed.Benchmark,
     DnsSpeed.Benchmark,

@@ -29,22 +29,33 @@ internal static class PlanBench
             new Figure("create 20,000 replicas over 10,000", duplicate.Create / some.Create, Bound.AtMost, 2.2, "×"),
             new Figure("replace 20,000 replicas over 10,000", duplicate.Replace / some.Replace, Bound.AtMost, 2.2, "×"),
             new Figure("replace 10,000 replicas", some.Replace, Bound.AtMost, 1.1, "s"),
+            new Figure(
+                "allocated to replace 20,000 replicas over 10,000",
+                duplicate.Allocated / some.Allocated,
+                Bound.AtMost,
+                2.2,
+                "×"
+            ),
         ];
     }
 
-    private static async Task<(double Create, double Replace)> MedianAsync(
+    private static async Task<(double Create, double Replace, double Allocated)> MedianAsync(
         TimeProvider time,
         int replicas,
         CancellationToken ct
     )
     {
-        List<(double Create, double Replace)> measured = [];
+        List<(double Create, double Replace, double Allocated)> measured = [];
         for (var round = 0; round < Rounds; round++)
             measured.Add(await MeasureAsync(time, IdGenerator.CreateSeeded(round), replicas, ct));
-        return (Samples.Median(measured.Select(m => m.Create)), Samples.Median(measured.Select(m => m.Replace)));
+        return (
+            Samples.Median(measured.Select(m => m.Create)),
+            Samples.Median(measured.Select(m => m.Replace)),
+            Samples.Median(measured.Select(m => m.Allocated))
+        );
     }
 
-    private static async Task<(double Create, double Replace)> MeasureAsync(
+    private static async Task<(double Create, double Replace, double Allocated)> MeasureAsync(
         TimeProvider time,
         IdGenerator ids,
         int replicas,
@@ -74,12 +85,11 @@ internal static class PlanBench
         var first = new Transaction(store.Current, store.Limits, static () => { });
         Deploy(first, "web:1", replicas);
         var running = ClusterConvergenceSimulator.Simulate(first, store.Limits, Start, ids);
-        return (
-            create,
-            Timed(time, () =>
-                StackChangePlanner.Plan(running, store.Limits, tx => Deploy(tx, "web:2", replicas), Start, ids)
-            )
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        var replace = Timed(time, () =>
+            StackChangePlanner.Plan(running, store.Limits, tx => Deploy(tx, "web:2", replicas), Start, ids)
         );
+        return (create, replace, GC.GetAllocatedBytesForCurrentThread() - before);
     }
 
     private static double Timed<T>(TimeProvider time, Func<T> plan)

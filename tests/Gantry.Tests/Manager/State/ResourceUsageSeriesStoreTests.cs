@@ -86,29 +86,18 @@ public sealed class ResourceUsageSeriesStoreTests
     }
 
     [Fact]
-    public void Fifty_nodes_and_five_hundred_services_take_7_MB_however_long_they_run()
+    public void Only_the_last_day_is_kept()
     {
-        const int kilobytesPerSeries = 13;
+        const int StepsPerDay = 24 * 12;
+        var (node, web) = (Add("n1"), AddService("web"));
+        Report(node, 0.5, [Add(web, node)]);
 
-        // Fewer samples than in a real day: the test would take 20 seconds.
-        var (interval, rounds) = (TimeSpan.FromMinutes(5), 24 * 12);
-        var services = Enumerable.Range(0, 500).Select(i => AddService($"s{i}")).ToList();
-        foreach (var (index, node) in Enumerable.Range(0, 50).Select(i => Add($"n{i}")).Index())
-            Report(node, 0.5, [.. services.Skip(10 * index).Take(10).Select(s => Add(s, node))]);
+        for (var step = 0; step < 2 * StepsPerDay; step++)
+            Record(TimeSpan.FromMinutes(5));
 
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        Record(interval);
-        var first = GC.GetAllocatedBytesForCurrentThread() - before;
-        Record(interval);
-        var second = GC.GetAllocatedBytesForCurrentThread() - before - first;
-        for (var i = 2; i < rounds; i++)
-            Record(interval);
-        var day = GC.GetAllocatedBytesForCurrentThread() - before - first;
-
-        // Later rounds allocate only temporary sums.
-        Assert.InRange(first - second, 1, 551 * kilobytesPerSeries * 1024);
-        Assert.InRange(day, 1, second * rounds * 1.01);
-        Assert.Equal(rounds, _usages.History.GetHistory(services[^1].Id, TimeSpan.FromHours(24)).Points.Count);
+        Assert.Equal(StepsPerDay, _usages.History.GetHistory(web.Id, 48 * Hour).Points.Count);
+        Assert.Equal(StepsPerDay, _usages.History.GetHistory(node.Id, 48 * Hour).Points.Count);
+        Assert.Equal(StepsPerDay, _usages.History.GetClusterHistory(48 * Hour).Points.Count);
     }
 
     private void Record(TimeSpan? after = null)

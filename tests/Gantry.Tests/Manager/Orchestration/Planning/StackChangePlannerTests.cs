@@ -87,21 +87,12 @@ public sealed class StackChangePlannerTests
     [Fact]
     public async Task A_plan_of_ten_thousand_replicas_replaces_them_all()
     {
-        var tasks = Assert.Single((await ReplaceAsync(10_000)).Plan.Services).Tasks;
+        var tasks = Assert.Single((await ReplaceAsync(10_000)).Services).Tasks;
 
         Assert.Equal((10_000, true), (tasks.Count, tasks.All(t => t.Kind == PlannedChangeType.Replace)));
     }
 
-    // Measures allocated bytes, which do not depend on machine load. `./dev bench plan` measures time.
-    [Fact]
-    public async Task A_plan_of_twice_the_replicas_costs_twice_as_much()
-    {
-        var (some, duplicate) = (await ReplaceAsync(500), await ReplaceAsync(1_000));
-
-        Assert.InRange((double)duplicate.Allocated / some.Allocated, 1, 2.2);
-    }
-
-    private static async Task<(StackChangePlan Plan, long Allocated)> ReplaceAsync(int replicas)
+    private static async Task<StackChangePlan> ReplaceAsync(int replicas)
     {
         var ct = TestContext.Current.CancellationToken;
         await using var cluster = await ConvergedCluster.OpenAsync(1, ct);
@@ -114,15 +105,13 @@ public sealed class StackChangePlannerTests
         await cluster.Store.UpdateAsync(tx => ConvergedCluster.Deploy(tx, CreateStack("web:1")), ct);
         await cluster.SettleAsync(ct);
 
-        var before = GC.GetAllocatedBytesForCurrentThread();
-        var plan = StackChangePlanner.Plan(
+        return StackChangePlanner.Plan(
             cluster.Store.Current,
             cluster.Store.Limits,
             tx => ConvergedCluster.Deploy(tx, CreateStack("web:2")),
             ConvergedCluster.Now,
             IdGenerator.CreateSeeded(5)
-        );
-        return (plan!, GC.GetAllocatedBytesForCurrentThread() - before);
+        )!;
 
         StackSpec CreateStack(string image) =>
             new("shop", [new ServiceSpec("web", new ContainerSpec(image), Replicas: replicas)], [], []);
