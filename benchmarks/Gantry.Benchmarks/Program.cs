@@ -17,6 +17,7 @@ Benchmark[] all =
     CronBench.Benchmark,
     StoreBench.Benchmark,
     UsageHistoryMemory.Benchmark,
+    TokenTiming.Benchmark,
     ReadSpeed.Benchmark,
     IngressSpeed.Benchmark,
     DnsSpeed.Benchmark,

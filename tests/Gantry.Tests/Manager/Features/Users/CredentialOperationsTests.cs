@@ -1,4 +1,5 @@
-using System.Diagnostics;
+using System.Security.Cryptography;
+using System.Text;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Operations;
@@ -41,37 +42,22 @@ public sealed class CredentialOperationsTests
     }
 
     /// <summary>
-    /// S07. Compares ranks, so that a pause of the machine counts no more than any other slow answer.
+    /// S07. The time to compare hashes does not reveal how much of a token matched. <c>./dev bench token-timing</c>
+    /// measures that.
     /// </summary>
     [Fact]
-    public async Task Token_rejection_time_does_not_reveal_how_much_of_the_token_matched()
+    public async Task A_token_is_checked_by_its_hash_and_no_partial_match_is_accepted()
     {
         await using var store = await OpenAsync(new MemoryBackend());
         var (credentials, encoded) = await WithTokenAsync(store);
-        var random = new Random(7);
-        var guesses = Enumerable.Range(0, 20_000).Select(_ => random.Next(encoded.Secret.Length)).ToArray();
-        var invalid = Enumerable
-            .Range(0, encoded.Secret.Length)
-            .Select(right =>
-                encoded with
-                {
-                    Secret = encoded.Secret[..right] + new string('x', encoded.Secret.Length - right),
-                }
-            )
-            .ToArray();
+        var secret = encoded.Secret;
 
-        var times = new long[guesses.Length];
-        for (var i = 0; i < guesses.Length; i++)
-        {
-            var start = Stopwatch.GetTimestamp();
-            Assert.Null(credentials.Authenticate(invalid[guesses[i]]));
-            times[i] = Stopwatch.GetTimestamp() - start;
-        }
-
-        var ranks = new double[times.Length];
-        foreach (var (rank, i) in Enumerable.Range(0, times.Length).OrderBy(i => times[i]).Index())
-            ranks[i] = rank;
-        Assert.InRange(Correlation([.. guesses.Select(g => (double)g)], ranks), -0.05, 0.05);
+        Assert.Equal(SHA256.HashData(Encoding.ASCII.GetBytes(secret)), store.Current.Find(encoded.Id)!.SecretHash);
+        Assert.NotNull(credentials.Authenticate(encoded));
+        for (var matched = 0; matched < secret.Length; matched++)
+            Assert.Null(
+                credentials.Authenticate(encoded with { Secret = secret[..matched].PadRight(secret.Length, 'x') })
+            );
     }
 
     /// <summary>S06.</summary>
@@ -107,13 +93,6 @@ public sealed class CredentialOperationsTests
         // utime in proc(5). Unlike elapsed time, it does not grow while other processes use the CPU.
         static long GetCpuTicks() =>
             long.Parse(File.ReadAllText("/proc/thread-self/stat").Split(") ")[^1].Split(' ')[11]);
-    }
-
-    private static double Correlation(double[] a, double[] b)
-    {
-        var (meanA, meanB) = (a.Average(), b.Average());
-        var together = a.Zip(b, (x, y) => (x - meanA) * (y - meanB)).Sum();
-        return together / Math.Sqrt(a.Sum(x => (x - meanA) * (x - meanA)) * b.Sum(y => (y - meanB) * (y - meanB)));
     }
 
     private static async Task<(CredentialOperations Credentials, EncodedCredential Text)> WithTokenAsync(
