@@ -84,6 +84,25 @@ install_conda_tools() {
   command -v actionlint >/dev/null || install_from_conda actionlint 1.7.12 actionlint "the workflow check"
 }
 
+# Debian 12 has etcd 3.4, so this unpacks the package of Debian 13, with package lists of its own.
+install_etcd() {
+  command -v etcd-3.5 >/dev/null && return 0
+  local mirror work
+  mirror="$(grep -hsv '^#' /etc/apt/sources.list.d/*.sources /etc/apt/sources.list | grep -oE 'https?://[^ ]+/debian/?( |$)' | head -1 || true)"
+  install debian-archive-keyring
+  say "installing etcd"
+  work="$(mktemp -d)"
+  mkdir -p "$work/lists/partial" "$work/none"
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] ${mirror:-https://deb.debian.org/debian} trixie main" >"$work/sources.list"
+  local options=(-o "Dir::Etc::SourceList=$work/sources.list" -o "Dir::Etc::SourceParts=$work/none" -o "Dir::State::Lists=$work/lists"
+    -o Dir::State::status=/dev/null -o "Dir::Cache=$work" -o Acquire::Languages=none -o "APT::Sandbox::User=$(id -un)")
+  apt_get "${options[@]}" update --error-on=any
+  (cd "$work" && apt_get "${options[@]}" download etcd-server)
+  dpkg -x "$work"/etcd-server_*.deb "$work/files"
+  mv "$work/files/usr/bin/etcd" /usr/local/bin/etcd-3.5
+  rm -rf "$work"
+}
+
 # install_from_conda PROGRAM VERSION COMMAND TEST
 install_from_conda() {
   if ! command -v micromamba >/dev/null; then

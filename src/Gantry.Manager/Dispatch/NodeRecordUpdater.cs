@@ -40,40 +40,47 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
     /// <exception cref="WorkerConnectionException">
     /// The node was removed while its worker connected: it must join again.
     /// </exception>
-    public async Task<Node> RegisterAsync(WorkerHello hello, CancellationToken ct) =>
-        await store.UpdateAsync(
-            tx =>
+    public async Task<Node> RegisterAsync(WorkerHello hello, CancellationToken ct)
+    {
+        // Workers must keep their sessions during an outage of the store, or they would count as lost after it.
+        if (
+            store.Outage is not null
+            && store.Begin() is var trial
+            && Register(trial, hello) is var node
+            && trial.IsEmpty
+        )
+            return node;
+        return await store.UpdateAsync(tx => Register(tx, hello), ct);
+    }
+
+    private Node Register(Transaction tx, WorkerHello hello)
+    {
+        var now = time.GetUtcNow();
+
+        // Every node is registered before its worker connects: a new record would have no key, like the
+        // server's own.
+        var node = tx.State.Find(hello.NodeId)
+            ?? throw new WorkerConnectionException(
+                $"Node {hello.NodeId} was removed from the cluster. To add the machine again, join with a new token (gantry node token create)."
+            )
             {
-                var now = time.GetUtcNow();
+                IsRefused = true,
+                IsOnRecord = true,
+            };
+        var next = WithProperties(node, hello.Facts, hello.ForeignRanges) with
+        {
+            Address = hello.Address,
+            Mesh = hello.Mesh,
+        };
+        if (node.State is NodeState.Unknown or NodeState.Incompatible)
+        {
+            next = next with { State = NodeState.Ready, StateSince = now, Problem = null };
+            tx.AddEvent(new ClusterEvent(now, EventType.NodeReady, $"Node {next.Name} is ready.") { NodeId = next.Id });
+        }
 
-                // Every node is registered before its worker connects: a new record would have no key, like the
-                // server's own.
-                var node = tx.State.Find(hello.NodeId)
-                    ?? throw new WorkerConnectionException(
-                        $"Node {hello.NodeId} was removed from the cluster. To add the machine again, join with a new token (gantry node token create)."
-                    )
-                    {
-                        IsRefused = true,
-                        IsOnRecord = true,
-                    };
-                var next = WithProperties(node, hello.Facts, hello.ForeignRanges) with
-                {
-                    Address = hello.Address,
-                    Mesh = hello.Mesh,
-                };
-                if (node.State is NodeState.Unknown or NodeState.Incompatible)
-                {
-                    next = next with { State = NodeState.Ready, StateSince = now, Problem = null };
-                    tx.AddEvent(
-                        new ClusterEvent(now, EventType.NodeReady, $"Node {next.Name} is ready.") { NodeId = next.Id }
-                    );
-                }
-
-                tx.Put(next);
-                return next;
-            },
-            ct
-        );
+        tx.Put(next);
+        return next;
+    }
 
     /// <summary>Shows on the node that its worker's protocol version is not supported.</summary>
     public async Task RecordUnsupportedVersionAsync(WorkerHello hello, CancellationToken ct) =>

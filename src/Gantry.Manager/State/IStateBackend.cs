@@ -3,7 +3,6 @@ using Gantry.Model.Events;
 namespace Gantry.Manager.State;
 
 /// <summary>Persists the cluster's state. Called by one <see cref="StateStore"/>, one commit at a time.</summary>
-/// <remarks>The interface also fits etcd: bounded commits, a guard on every object, no reads within a commit.</remarks>
 internal interface IStateBackend : IAsyncDisposable
 {
     CommitSizeLimits Limits { get; }
@@ -14,8 +13,16 @@ internal interface IStateBackend : IAsyncDisposable
     Task<StoredState> LoadAsync(CancellationToken ct);
 
     /// <summary>Saves all of the batch or nothing; durable when the task completes.</summary>
-    /// <exception cref="StoreUnavailableException">Nothing was saved.</exception>
+    /// <exception cref="StoreUnavailableException">
+    /// Nothing was saved, unless the reason is <see cref="StoreFailureReason.Unknown"/>. In that case,
+    /// <see cref="ResolveCommitAsync"/> must succeed before the next commit.
+    /// </exception>
     Task CommitAsync(WriteBatch batch);
+
+    /// <summary>Decides a commit whose outcome was unknown. Only a backend across a network has such commits.</summary>
+    /// <returns>True if the commit was saved; false if it never will be.</returns>
+    /// <exception cref="StoreUnavailableException">The outcome is still unknown.</exception>
+    Task<bool> ResolveCommitAsync() => Task.FromResult(false);
 
     /// <summary>
     /// Reads whole batches, oldest first; at least as many events as the query's limit, if there are that many.

@@ -14,6 +14,8 @@ internal sealed partial class StateStore : IAsyncDisposable
 {
     private const int MaxAttempts = 64;
 
+    private static readonly TimeSpan ResolveInterval = TimeSpan.FromMilliseconds(250);
+
     private readonly IStateBackend _backend;
     private readonly TimeProvider _time;
     private readonly ILogger<StateStore> _log;
@@ -26,11 +28,14 @@ internal sealed partial class StateStore : IAsyncDisposable
         Justification = "It has no wait handle, and updates that wait for it must learn that the store is closed."
     )]
     private readonly SemaphoreSlim _updateLock = new(1);
+    private readonly TaskCompletionSource<string> _lost = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly Task _loop;
     private Snapshot _current;
     private TaskCompletionSource _changed = CreateSignal();
     private long _illegalMoves;
+    private volatile bool _isClosing;
     private volatile bool _isClosed;
+    private volatile string? _outage;
 
     private StateStore(IStateBackend backend, Snapshot loaded, TimeProvider time, ILogger<StateStore> log)
     {
@@ -45,6 +50,12 @@ internal sealed partial class StateStore : IAsyncDisposable
 
     /// <summary>The newest durable state. Never blocks.</summary>
     public Snapshot Current => Volatile.Read(ref _current);
+
+    /// <summary>Why all changes are refused for now; null if they are not.</summary>
+    public string? Outage => _outage;
+
+    /// <summary>Completes, with the reason, when a commit finds that another process has taken over the backend.</summary>
+    public Task<string> Lost => _lost.Task;
 
     /// <summary>Invalid task state transitions refused since the start. Anything but 0 indicates a bug.</summary>
     public long IllegalMoves => Interlocked.Read(ref _illegalMoves);
@@ -106,6 +117,7 @@ internal sealed partial class StateStore : IAsyncDisposable
     /// </exception>
     public async ValueTask<Snapshot> CommitAsync(Transaction tx, CancellationToken ct)
     {
+        ThrowIfOutage();
         tx.Seal();
         if (tx.IsEmpty)
             return RecordCommit(tx, Current);
@@ -243,6 +255,7 @@ internal sealed partial class StateStore : IAsyncDisposable
     /// <summary>Completes the submitted commits, then closes the backend.</summary>
     public async ValueTask DisposeAsync()
     {
+        _isClosing = true;
         _commits.Close();
         await _loop;
         _isClosed = true;
@@ -271,6 +284,7 @@ internal sealed partial class StateStore : IAsyncDisposable
         try
         {
             var (state, saved) = _commits.GetAhead();
+            ThrowIfOutage();
             var tx = BeginOn(state);
             result = change(tx);
             committing = TryCommitAsync(tx, saved, ct);
@@ -302,8 +316,8 @@ internal sealed partial class StateStore : IAsyncDisposable
     {
         if (tx.Operations > Limits.Operations || (tx.Writes.Count > 1 && tx.Bytes > Limits.Bytes))
         {
-            throw new InvalidOperationException(
-                $"The transaction is too large: it has {tx.Operations} operations and {tx.Bytes} bytes. Commit it when IsFull is true."
+            throw new TransactionTooLargeException(
+                $"The change is too large: it has {tx.Operations} operations and {tx.Bytes} bytes, but the store takes {Limits.Operations} and {Limits.Bytes}. Split it, or raise the limits of etcd if you use that."
             );
         }
     }
@@ -329,6 +343,7 @@ internal sealed partial class StateStore : IAsyncDisposable
         {
             if (!group.IsEmpty)
             {
+                ThrowIfOutage();
                 Failpoint.Hit("store.before-commit");
                 await _backend.CommitAsync(group.ToBatch());
                 Failpoint.Hit("store.after-commit");
@@ -337,13 +352,61 @@ internal sealed partial class StateStore : IAsyncDisposable
 
             group.Complete();
         }
+        catch (StoreUnavailableException ex) when (ex.Trouble == StoreFailureReason.Unknown)
+        {
+            _outage = ex.InnerException?.Message ?? ex.Message;
+            _commits.Fail(group, ex, _current);
+            await ResolveAsync(group);
+        }
         catch (Exception ex)
         {
+            RecordIfLost(ex);
+
             // Last resort of the loop: the failure is reported to the callers of this group, and the next group may
             // succeed.
             _commits.Fail(group, ex, _current);
         }
     }
+
+    // Until the outcome is known, the snapshot may lack a saved commit, so nothing may be decided from it.
+    private async Task ResolveAsync(CommitGroup group)
+    {
+        while (!_isClosing && !Lost.IsCompleted)
+        {
+            try
+            {
+                var isSaved = await _backend.ResolveCommitAsync();
+                await _updateLock.WaitAsync();
+                if (isSaved)
+                    Publish(group);
+                _commits.Fail(new CommitGroup(_current, Limits), CreateOutageError(_outage), _current);
+                _outage = null;
+                _updateLock.Release();
+                return;
+            }
+            catch (StoreUnavailableException ex)
+            {
+                _outage = ex.Message;
+                RecordIfLost(ex);
+                await Task.Delay(ResolveInterval, _time, CancellationToken.None);
+            }
+        }
+    }
+
+    private void RecordIfLost(Exception failure)
+    {
+        if (failure is StoreUnavailableException { Trouble: StoreFailureReason.Lost })
+            _lost.TrySetResult(failure.Message);
+    }
+
+    private void ThrowIfOutage()
+    {
+        if (_outage is { } outage)
+            throw CreateOutageError(outage);
+    }
+
+    private static StoreUnavailableException CreateOutageError(string? outage) =>
+        new(StoreFailureReason.Io, $"{outage} The change was not saved. Running containers are not affected.");
 
     private void Publish(CommitGroup group)
     {

@@ -11,4 +11,7 @@ internal enum StoreFailureReason
 
     /// <summary>Another process wrote to the store: this process no longer owns it.</summary>
     Lost,
+
+    /// <summary>The backend got no answer: the change may have been saved, and may become visible later.</summary>
+    Unknown,
 }

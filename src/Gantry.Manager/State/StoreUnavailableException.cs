@@ -1,7 +1,7 @@
 namespace Gantry.Manager.State;
 
 /// <summary>The store could not save a change. No part of it is visible; the next change may succeed.</summary>
-internal sealed class StoreUnavailableException(StoreFailureReason reason, string message, Exception? inner = null)
+internal class StoreUnavailableException(StoreFailureReason reason, string message, Exception? inner = null)
     : Exception(message, inner)
 {
     public StoreFailureReason Trouble => reason;

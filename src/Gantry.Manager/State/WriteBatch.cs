@@ -1,3 +1,4 @@
+using Gantry.Manager.State.Tables;
 using Gantry.Model.Events;
 
 namespace Gantry.Manager.State;
@@ -13,7 +14,34 @@ internal sealed record WriteBatch(
     Snapshot After,
     IReadOnlyList<VersionedWrite> Writes,
     IReadOnlyList<EventBatch> Events
-);
+)
+{
+    /// <summary>Creates the batch that writes all objects into a new store.</summary>
+    public static WriteBatch FromSnapshot(Snapshot state)
+    {
+        var writes =
+            from type in ObjectTypeRegistry.All
+            from row in type.GetTable(state.Tables).Rows
+            let write = new StoreWrite(type.GetKey(row.Value), Old: null, row.Value, Guard: 0, type.Write(row.Value))
+            select new VersionedWrite(write, row.ModifiedAt);
+        return new WriteBatch(ClusterRevision.First, state, [.. writes], []);
+    }
+
+    /// <summary>Returns by how many objects the store grows; negative if it shrinks.</summary>
+    public long CountAddedObjects()
+    {
+        var growth = 0;
+        foreach (var (write, _) in Writes)
+        {
+            if (write.Guard == 0 && write.Value is not null)
+                growth++;
+            else if (write.Guard != 0 && write.Value is null)
+                growth--;
+        }
+
+        return growth;
+    }
+}
 
 /// <summary>A write with the revision number that it assigns.</summary>
 /// <param name="ModifiedAt">The revision number that the object gets.</param>

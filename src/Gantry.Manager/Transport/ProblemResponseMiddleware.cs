@@ -122,6 +122,7 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
                 failure.Message
             ),
             StoreUnavailableException => ApiProblemFactory.CreateStoreUnavailable(failure.Message),
+            TransactionTooLargeException => ApiProblemFactory.CreateTooLarge(failure.Message),
             SecretsLockedException => ApiProblemFactory.CreateSecretsLocked(failure.Message),
             AuthenticationTagMismatchException => ApiProblemFactory.CreateRefused(
                 "The request needs a stored value that cannot be decrypted. Run 'gantry health' to see which."

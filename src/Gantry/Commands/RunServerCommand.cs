@@ -18,6 +18,7 @@ internal static class RunServerCommand
     public static Command Create(CliEnvironment environment)
     {
         var machineOptions = new ServerAndWorkerOptions();
+        var etcd = new EtcdOptions();
         var socket = TextOption.Create(
             "--socket",
             "Path of the Unix socket for the control API (default /run/gantry/gantry.sock)",
@@ -85,7 +86,7 @@ internal static class RunServerCommand
             restore,
             recoveryKey,
         };
-        machineOptions.AddTo(command);
+        machineOptions.AddTo(command.With(etcd.All));
         command.SetAction(
             (parseResult, ct) =>
             {
@@ -93,7 +94,8 @@ internal static class RunServerCommand
                 [
                     .. machineOptions.Names,
                     .. (
-                        (Option<string?>[])[socket, api, ui, telemetry, sans, passphrase, directory, email, roots]
+                        (Option<string?>[])
+                            [socket, api, ui, telemetry, sans, passphrase, directory, email, roots, .. etcd.All]
                     ).Select(ServerAndWorkerOptions.GetSettingName),
                 ];
                 var configuration = new LayeredConfiguration(
@@ -129,6 +131,7 @@ internal static class RunServerCommand
                     // Flags only: a setting that was left in a file must not restore an old backup months later.
                     RestoreFrom = parseResult.GetValue(restore),
                     RecoveryKeyFile = parseResult.GetValue(recoveryKey),
+                    Etcd = etcd.Read(configuration),
                     Ingress = worker.Ingress,
                     TlsSans =
                     [

@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Roles;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Usage;
 using Gantry.Worker.Session.Https;
@@ -56,7 +57,7 @@ internal sealed class MachineProbe(MachineProbeSettings target, TimeProvider tim
         try
         {
             _ = Directory.EnumerateFileSystemEntries(path).FirstOrDefault();
-            var facts = new DataFolderProbeResult(path, mode, HasServer: File.Exists(Path.Combine(path, "state.db")));
+            var facts = new DataFolderProbeResult(path, mode, HasServer: StoreOpener.HasStore(path));
             return new NodeCredentialsStore(path).Read() is { } credentials
                 ? (
                     facts with

@@ -7,6 +7,7 @@ using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Restore;
 using Gantry.Manager.State;
+using Gantry.Manager.State.Etcd;
 using Gantry.Manager.State.Sqlite;
 using Gantry.Model.Events;
 using Gantry.Model.Faults;
@@ -26,7 +27,7 @@ internal sealed partial class DataDirectoryRestorer(string dataDirectory, TimePr
 
     private const string StagingFolder = "restore.new";
 
-    private static readonly string[] StoreFiles =
+    public static readonly string[] StoreFiles =
     [
         ServerSettings.StoreFile,
         $"{ServerSettings.StoreFile}-wal",
@@ -73,9 +74,9 @@ internal sealed partial class DataDirectoryRestorer(string dataDirectory, TimePr
         try
         {
             var existing = await LoadExistingAsync(ct);
-            if (existing?.Settings.Restore?.BackupChecksum == archive.Checksum && !File.Exists(MarkerPath))
+            if (FindStoreRestoredFrom(archive, existing) is { } store)
             {
-                LogAlreadyRestored(StorePath);
+                LogAlreadyRestored(store);
                 return;
             }
 
@@ -94,6 +95,15 @@ internal sealed partial class DataDirectoryRestorer(string dataDirectory, TimePr
                 ex
             );
         }
+    }
+
+    /// <returns>The file of the store, if that was last restored from this backup; otherwise null.</returns>
+    private string? FindStoreRestoredFrom(ClusterArchive archive, Snapshot? existing)
+    {
+        var (file, checksum) = EtcdStoreMarker.Read(dataDirectory) is { } etcd
+            ? (EtcdStoreMarker.FileName, etcd.BackupChecksum)
+            : (ServerSettings.StoreFile, existing?.Settings.Restore?.BackupChecksum);
+        return checksum == archive.Checksum && !File.Exists(MarkerPath) ? Path.Combine(dataDirectory, file) : null;
     }
 
     private static bool IsExpected(Exception ex) =>
@@ -125,6 +135,7 @@ internal sealed partial class DataDirectoryRestorer(string dataDirectory, TimePr
         // An empty cluster may be replaced: the server of a new machine is often started once before the restore.
         var owner =
             existing is not null && existing.Stacks.Any() ? $"{existing.Settings.ClusterId}" : worker?.ClusterId;
+        owner ??= EtcdStoreMarker.Read(dataDirectory)?.ClusterId;
         if (owner is not null && owner != manifest.ClusterId)
             throw new BackupException(
                 $"It is of cluster {manifest.ClusterId}, but {dataDirectory} belongs to cluster {owner}. Use another machine, or move that directory away."
@@ -172,7 +183,7 @@ internal sealed partial class DataDirectoryRestorer(string dataDirectory, TimePr
 
         DurableFile.Write(MarkerPath, []);
         LocalNodeIdResolver.Save(dataDirectory, node);
-        MoveFiles(dataDirectory, previous, [.. StoreFiles, .. NodeCredentialsStore.Files]);
+        MoveFiles(dataDirectory, previous, [.. StoreFiles, EtcdStoreMarker.FileName, .. NodeCredentialsStore.Files]);
         Failpoint.Hit("restore.after-set-aside");
         keys.ReplaceAll(content.KeyFiles);
         MoveFiles(staging, dataDirectory, StoreFiles);
@@ -186,7 +197,8 @@ internal sealed partial class DataDirectoryRestorer(string dataDirectory, TimePr
             LogKept(previous);
     }
 
-    private static void MoveFiles(string from, string to, string[] names)
+    /// <summary>Moves those of the files that exist.</summary>
+    public static void MoveFiles(string from, string to, string[] names)
     {
         foreach (var name in names.Where(name => File.Exists(Path.Combine(from, name))))
             DurableFile.Move(Path.Combine(from, name), Path.Combine(Directory.CreateDirectory(to).FullName, name));

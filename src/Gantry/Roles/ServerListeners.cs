@@ -48,10 +48,10 @@ internal sealed class ServerListeners : IAsyncDisposable
         IReadOnlyList<string> managers = [settings.ManagerAddress];
         var runtimeStatus = new ServerRuntimeStatus(
             ProductVersion.Text,
-            "sqlite",
+            settings.Etcd is null ? "sqlite" : "etcd",
             now,
             () => worker.Identity.Id,
-            _ => Task.FromResult(ServerSelfChecks.Run(manager.Store.Current, worker, cipher, settings.DataDirectory))
+            _ => Task.FromResult(ServerSelfChecks.Run(manager.Store, worker, cipher, settings.DataDirectory))
         )
         {
             PageAddress = () =>

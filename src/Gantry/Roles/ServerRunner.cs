@@ -42,7 +42,10 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
         );
         await RestoreIfRequestedAsync(restorer, ct);
         var keys = EncryptionKeyStore.FromDataDirectory(settings.DataDirectory);
-        await using var store = await OpenStoreAsync(restorer, time, logs, ct);
+        await using var store = await OpenStoreAsync(restorer, keys, time, logs, ct);
+
+        // SQLite holds this lock itself. It keeps a second server, and a restore, out of the data directory.
+        using var directoryLock = settings.Etcd is null ? null : LockDataDirectory();
         var cipher = OpenCipher(keys, store.Current);
         if (!cipher.IsLocked)
             await new RotateDataKeyOperation(store, cipher, time).FinishAsync(ct);
@@ -99,7 +102,19 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
             logs.CreateLogger<ServerRunner>(),
             ct
         );
-        return ExitCode.Ok;
+        return store.Lost.IsCompleted ? throw new CliException(ExitCode.StoreRefused, await store.Lost) : ExitCode.Ok;
+    }
+
+    private DatabaseFile LockDataDirectory()
+    {
+        try
+        {
+            return DatabaseFile.Acquire(settings.StorePath);
+        }
+        catch (StoreOpenException ex)
+        {
+            throw new CliException(ExitCode.StoreRefused, ex.Message, cause: ex);
+        }
     }
 
     private async Task RestoreIfRequestedAsync(DataDirectoryRestorer restorer, CancellationToken ct)
@@ -123,12 +138,13 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
 
     private async Task<StateStore> OpenStoreAsync(
         DataDirectoryRestorer restorer,
+        EncryptionKeyStore keys,
         TimeProvider time,
         ILoggerFactory logs,
         CancellationToken ct
     )
     {
-        if (!File.Exists(settings.StorePath) && await restorer.FindRestoreHintAsync(ct) is { } hint)
+        if (!StoreOpener.HasStore(settings.DataDirectory) && await restorer.FindRestoreHintAsync(ct) is { } hint)
             throw new CliException(
                 ExitCode.StoreRefused,
                 $"The database '{settings.StorePath}' is missing, but it has backups. To start an empty cluster, move the folder 'backups' away too.",
@@ -136,12 +152,11 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
             );
         try
         {
-            return await StateStore.OpenAsync(
-                new SqliteBackend(settings.StorePath),
-                time,
-                logs.CreateLogger<StateStore>(),
-                ct
-            );
+            return await new StoreOpener(settings, time, logs).OpenAsync(keys, ct);
+        }
+        catch (StoreUnavailableException ex)
+        {
+            throw new CliException(ExitCode.Error, ex.Message, cause: ex);
         }
         catch (StoreOpenException ex)
         {
@@ -202,7 +217,7 @@ internal sealed partial class ServerRunner(ServerSettings settings, CliEnvironme
 
         var stopped = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
         await using (ct.Register(stopped.SetResult))
-            await stopped.Task;
+            await Task.WhenAny(stopped.Task, manager.Store.Lost);
         await SystemdNotifier.NotifyAsync("STOPPING=1", environment.Variable);
 
         using var timeoutCts = new CancellationTokenSource(ShutdownTimeout);

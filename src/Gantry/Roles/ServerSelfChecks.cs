@@ -14,7 +14,7 @@ internal static class ServerSelfChecks
     private const long MinFreeBytes = 1 << 20;
 
     public static IReadOnlyList<ServerSelfCheckResult> Run(
-        Snapshot state,
+        StateStore store,
         WorkerComponents worker,
         DataKeyCipher cipher,
         string dataDirectory
@@ -23,10 +23,11 @@ internal static class ServerSelfChecks
             new("data directory", FindDiskProblem(dataDirectory)),
             new(
                 "worker",
-                state.Find(worker.Identity.Id) is { State: not NodeState.Unknown }
+                store.Current.Find(worker.Identity.Id) is { State: not NodeState.Unknown }
                     ? null
                     : "The worker has not connected to the manager yet. Wait a moment."
             ),
+            .. store.Outage is { } outage ? [new("store", outage)] : Array.Empty<ServerSelfCheckResult>(),
             new("engine", worker.Engine.Problem),
             new("published ports", worker.Routes.Problem),
             new("secrets", cipher.IsLocked ? new SecretsLockedException().Message : null),

@@ -1,5 +1,6 @@
 using System.Net;
 using Gantry.Manager.Features.Ingress;
+using Gantry.Manager.State.Etcd;
 using Gantry.Model.Networks;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Ingress;
@@ -21,6 +22,9 @@ internal sealed record ServerSettings(
 )
 {
     public const string StoreFile = "state.db";
+
+    /// <summary>Null: the store is in SQLite.</summary>
+    public EtcdSettings? Etcd { get; init; }
 
     /// <summary>The backup to restore before the start: a file or an S3 URL. Null for a normal start.</summary>
     public string? RestoreFrom { get; init; }

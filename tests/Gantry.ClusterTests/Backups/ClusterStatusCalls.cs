@@ -16,6 +16,15 @@ internal static class ClusterStatusCalls
         public async Task<string> RunScriptAsync(string script, CancellationToken ct) =>
             (await server.CreateAdmin().RunScriptAsync(script, ct)).Expect(0).Output.Trim();
 
+        /// <summary>Starts the server, which must die at the failpoint or refuse to start.</summary>
+        /// <returns>Its exit code.</returns>
+        public Task<int> RunUntilExitAsync(string failpoint, params string[] arguments)
+        {
+            server.Arguments = arguments;
+            server.StartWithFailpoint(failpoint);
+            return server.ExitAsync(TestContext.Current.CancellationToken);
+        }
+
         public async Task<ClusterStatus> WaitForStatusAsync(Func<ClusterStatus, bool> condition, CancellationToken ct)
         {
             var json = "";

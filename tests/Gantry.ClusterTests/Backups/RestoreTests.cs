@@ -22,12 +22,12 @@ public sealed class RestoreTests(LocalEngine engine)
         await server.TerminateAsync(Ct);
         await File.WriteAllTextAsync(Path.Combine(server.DataDirectory, "state.db"), "damaged", Ct);
 
-        Assert.Equal(ExitCode.StoreRefused, await RunUntilExitAsync("none"));
+        Assert.Equal(ExitCode.StoreRefused, await server.RunUntilExitAsync("none"));
         Assert.Contains($"--restore {backup}", server.Log, StringComparison.Ordinal);
         foreach (var failpoint in (string[])["restore.after-set-aside", "restore.after-files"])
         {
-            await RunUntilExitAsync(failpoint, "--restore", backup);
-            Assert.Equal(ExitCode.StoreRefused, await RunUntilExitAsync("none"));
+            await server.RunUntilExitAsync(failpoint, "--restore", backup);
+            Assert.Equal(ExitCode.StoreRefused, await server.RunUntilExitAsync("none"));
         }
 
         server.Arguments = ["--restore", backup];
@@ -36,13 +36,6 @@ public sealed class RestoreTests(LocalEngine engine)
 
         await server.RunScriptAsync($"gantry events verify; gantry stack ps {stack}", Ct);
         Assert.Equal(before, await server.Cluster.GetStartTimesAsync(stack, Ct));
-
-        Task<int> RunUntilExitAsync(string failpoint, params string[] arguments)
-        {
-            server.Arguments = arguments;
-            server.StartWithFailpoint(failpoint);
-            return server.ExitAsync(Ct);
-        }
     }
 
     [Fact]

@@ -99,7 +99,11 @@ public sealed class ReferenceDocumentTests
         foreach (var command in _root.Subcommands.Where(command => command.Name is "server" or "worker"))
         {
             text.Append($"\n## {command.GetFullName()}\n\n| Flag | Variable | Description |\n|---|---|---|\n");
-            foreach (var option in command.Options.Where(option => option.Name != "--config"))
+            foreach (
+                var option in command.Options.Where(option =>
+                    option.Name is not ("--config" or "--restore" or "--recovery-key-file")
+                )
+            )
                 text.Append(
                     $"| `{option.Name}` | `{LayeredConfiguration.GetVariableName(option)}` | {EscapeMarkdown(option.Description)} |\n"
                 );

@@ -1,4 +1,3 @@
-using Gantry.Manager.State.Tables;
 using Gantry.Model.Events;
 
 namespace Gantry.Manager.State.Sqlite;
@@ -29,12 +28,7 @@ internal sealed class SqliteBackend(string path) : IStateBackend
     {
         await using var backend = new SqliteBackend(path);
         await backend.LoadAsync(ct);
-        var writes =
-            from type in ObjectTypeRegistry.All
-            from row in type.GetTable(state.Tables).Rows
-            let write = new StoreWrite(type.GetKey(row.Value), Old: null, row.Value, Guard: 0, type.Write(row.Value))
-            select new VersionedWrite(write, row.ModifiedAt);
-        await backend.CommitAsync(new WriteBatch(ClusterRevision.First, state, [.. writes], []));
+        await backend.CommitAsync(WriteBatch.FromSnapshot(state));
         await backend._writing.RunAsync(() =>
         {
             backend.GetWriter().AddEvents(events);

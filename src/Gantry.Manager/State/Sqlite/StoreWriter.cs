@@ -66,7 +66,7 @@ internal sealed class StoreWriter : IDisposable
     public bool Commit(WriteBatch batch)
     {
         RunInTransaction(() => Write(batch));
-        _objects += ComputeGrowth(batch);
+        _objects += batch.CountAddedObjects();
         if (_file.LogBytes > MaxLogBytes)
             TruncateLog();
 
@@ -103,20 +103,6 @@ internal sealed class StoreWriter : IDisposable
         _remove.Dispose();
         _addEvents.Dispose();
         _database.Dispose();
-    }
-
-    private static long ComputeGrowth(WriteBatch batch)
-    {
-        var growth = 0;
-        foreach (var (write, _) in batch.Writes)
-        {
-            if (write.Guard == 0 && write.Value is not null)
-                growth++;
-            else if (write.Guard != 0 && write.Value is null)
-                growth--;
-        }
-
-        return growth;
     }
 
     private static T TranslateErrors<T>(Func<T> work)
@@ -163,7 +149,7 @@ internal sealed class StoreWriter : IDisposable
 
     private void Write(WriteBatch batch)
     {
-        var objects = _objects + ComputeGrowth(batch);
+        var objects = _objects + batch.CountAddedObjects();
         var after = batch.After.Revision;
         _moveOn
             .Bind(1, after.Epoch)

@@ -163,7 +163,7 @@ public abstract class StateStoreContract(TestedBackend backend) : OpenStore(back
         var overfull = Store.Begin();
         for (var n = 0; n <= 4_096; n++)
             overfull.Put(SampleObjects.Volume($"over-{n}"));
-        await Assert.ThrowsAsync<InvalidOperationException>(async () => await Store.CommitAsync(overfull, Ct));
+        await Assert.ThrowsAsync<TransactionTooLargeException>(async () => await Store.CommitAsync(overfull, Ct));
     }
 
     [Fact]

@@ -1,4 +1,6 @@
+using Gantry.ClusterTests.Testing;
 using Gantry.Manager.State;
+using Gantry.Manager.State.Etcd;
 using Gantry.Manager.State.Memory;
 using Gantry.Manager.State.Sqlite;
 
@@ -22,6 +24,12 @@ public sealed class TestedBackend : IDisposable
     {
         var folder = new TemporaryFolder();
         return new TestedBackend(() => new SqliteBackend(folder.File("gantry.db")), folder);
+    }
+
+    public static TestedBackend Etcd(EtcdCluster etcd)
+    {
+        var settings = etcd.CreateSettings();
+        return new TestedBackend(() => new EtcdBackend(settings, TimeProvider.System), retained: null);
     }
 
     public void Dispose() => _retained?.Dispose();

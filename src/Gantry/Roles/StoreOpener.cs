@@ -1,0 +1,88 @@
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Events;
+using Gantry.Manager.State;
+using Gantry.Manager.State.Etcd;
+using Gantry.Manager.State.Sqlite;
+using Gantry.Model.Faults;
+using Gantry.Model.Ids;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Roles;
+
+/// <summary>Opens a server's store. The first start with etcd endpoints moves the store there from SQLite.</summary>
+internal sealed partial class StoreOpener(ServerSettings settings, TimeProvider time, ILoggerFactory logs)
+{
+    /// <summary>Whether the data directory has a store, or points to one.</summary>
+    public static bool HasStore(string dataDirectory) =>
+        File.Exists(Path.Combine(dataDirectory, ServerSettings.StoreFile))
+        || File.Exists(Path.Combine(dataDirectory, EtcdStoreMarker.FileName));
+
+    /// <exception cref="StoreOpenException">The store is damaged, or is not the one of this data directory.</exception>
+    /// <exception cref="StoreUnavailableException">etcd cannot be reached, or refuses the data.</exception>
+    public async Task<StateStore> OpenAsync(EncryptionKeyStore keys, CancellationToken ct)
+    {
+        var marker = EtcdStoreMarker.Read(settings.DataDirectory);
+        if (settings.Etcd is not { } etcd)
+            return marker is null
+                ? await OpenAsync(new SqliteBackend(settings.StorePath), ct)
+                : throw new StoreOpenException(
+                    $"The store of {settings.DataDirectory} is in etcd. Start the server with --etcd-endpoints. To return to SQLite, restore a new backup without that option."
+                );
+
+        marker ??= await MoveToEtcdAsync(etcd, ct);
+        await using (var backend = new EtcdBackend(etcd, time))
+            ThrowIfForeign(await backend.LoadAsync(ct), marker, keys);
+        DataDirectoryRestorer.MoveFiles(
+            settings.DataDirectory,
+            Path.Combine(settings.DataDirectory, $"before-etcd-{marker.Epoch}"),
+            DataDirectoryRestorer.StoreFiles
+        );
+        return await OpenAsync(new EtcdBackend(etcd, time), ct);
+    }
+
+    private Task<StateStore> OpenAsync(IStateBackend backend, CancellationToken ct) =>
+        StateStore.OpenAsync(backend, time, logs.CreateLogger<StateStore>(), ct);
+
+    // A new cluster and a restored one take this way too. Until the marker is written, SQLite has the store.
+    private async Task<EtcdStoreMarker> MoveToEtcdAsync(EtcdSettings etcd, CancellationToken ct)
+    {
+        await using var source = await OpenAsync(new SqliteBackend(settings.StorePath), ct);
+        await using var target = new EtcdBackend(etcd, time);
+        var state = source.Current;
+        await target.ImportAsync(
+            state,
+            await source.ReadEventRowsAsync(after: 0, state.Revision.Number, int.MaxValue, ct),
+            ct
+        );
+        if (!ListValues((await target.LoadAsync(ct)).ToSnapshot()).SetEquals(ListValues(state)))
+            throw new StoreOpenException(
+                $"The copy in {etcd} differs from the database, which is unchanged. Start the server without --etcd-endpoints."
+            );
+
+        Failpoint.Hit("etcd.before-marker");
+        var marker = EtcdStoreMarker.FromSnapshot(state);
+        marker.Write(settings.DataDirectory);
+        Failpoint.Hit("etcd.after-marker");
+        LogMoved(logs.CreateLogger<StoreOpener>(), etcd);
+        return marker;
+    }
+
+    private static HashSet<string> ListValues(Snapshot state) =>
+        [.. StoredState.FromSnapshot(state).Objects.Select(stored => StableHash.ComputeSha256Hex(stored.Bytes))];
+
+    // A manager with an empty or an outdated store would make its workers remove their containers.
+    private void ThrowIfForeign(StoredState stored, EtcdStoreMarker marker, EncryptionKeyStore keys)
+    {
+        if (stored.Objects.Count == 0 || EtcdStoreMarker.FromSnapshot(stored.ToSnapshot()) != marker)
+            throw new StoreOpenException(
+                $"{settings.Etcd} does not hold the store of this manager: it was erased, or a restored manager has replaced this one. Check the endpoints and the prefix. If the store is gone, restore a backup."
+            );
+        if (EventSealSigner.Open(keys).Newest?.Revision > stored.Revision.Number)
+            throw new StoreOpenException(
+                $"{settings.Etcd} has lost changes of this manager, perhaps because it was restored from a snapshot. Restore a backup of Gantry."
+            );
+    }
+
+    [LoggerMessage(LogLevel.Information, "The store is now in {Etcd}")]
+    private static partial void LogMoved(ILogger log, EtcdSettings etcd);
+}
