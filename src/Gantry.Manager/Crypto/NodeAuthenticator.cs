@@ -42,7 +42,7 @@ internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, S
 
         if (store.Current.Find(id) is not { } node)
             return new NodeAuthenticationResult.AuthenticationFailed(
-                $"Node {id} was removed from the cluster. To add the machine again, join with a new token (gantry node token create)."
+                $"Node {id} was removed from the cluster, or joined after the backup that it was restored from. To add the machine again, join with a new token (gantry node token create)."
             );
         return node.KeyHash == known.KeyHash
             ? new NodeAuthenticationResult.AuthenticatedNode(id, issuer)

@@ -75,8 +75,9 @@ internal static class WorkerUninstallCommand
                     node.ClusterId[..RandomId.ShownLength],
                     NullLogger<PortRouteReconciler>.Instance
                 ).RemoveAllAsync(ct);
-                await new MeshInterface(WorkerComponents.GetMeshInterfaceName(node.Id), key: null).RemoveAsync(ct);
-                TaskSecretFiles.RemoveFolder(TaskSecretFiles.GetFolder(node.Id));
+                var firstId = new NodeCredentialsStore(folder).FindFirstId() ?? node.Id;
+                await new MeshInterface(WorkerComponents.GetMeshInterfaceName(firstId), key: null).RemoveAsync(ct);
+                TaskSecretFiles.RemoveFolder(TaskSecretFiles.GetFolder(firstId));
                 Directory.Delete(folder, recursive: true);
                 printer.WriteLine(
                     $"Removed {containers} containers, {networks} networks, the firewall rules and the data directory {folder}."

@@ -10,6 +10,7 @@ using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;
 using Gantry.Worker.Probes;
 using Gantry.Worker.Session;
+using Gantry.Worker.Session.Https;
 using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes;
 using Microsoft.Extensions.Hosting;
@@ -77,7 +78,8 @@ internal sealed class WorkerComponents : IDisposable
         if (state is not null)
             Routes.Restore(state);
 
-        var meshName = GetMeshInterfaceName(Identity.Id);
+        var firstId = new NodeCredentialsStore(settings.DataDirectory).FindFirstId() ?? Identity.Id;
+        var meshName = GetMeshInterfaceName(firstId);
         var networks = new NodeNetworkProvisioner(
             _engine,
             clusterId,
@@ -96,7 +98,7 @@ internal sealed class WorkerComponents : IDisposable
             time,
             logs.CreateLogger<MeshReconciler>()
         );
-        mesh.Restore(state?.Mesh);
+        mesh.Restore(state?.Mesh, firstId);
         var pulled = new PulledImages(stateFiles.LoadImages(), stateFiles.Save);
         var images = new NodeImagePuller(
             _engine,
@@ -132,7 +134,7 @@ internal sealed class WorkerComponents : IDisposable
             Identity
         )
         {
-            Files = new TaskSecretFiles(TaskSecretFiles.GetFolder(Identity.Id), (kind, name, version, ct) =>
+            Files = new TaskSecretFiles(TaskSecretFiles.GetFolder(firstId), (kind, name, version, ct) =>
                 managerClient.GetSecretAsync(Identity.Id, kind, name, version, ct)
             ),
             VolumeContents = new VolumeArchiver(_engine, volumes, settings.DataDirectory, time),
@@ -155,7 +157,7 @@ internal sealed class WorkerComponents : IDisposable
         );
         Ingress = new IngressProcessSupervisor(
             settings.Ingress,
-            new IngressRuntimeFolder($"{IngressFolders}/{Identity.Id}"),
+            new IngressRuntimeFolder($"{IngressFolders}/{firstId}"),
             settings.DataDirectory,
             new IngressSecretResolver(
                 (kind, name, version, ct) => managerClient.GetSecretAsync(Identity.Id, kind, name, version, ct)

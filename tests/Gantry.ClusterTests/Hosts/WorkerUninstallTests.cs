@@ -40,6 +40,18 @@ public sealed class WorkerUninstallTests
             StringComparison.Ordinal
         );
 
+        // A machine that joins again gets a new ID, and must not leave the interface of its old one behind.
+        await worker.KillAsync(ct);
+        (await cluster.RunGantryAsync(ct, "node", "rm", "--force", machine.Name)).Expect(0);
+        worker.StartWith(await cluster.CreateTokenAsync(uses: 1, ct));
+        await cluster.WaitUntilReadyAsync(Eventually.WaitTimeout, ct);
+        await cluster.Server.DeployAndWaitAsync(
+            RandomStack.CreateName("again"),
+            Web.Replace("8080", "8081", StringComparison.Ordinal),
+            ct
+        );
+        Assert.DoesNotContain("in use", worker.Log, StringComparison.Ordinal);
+
         await worker.KillAsync(ct);
         await UninstallAsync();
 

@@ -47,7 +47,14 @@ internal sealed partial class MeshReconciler(
     public AssignedMesh? Assigned => _assigned;
 
     /// <summary>Starts with the nodes that the previous process knew.</summary>
-    public void Restore(AssignedMesh? mesh) => _assigned = mesh;
+    /// <param name="firstId">Stands for this node in a mesh from before it joined again.</param>
+    public void Restore(AssignedMesh? mesh, NodeId firstId) =>
+        _assigned = mesh is null
+            ? null
+            : mesh with
+            {
+                Nodes = [.. mesh.Nodes.Select(node => node.Id == firstId ? node with { Id = self } : node)],
+            };
 
     /// <summary>
     /// Returns when the kernel has the connections, or cannot have them soon: packet rules that follow then reach all

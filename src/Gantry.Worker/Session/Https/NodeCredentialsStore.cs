@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
 using Gantry.Model.Files;
+using Gantry.Model.Ids;
 using Gantry.Model.Wire;
 
 namespace Gantry.Worker.Session.Https;
@@ -19,6 +20,7 @@ internal sealed class NodeCredentialsStore(string path)
     private const string AuthoritiesFile = "authorities.sha256";
 
     private const string EpochFile = "epoch";
+    private const string FirstIdFile = "first-node.id";
 
     /// <summary>The files that make a data directory that of a worker.</summary>
     public static IReadOnlyList<string> Files { get; } = [JoinResponseFile, KeyFile, AuthoritiesFile, EpochFile];
@@ -43,8 +45,7 @@ internal sealed class NodeCredentialsStore(string path)
             return null;
         try
         {
-            var response = JsonWithoutDefaults.Read<JoinResponse>(File.ReadAllBytes(GetPath(JoinResponseFile)));
-            return CreateCredentials(response, File.ReadAllText(GetPath(KeyFile)));
+            return CreateCredentials(ReadResponse(), File.ReadAllText(GetPath(KeyFile)));
         }
         catch (Exception ex)
             when (ex is System.Text.Json.JsonException or CryptographicException or FileNotFoundException)
@@ -64,6 +65,8 @@ internal sealed class NodeCredentialsStore(string path)
         // A node that joins afresh may be joining another cluster.
         if (!File.Exists(GetPath(JoinResponseFile)))
             File.Delete(GetPath(EpochFile));
+        else if (FindFirstId() is null && ReadResponse().NodeId is var previous && previous != response.NodeId)
+            Write(FirstIdFile, Encoding.ASCII.GetBytes($"{previous}"));
         SaveKnownAuthorities(credentials.Fingerprints);
         Write(JoinResponseFile, JsonWithoutDefaults.WriteBytes(response));
         return credentials;
@@ -85,6 +88,18 @@ internal sealed class NodeCredentialsStore(string path)
             : 1;
 
     public void SaveEpoch(long epoch) => Write(EpochFile, Encoding.ASCII.GetBytes($"{epoch}"));
+
+    /// <summary>
+    /// Returns the ID that this machine had before it joined again as a new node; null if it never did. Its mesh
+    /// interface, its ingress and its folder of secrets outlive the worker, and keep that ID in their names.
+    /// </summary>
+    public NodeId? FindFirstId() =>
+        File.Exists(GetPath(FirstIdFile)) && RandomId.TryParse(File.ReadAllText(GetPath(FirstIdFile)), out var id)
+            ? new NodeId(id)
+            : null;
+
+    private JoinResponse ReadResponse() =>
+        JsonWithoutDefaults.Read<JoinResponse>(File.ReadAllBytes(GetPath(JoinResponseFile)));
 
     private string[] ReadKnownAuthorities() =>
         File.Exists(GetPath(AuthoritiesFile)) ? File.ReadAllLines(GetPath(AuthoritiesFile)) : [];
