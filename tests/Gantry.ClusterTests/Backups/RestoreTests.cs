@@ -32,7 +32,10 @@ public sealed class RestoreTests(LocalEngine engine)
 
         server.Arguments = ["--restore", backup];
         await server.StartAgainAsync(Ct);
-        await server.WaitForStatusAsync(status => status.Restore is null, Ct);
+        await server.WaitForStatusAsync(
+            status => status is { Restore: null, Backups: [{ LastSuccessAt: not null }] },
+            Ct
+        );
 
         await server.RunScriptAsync($"gantry events verify; gantry stack ps {stack}", Ct);
         Assert.Equal(before, await server.Cluster.GetStartTimesAsync(stack, Ct));

@@ -60,6 +60,21 @@ public sealed class ScheduledBackupTests(LocalEngine engine)
     }
 
     [Fact]
+    public async Task Each_rotation_of_the_CA_is_followed_by_a_backup()
+    {
+        await using var server = await ServerProcess.StartAsync(engine, Ct);
+        DateTimeOffset? last = null;
+
+        for (var rotation = 0; rotation < 2; rotation++)
+        {
+            await server.RunScriptAsync("gantry ca rotate", Ct);
+            last = (await server.WaitForStatusAsync(s => s.Backups[0].LastSuccessAt != last, Ct))
+                .Backups[0]
+                .LastSuccessAt;
+        }
+    }
+
+    [Fact]
     public async Task A_backup_is_made_by_default_and_replaced_when_the_secrets_get_a_passphrase()
     {
         await using var server = await ServerProcess.StartAsync(engine, Ct);

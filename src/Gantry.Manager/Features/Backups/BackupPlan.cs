@@ -20,14 +20,15 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, int Keep
     /// <summary>The current <see cref="BackupStatus.KeyState"/>; null if it does not matter.</summary>
     public string? KeyState { get; init; }
 
+    /// <summary>Whether the earlier backups lack the current CA or passphrase, so that a new one is due.</summary>
+    public bool HaveKeysChanged { get; init; }
+
     public string Name => Status.Name;
 
     private bool IsRequested => Status.Requests > Status.StartedRequests;
 
     private bool IsSuspended =>
         Schedule == BackupSettings.Off || Service is { IsStopped: true } or { Spec.Replicas: 0 };
-
-    private bool HaveKeysChanged => KeyState is not null && Status.KeyState is not null && KeyState != Status.KeyState;
 
     public static IEnumerable<BackupPlan> FindAll(Snapshot state) =>
         FindForServices(state).Prepend(CreateForCluster(state));

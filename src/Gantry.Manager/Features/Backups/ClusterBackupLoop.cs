@@ -18,8 +18,20 @@ internal sealed partial class ClusterBackupLoop(
 ) : BackupLoop(api.Store, api.Time, log)
 {
     // Workers do not trust a manager that is restored with an earlier CA, so a rotation needs a new backup at once.
-    protected override IEnumerable<BackupPlan> FindPlans(Snapshot state) =>
-        [BackupPlan.CreateForCluster(state) with { KeyState = $"{api.Authority.Fingerprint} {keys.HasPassphrase}" }];
+    protected override IEnumerable<BackupPlan> FindPlans(Snapshot state)
+    {
+        var (plan, authority) = (BackupPlan.CreateForCluster(state), api.Authority.Keys);
+        var keyState = $"{authority.Fingerprint} {keys.HasPassphrase}";
+        var wasEverRotated = authority.CrossSigned is not null;
+        return
+        [
+            plan with
+            {
+                KeyState = keyState,
+                HaveKeysChanged = plan.Status.KeyState is { } last ? last != keyState : wasEverRotated,
+            },
+        ];
+    }
 
     protected override TimeSpan GetTimeout(BackupPlan plan) => TimeSpan.FromMinutes(15);
 

@@ -1,3 +1,4 @@
+using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
@@ -117,6 +118,10 @@ internal static class RestoreTransitions
         foreach (var node in state.Nodes)
             tx.Put(node with { Inventory = null });
         tx.Put(state.Settings with { Restore = state.Settings.Restore! with { CompletedAt = now } });
+
+        // A new machine has no local backup, and the earlier ones do not know what the restore has changed.
+        if (BackupPlan.CreateForCluster(state) is { Schedule: not BackupSettings.Off, Status: var status })
+            tx.Put(status with { Requests = status.Requests + 1 });
         tx.AddEvent(
             new ClusterEvent(
                 now,
