@@ -19,7 +19,10 @@ internal static class RestoreComparison
         return new RestoreItem(
             restore.BackupCreatedAt,
             restore.ConfirmedAt is not null,
-            [.. nodes.Where(node => !HasReported(node)).Select(node => node.Name)],
+            [
+                .. nodes.Where(node => !HasReported(node)).Select(node => node.Name),
+                .. FindUnknownNodes(nodes).Select(peer => peer.Name),
+            ],
             [
                 .. DescribeUnknownNodes(nodes),
                 .. nodes.Where(HasReported).SelectMany(node => DescribeContainers(state, node)),
@@ -39,10 +42,14 @@ internal static class RestoreComparison
         node.Inventory!.Containers.Where(container => state.Find(container.TaskId)?.NodeId != node.Id);
 
     // A machine that has joined again has a new ID, but the same address.
-    private static IEnumerable<string> DescribeUnknownNodes(List<Node> nodes) =>
+    private static IEnumerable<InventoryPeer> FindUnknownNodes(List<Node> nodes) =>
         from peer in nodes.SelectMany(node => node.Inventory?.Peers ?? []).DistinctBy(peer => peer.Id)
         where !nodes.Exists(node => node.Id == peer.Id || node.Address == peer.Address)
-        select $"Node {peer.Name} ({peer.Address}) joined after the backup, and will be cut off. Join it again first, with a new token: it may have newer data.";
+        select peer;
+
+    private static IEnumerable<string> DescribeUnknownNodes(List<Node> nodes) =>
+        from peer in FindUnknownNodes(nodes)
+        select $"Node {peer.Name} ({peer.Address}) joined after the backup. Join it again, with a new token: it may have newer data.";
 
     private static IEnumerable<string> DescribeContainers(Snapshot state, Node node)
     {

@@ -56,7 +56,7 @@ internal static class RestoreTransitions
             return new ObjectChangeOutcome<RestoreItem>.Succeeded(restore);
         if (restore.SilentNodes.Count > 0 && !isForced)
             return new ObjectChangeOutcome<RestoreItem>.Rejected(
-                $"These nodes have not reported, and may have newer containers or data: {string.Join(", ", restore.SilentNodes)}. If the manager's address has changed, restart their workers with --join and the new address. If they are gone, confirm with --force."
+                $"These nodes have not reported, and may have newer containers or data: {string.Join(", ", restore.SilentNodes)}. If the manager's address has changed, restart their workers with --join and the new address. A node that joined after the backup also needs a new token. If they are gone, confirm with --force."
             );
 
         Confirm(tx, actor.CreateEvent(now, RestoreEventType.Confirmed, $"{actor} confirmed the restore."));

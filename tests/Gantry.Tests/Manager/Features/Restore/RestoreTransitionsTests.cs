@@ -48,12 +48,19 @@ public sealed class RestoreTransitionsTests : IAsyncLifetime
     }
 
     [Fact]
-    public void A_missing_container_or_an_unknown_node_needs_a_confirmation()
-    {
+    public void A_missing_container_needs_a_confirmation() =>
         Assert.False(Report(new NodeInventory([], []))?.IsConfirmed);
-        Assert.False(
-            Report(new NodeInventory([Known], [new InventoryPeer(OtherNode, "n2", "192.0.2.2")]))?.IsConfirmed
-        );
+
+    [Fact]
+    public void A_node_that_joined_after_the_backup_is_only_given_up_by_force()
+    {
+        var inventory = new NodeInventory([Known], [new InventoryPeer(OtherNode, "n2", "192.0.2.2")]);
+        Report(inventory);
+
+        Confirm(isForced: false);
+        Assert.False(Report(inventory)?.IsConfirmed);
+        Confirm(isForced: true);
+        Assert.Null(Report(inventory));
     }
 
     [Fact]
