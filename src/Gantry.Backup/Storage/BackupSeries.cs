@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gantry.Model.Settings;
 
 namespace Gantry.Backup.Storage;
 
@@ -7,6 +8,12 @@ namespace Gantry.Backup.Storage;
 public sealed class BackupSeries(IBackupStorage storage, string folder, string extension)
 {
     private const string TimeFormat = "yyyyMMdd'T'HHmmss'Z'";
+
+    /// <summary>
+    /// The cluster's last restore. It may have brought back a shorter retention, and cannot know why the backups of
+    /// the time that it undid were kept. So these are neither counted nor deleted.
+    /// </summary>
+    public ClusterRestore? LastRestore { get; init; }
 
     /// <returns>When the backup was made; null if the file is not of any series.</returns>
     public static DateTimeOffset? ParseTime(string path) =>
@@ -30,7 +37,9 @@ public sealed class BackupSeries(IBackupStorage storage, string folder, string e
         await storage.WriteAsync(added, write, ct);
 
         // The new backup does not have the latest name if the clock was set back.
-        foreach (var expired in (await ListAsync(ct)).Where(path => path != added).Skip(keep - 1))
+        foreach (
+            var expired in (await ListAsync(ct)).Where(path => path != added && !IsFromUndoneTime(path)).Skip(keep - 1)
+        )
             await storage.DeleteAsync(expired, ct);
         return storage.GetLocation(added);
     }
@@ -41,6 +50,9 @@ public sealed class BackupSeries(IBackupStorage storage, string folder, string e
             .Select(backup => backup.Path)
             .Where(path => ParseTime(path) is { } time && path == GetPath(time))
             .OrderDescending(StringComparer.Ordinal);
+
+    private bool IsFromUndoneTime(string path) =>
+        ParseTime(path) is var time && time > LastRestore?.BackupCreatedAt && time < LastRestore?.ConfirmedAt;
 
     private string GetPath(DateTimeOffset time) =>
         $"{folder}/{time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)}{extension}";

@@ -1,11 +1,13 @@
 using Gantry.Backup;
 using Gantry.Backup.Storage;
+using Gantry.Model.Settings;
 
 namespace Gantry.Tests.Backup;
 
 public sealed class BackupSeriesTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-series-");
+    private ClusterRestore? _restore;
 
     [Fact]
     public async Task Retention_deletes_only_the_oldest_backups_of_its_own_series()
@@ -38,12 +40,28 @@ public sealed class BackupSeriesTests : IDisposable
         Assert.Equal(good, Assert.Single(ListFiles()));
     }
 
+    [Fact]
+    public async Task A_retention_that_a_restore_brought_back_does_not_delete_the_newer_backups()
+    {
+        await AddAsync(day: 1, keep: 1);
+        var newer = await AddAsync(day: 3, keep: 30);
+        _restore = new ClusterRestore("checksum", DateTimeOffset.UnixEpoch.AddDays(2))
+        {
+            ConfirmedAt = DateTimeOffset.UnixEpoch.AddDays(4),
+        };
+        await AddAsync(day: 5, keep: 1);
+
+        HashSet<string> expected = [newer, await AddAsync(day: 6, keep: 1)];
+
+        Assert.Equal(expected, ListFiles());
+    }
+
     public void Dispose() => _folder.Delete(recursive: true);
 
     private HashSet<string> ListFiles() => [.. Directory.GetFiles(_folder.FullName, "*", SearchOption.AllDirectories)];
 
     private Task<string> AddAsync(int day, int keep, string folder = "data", Func<Stream, Task>? write = null) =>
-        new BackupSeries(new FolderBackupStorage(_folder.FullName), folder, ".tar").AddAsync(
+        new BackupSeries(new FolderBackupStorage(_folder.FullName), folder, ".tar") { LastRestore = _restore }.AddAsync(
             DateTimeOffset.UnixEpoch.AddDays(day),
             keep,
             write ?? (_ => Task.CompletedTask),

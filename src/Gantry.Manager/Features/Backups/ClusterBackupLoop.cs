@@ -83,7 +83,10 @@ internal sealed partial class ClusterBackupLoop(
                 storage,
                 $"{archive.Manifest.ClusterId}/{plan.Name}",
                 ClusterArchive.Extension
-            );
+            )
+            {
+                LastRestore = Store.Current.Settings.Restore,
+            };
             locations.Add(
                 await series.AddAsync(now, plan.Keep, stream => stream.WriteAsync(archive.Bytes, ct).AsTask(), ct)
             );

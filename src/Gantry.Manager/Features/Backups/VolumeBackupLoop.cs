@@ -57,7 +57,10 @@ internal sealed class VolumeBackupLoop(
                     storage,
                     $"{state.Settings.ClusterId}/{plan.Name}/{source.Folder}",
                     ".tar"
-                );
+                )
+                {
+                    LastRestore = state.Settings.Restore,
+                };
                 locations.Add(
                     await series.AddAsync(now, plan.Keep, to => CopyAsync(state, source, policy, to, ct), ct)
                 );
