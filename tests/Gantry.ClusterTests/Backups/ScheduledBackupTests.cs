@@ -60,6 +60,33 @@ public sealed class ScheduledBackupTests(LocalEngine engine)
     }
 
     [Fact]
+    public async Task Each_replica_has_its_own_paused_backup_and_a_command_that_hangs_fails_at_its_timeout()
+    {
+        await using var server = await ServerProcess.StartAsync(engine, Ct);
+        var stack = RandomStack.CreateName("slots");
+        const string Sleeper = "image: busybox:1.36, command: sleep infinity, stop_signal: SIGKILL, volumes: [/d]";
+        await server.DeployAndWaitAsync(
+            stack,
+            $$"""
+            services:
+              db: {{{Sleeper}}, scale: 2, x-gantry: {backup: {schedule: '@yearly', pause: true, command: cp /etc/hostname /d/owner} } }
+              slow: {{{Sleeper}}, x-gantry: {backup: {schedule: '@yearly', timeout: 1s, command: sleep infinity} } }
+            """,
+            Ct
+        );
+
+        var owners = await server.RunScriptAsync(
+            $"for file in $(gantry cluster backup run {stack}_db); do tar -xOf $file volume/owner; done",
+            Ct
+        );
+        var failed = await server.CreateAdmin().RunAsync(Ct, "cluster", "backup", "run", $"{stack}_slow");
+
+        Assert.Equal(2, owners.Split('\n').Distinct().Count());
+        Assert.Equal(3, (await server.Cluster.GetRunningAsync(stack, Ct)).Count);
+        Assert.Contains("within 1s", failed.Expect(ExitCode.Error).Errors, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task Each_rotation_of_the_CA_is_followed_by_a_backup()
     {
         await using var server = await ServerProcess.StartAsync(engine, Ct);

@@ -35,6 +35,7 @@ public sealed class AttackTests
         "DELETE /v1/secrets/{name}",
         "DELETE /v1/volumes/{volume}",
         "DELETE /v1/volumes/{volume}/move",
+        "POST /v1/cluster/restore/confirm",
         "POST /v1/deployments/{deployment}/abort",
         "POST /v1/deployments/{deployment}/pause",
         "POST /v1/deployments/{deployment}/promote",

@@ -61,6 +61,7 @@ public sealed class RestoreTransitionsTests : IAsyncLifetime
         Assert.False(Report(inventory)?.IsConfirmed);
         Confirm(isForced: true);
         Assert.Null(Report(inventory));
+        Assert.Equal("ann", Assert.Single(_tx.Events, e => e.Type == RestoreEventType.Confirmed).Actor);
     }
 
     [Fact]

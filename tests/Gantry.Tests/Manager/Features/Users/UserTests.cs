@@ -25,14 +25,14 @@ public sealed class UserTests
         await rig.DeployShopAsync();
         (
             await rig.DeployAsync(
-                "shop-backup",
+                "shop-annex",
                 "services: {vault: {image: vault:1, volumes: ['d:/d'], x-gantry: {ingress: {host: vault.test, port: 80}}}}\nvolumes: {d: }"
             )
         ).Dispose();
-        await rig.WhenInServiceAsync("shop-backup", 1);
+        await rig.WhenInServiceAsync("shop-annex", 1);
         await rig.WaitUntilFinishedAsync();
         var dora = await CreateTokenAsync(rig, "dora", "deployer:shop");
-        var theirs = rig.Store.Current.GetServices("shop-backup").Single();
+        var theirs = rig.Store.Current.GetServices("shop-annex").Single();
 
         foreach (
             var list in new[]
@@ -53,22 +53,22 @@ public sealed class UserTests
         )
         {
             var text = await GetTextAsync(rig, $"/v1/{list}", dora, HttpStatusCode.OK);
-            Assert.DoesNotContain("backup", text, StringComparison.Ordinal);
+            Assert.DoesNotContain("annex", text, StringComparison.Ordinal);
             Assert.DoesNotContain("vault", text, StringComparison.Ordinal);
         }
 
         foreach (
             var path in new[]
             {
-                "stacks/shop-backup",
+                "stacks/shop-annex",
                 "services/vault",
-                "services/shop-backup_vault",
+                "services/shop-annex_vault",
                 $"services/{theirs.Id}",
                 $"services/{theirs.Id}/logs",
                 "services/vault/usage",
                 "tasks/vault.1",
-                "volumes/shop-backup_d",
-                "stacks/shop-backup/revisions",
+                "volumes/shop-annex_d",
+                "stacks/shop-annex/revisions",
             }
         )
             await GetTextAsync(rig, $"/v1/{path}", dora, HttpStatusCode.NotFound);
@@ -106,7 +106,7 @@ public sealed class UserTests
             "/v1/stacks/shop",
             JsonSerializer.Serialize(
                 ApiRig.Compose(
-                    "services: {web: {image: web:1, volumes: ['d:/d']}}\nvolumes: {d: {external: true, name: shop-backup_d}}"
+                    "services: {web: {image: web:1, volumes: ['d:/d']}}\nvolumes: {d: {external: true, name: shop-annex_d}}"
                 ),
                 ApiJsonContext.Default.DeployRequest
             ),
