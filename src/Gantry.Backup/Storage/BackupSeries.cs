@@ -28,18 +28,18 @@ public sealed class BackupSeries(IBackupStorage storage, string folder, string e
             : null;
 
     /// <summary>Adds a backup, and only then deletes the oldest ones. Other files in the folder are left alone.</summary>
+    /// <param name="time">Names the backup. If it exists already, it is not written again.</param>
     /// <param name="keep">How many backups remain, including the new one.</param>
     /// <returns>The location of the new backup.</returns>
     /// <exception cref="BackupException">The storage has failed.</exception>
-    public async Task<string> AddAsync(DateTimeOffset now, int keep, Func<Stream, Task> write, CancellationToken ct)
+    public async Task<string> AddAsync(DateTimeOffset time, int keep, Func<Stream, Task> write, CancellationToken ct)
     {
-        var added = GetPath(now);
-        await storage.WriteAsync(added, write, ct);
+        var (added, existing) = (GetPath(time), (await ListAsync(ct)).ToList());
+        if (!existing.Contains(added))
+            await storage.WriteAsync(added, write, ct);
 
         // The new backup does not have the latest name if the clock was set back.
-        foreach (
-            var expired in (await ListAsync(ct)).Where(path => path != added && !IsFromUndoneTime(path)).Skip(keep - 1)
-        )
+        foreach (var expired in existing.Where(path => path != added && !IsFromUndoneTime(path)).Skip(keep - 1))
             await storage.DeleteAsync(expired, ct);
         return storage.GetLocation(added);
     }

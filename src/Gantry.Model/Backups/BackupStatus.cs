@@ -16,15 +16,18 @@ public sealed record BackupStatus(string Name)
     /// <summary>When a user last downloaded a backup of the cluster.</summary>
     public DateTimeOffset? LastDownloadAt { get; init; }
 
-    /// <summary>When the last attempt began.</summary>
+    /// <summary>When the last attempt ended, or began if it is running.</summary>
     public DateTimeOffset? LastAttemptAt { get; init; }
+
+    /// <summary>The time in the file names of the last attempt. A retry keeps it.</summary>
+    public DateTimeOffset? BackupTime { get; init; }
 
     public bool IsRunning { get; init; }
 
     /// <summary>Why the last finished attempt failed; null if it succeeded.</summary>
     public string? Problem { get; init; }
 
-    /// <summary>When the last attempt that succeeded began.</summary>
+    /// <summary>The <see cref="BackupTime"/> of the last attempt that succeeded.</summary>
     public DateTimeOffset? LastSuccessAt { get; init; }
 
     /// <summary>The files and URLs that it wrote.</summary>

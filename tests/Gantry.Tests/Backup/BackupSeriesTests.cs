@@ -56,6 +56,16 @@ public sealed class BackupSeriesTests : IDisposable
         Assert.Equal(expected, ListFiles());
     }
 
+    [Fact]
+    public async Task A_retry_neither_repeats_a_complete_file_nor_displaces_an_older_one()
+    {
+        HashSet<string> expected = [await AddAsync(day: 1, keep: 2), await AddAsync(day: 2, keep: 2)];
+
+        await AddAsync(day: 2, keep: 2, write: _ => throw new IOException());
+
+        Assert.Equal(expected, ListFiles());
+    }
+
     public void Dispose() => _folder.Delete(recursive: true);
 
     private HashSet<string> ListFiles() => [.. Directory.GetFiles(_folder.FullName, "*", SearchOption.AllDirectories)];

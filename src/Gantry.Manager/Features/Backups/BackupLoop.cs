@@ -53,12 +53,14 @@ internal abstract partial class BackupLoop(StateStore store, TimeProvider time, 
     /// <returns>The locations that were written.</returns>
     protected abstract Task<IReadOnlyList<string>> BackUpAsync(
         BackupPlan plan,
-        DateTimeOffset now,
+        DateTimeOffset backupTime,
         CancellationToken ct
     );
 
     private async Task AttemptAsync(BackupPlan plan, DateTimeOffset now, CancellationToken ct)
     {
+        var backupTime = plan.GetBackupTime(now);
+
         // Recorded first: a manager that keeps failing must not replace all older backups with a burst of new ones.
         await store.UpdateAsync(
             tx =>
@@ -67,6 +69,7 @@ internal abstract partial class BackupLoop(StateStore store, TimeProvider time, 
                     {
                         IsRunning = true,
                         LastAttemptAt = now,
+                        BackupTime = backupTime,
                         StartedRequests = plan.Status.Requests,
                         KeyState = plan.KeyState,
                     }
@@ -77,12 +80,12 @@ internal abstract partial class BackupLoop(StateStore store, TimeProvider time, 
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
-            var locations = await BackUpAsync(plan, now, linkedCts.Token);
+            var locations = await BackUpAsync(plan, backupTime, linkedCts.Token);
             await RecordAsync(
                 plan,
                 BackupEventType.Succeeded,
                 $"Backed up {plan.Name} to {string.Join(", ", locations)}.",
-                status => status with { Problem = null, LastSuccessAt = now, Locations = locations },
+                status => status with { Problem = null, LastSuccessAt = backupTime, Locations = locations },
                 ct
             );
         }
@@ -118,7 +121,13 @@ internal abstract partial class BackupLoop(StateStore store, TimeProvider time, 
         store.UpdateAsync(
             tx =>
             {
-                tx.Put(change(tx.State.GetBackupStatus(plan.Name)) with { IsRunning = false });
+                tx.Put(
+                    change(tx.State.GetBackupStatus(plan.Name)) with
+                    {
+                        IsRunning = false,
+                        LastAttemptAt = _time.GetUtcNow(),
+                    }
+                );
                 tx.AddEvent(
                     new ClusterEvent(_time.GetUtcNow(), type, message)
                     {

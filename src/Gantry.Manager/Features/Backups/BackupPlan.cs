@@ -69,9 +69,22 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, int Keep
         var last = Status.LastAttemptAt ?? Since;
         if (HaveKeysChanged || last > now + RetryDelay)
             return now;
-        var next = CronSchedule.TryParse(Schedule, Service?.FileSpec.Backup?.TimeZone)?.GetNextOccurrence(last);
+        var next = GetNextOccurrence(last);
         return Status.Problem is not null && last + RetryDelay < next ? last + RetryDelay : next;
     }
+
+    /// <summary>
+    /// Returns the time after which an attempt names its files. A retry completes the backup that failed: if it began
+    /// a new one each hour, the parts that succeed would displace all their older backups.
+    /// </summary>
+    public DateTimeOffset GetBackupTime(DateTimeOffset now) =>
+        Status is { Problem: not null, BackupTime: { } failed }
+        && !IsRequested
+        && !HaveKeysChanged
+        && failed <= now
+        && now < GetNextOccurrence(failed)
+            ? failed
+            : now;
 
     public BackupItem ToItem(DateTimeOffset now) =>
         new(Name, Schedule, Keep, Status.Locations)
@@ -82,4 +95,7 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, int Keep
             IsInProgress = Status.IsRunning || IsRequested,
             Problem = Status.Problem,
         };
+
+    private DateTimeOffset? GetNextOccurrence(DateTimeOffset after) =>
+        CronSchedule.TryParse(Schedule, Service?.FileSpec.Backup?.TimeZone)?.GetNextOccurrence(after);
 }

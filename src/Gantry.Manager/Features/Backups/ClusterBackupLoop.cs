@@ -37,7 +37,7 @@ internal sealed partial class ClusterBackupLoop(
 
     protected override async Task<IReadOnlyList<string>> BackUpAsync(
         BackupPlan plan,
-        DateTimeOffset now,
+        DateTimeOffset backupTime,
         CancellationToken ct
     )
     {
@@ -88,7 +88,12 @@ internal sealed partial class ClusterBackupLoop(
                 LastRestore = Store.Current.Settings.Restore,
             };
             locations.Add(
-                await series.AddAsync(now, plan.Keep, stream => stream.WriteAsync(archive.Bytes, ct).AsTask(), ct)
+                await series.AddAsync(
+                    backupTime,
+                    plan.Keep,
+                    stream => stream.WriteAsync(archive.Bytes, ct).AsTask(),
+                    ct
+                )
             );
             return series;
         }

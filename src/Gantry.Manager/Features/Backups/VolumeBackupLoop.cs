@@ -37,7 +37,7 @@ internal sealed class VolumeBackupLoop(
 
     protected override async Task<IReadOnlyList<string>> BackUpAsync(
         BackupPlan plan,
-        DateTimeOffset now,
+        DateTimeOffset backupTime,
         CancellationToken ct
     )
     {
@@ -62,7 +62,7 @@ internal sealed class VolumeBackupLoop(
                     LastRestore = state.Settings.Restore,
                 };
                 locations.Add(
-                    await series.AddAsync(now, plan.Keep, to => CopyAsync(state, source, policy, to, ct), ct)
+                    await series.AddAsync(backupTime, plan.Keep, to => CopyAsync(state, source, policy, to, ct), ct)
                 );
             }
         }

@@ -28,5 +28,24 @@ public sealed class BackupPlanTests
         );
     }
 
+    [Theory]
+    [InlineData(12, 0, 3)]
+    [InlineData(12, 1, 12)]
+    [InlineData(27, 0, 27)]
+    public void Only_a_retry_continues_the_backup_that_failed(int hour, int requests, int backupHour)
+    {
+        var status = new BackupStatus("cluster")
+        {
+            BackupTime = ToTime(3),
+            Problem = "S3 is down.",
+            Requests = requests,
+        };
+
+        Assert.Equal(
+            ToTime(backupHour),
+            new BackupPlan(status, "0 3 * * *", Keep: 1, Midnight).GetBackupTime(Midnight.AddHours(hour))
+        );
+    }
+
     private static DateTimeOffset? ToTime(int? hour) => hour is null ? null : Midnight.AddHours(hour.Value);
 }
