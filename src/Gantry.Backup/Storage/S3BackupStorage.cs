@@ -8,6 +8,8 @@ namespace Gantry.Backup.Storage;
 /// <summary>Keeps backups in S3 storage, of Amazon or another provider.</summary>
 public sealed class S3BackupStorage : IBackupStorage, IDisposable
 {
+    private static readonly TimeSpan AbortTimeout = TimeSpan.FromSeconds(5);
+
     private readonly AmazonS3Client _s3;
     private readonly string _bucket;
     private readonly string _prefix;
@@ -54,10 +56,9 @@ public sealed class S3BackupStorage : IBackupStorage, IDisposable
         catch
         {
             // The provider keeps and bills the parts until the upload is aborted.
-            await TranslateErrorsAsync(
-                path,
-                _s3.AbortMultipartUploadAsync(_bucket, key, uploadId, CancellationToken.None)
-            );
+            using var abortCts = new CancellationTokenSource(AbortTimeout);
+            Task aborting = _s3.AbortMultipartUploadAsync(_bucket, key, uploadId, abortCts.Token);
+            await aborting.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             throw;
         }
     }
