@@ -24,7 +24,13 @@ internal sealed record VolumeBackupSource(string Volume, string Folder, ServiceT
             from template in policy.Volumes ?? service.GetVolumes(service.Spec.Container)
             let name = VolumeNameTemplate.Expand(template, slot.Number, slot.Node)
             select new VolumeBackupSource(name, GetFolder(state, name, task), task);
-        return [.. sources.OrderBy(source => source.Task is null).DistinctBy(source => source.Folder)];
+        return
+        [
+            .. sources
+                .Concat(FindCopiesWithoutTask(state, service, policy, ready))
+                .OrderBy(source => source.Task is null)
+                .DistinctBy(source => source.Folder),
+        ];
     }
 
     /// <returns>Why these sources are not a complete backup; null if they are.</returns>
@@ -33,9 +39,23 @@ internal sealed record VolumeBackupSource(string Volume, string Folder, ServiceT
         if (sources.Count == 0)
             return $"Service {service.FullName} has no volumes. Bind mounts are not backed up.";
         return sources.Find(source => source.Task is null) is { } missing
-            ? $"A task that uses volume {missing.Volume} is not ready, or is being updated. Run 'gantry explain {service.FullName}'."
+            ? $"Volume {missing.Folder} was not saved, because no ready and up-to-date task uses it. Run 'gantry explain {service.FullName}'."
             : null;
     }
+
+    // A global service has no slot on a node that is drained or down, but its data is still there.
+    private static IEnumerable<VolumeBackupSource> FindCopiesWithoutTask(
+        Snapshot state,
+        Service service,
+        VolumeBackupPolicy policy,
+        List<ServiceTask> ready
+    ) =>
+        from node in service.Spec.Mode.IsGlobal ? state.Nodes : []
+        where !ready.Exists(task => task.NodeId == node.Id)
+        from template in policy.Volumes ?? service.GetVolumes(service.Spec.Container)
+        let name = VolumeNameTemplate.Expand(template, 0, node.Id)
+        where state.FindVolume(name)?.FindHome(node.Id) is not null
+        select new VolumeBackupSource(name, $"{name}/{node.Name}", Task: null);
 
     private static string GetFolder(Snapshot state, string volume, ServiceTask? task) =>
         task?.NodeId is { } node && state.FindVolume(volume) is { Homes.Count: > 1 }
