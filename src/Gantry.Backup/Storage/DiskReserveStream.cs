@@ -4,9 +4,10 @@ using Gantry.Model.Wire;
 namespace Gantry.Backup.Storage;
 
 /// <summary>Fails a backup before it fills its disk, which usually also holds the manager's database.</summary>
-internal sealed class DiskReserveStream(Stream file, DriveInfo disk) : UnseekableStream
+/// <param name="share">The part of the reserve that must stay free, up to 1.</param>
+internal sealed class DiskReserveStream(Stream file, DriveInfo disk, double share) : UnseekableStream
 {
-    private readonly long _reserveBytes = Math.Min(disk.TotalSize / 10, 1L << 30);
+    private readonly long _reserveBytes = (long)(share * Math.Min(disk.TotalSize / 10, 1L << 30));
 
     public override bool CanRead => false;
 

@@ -10,9 +10,14 @@ public sealed class FolderBackupStorage(string root) : IBackupStorage
     private const string PartialFile = ".partial";
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
+    private double ReserveShare { get; init; } = 1;
+
     /// <summary>Returns the storage in a manager's data directory.</summary>
     public static FolderBackupStorage FromDataDirectory(string dataDirectory) =>
         new(Path.Combine(dataDirectory, "backups"));
+
+    /// <summary>Returns the same folder for backups that must still fit when the others have filled the disk.</summary>
+    public FolderBackupStorage WithSmallReserve() => new(root) { ReserveShare = 0.25 };
 
     public string GetLocation(string path) =>
         path.Split('/').Contains("..")
@@ -40,7 +45,7 @@ public sealed class FolderBackupStorage(string root) : IBackupStorage
                         BufferSize = 0,
                     }
                 );
-                await write(new DiskReserveStream(file, new DriveInfo(folder)));
+                await write(new DiskReserveStream(file, new DriveInfo(folder), ReserveShare));
                 RandomAccess.FlushToDisk(file.SafeFileHandle);
                 DurableFile.Move(partial, location);
             }

@@ -8,6 +8,8 @@ namespace Gantry.Doctor;
 /// <summary>Checks that the cluster could be restored if its manager were lost. Pure.</summary>
 internal static class BackupCheck
 {
+    private static readonly TimeSpan MaxDelay = TimeSpan.FromHours(1);
+
     public static IEnumerable<DoctorCheck> Evaluate(ClusterStatus status, DateTimeOffset now)
     {
         if (status.Restore is not null)
@@ -31,6 +33,12 @@ internal static class BackupCheck
                 name,
                 $"{problem} ({age})",
                 $"Fix the cause, then run: gantry cluster backup run {backup.Name}"
+            );
+        if (!backup.IsInProgress && backup.NextAt < now - MaxDelay)
+            return DoctorCheck.Warn(
+                name,
+                $"It is overdue, probably behind another backup ({age}).",
+                "gantry cluster status"
             );
         return backup.Schedule == BackupSettings.Off
             ? DoctorCheck.Warn(

@@ -65,7 +65,7 @@ internal sealed partial class ClusterBackupLoop(
 
         async Task SaveLocallyAsync()
         {
-            var series = await AddAsync(storages.Local);
+            var series = await AddAsync(storages.Local.WithSmallReserve());
             if (archive.Manifest.HasPassphrase)
                 await DeleteUnprotectedAsync(series, ct);
         }
