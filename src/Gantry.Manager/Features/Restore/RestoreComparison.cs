@@ -34,7 +34,9 @@ internal static class RestoreComparison
 
     /// <summary>Whether a new task could start beside a container that does the same work.</summary>
     public static bool AreUnknownContainersRunning(Snapshot state) =>
-        state.Nodes.Any(node => HasReported(node) && FindUnknownContainers(state, node).Any());
+        state.Nodes.Any(node =>
+            node is { Inventory: not null, State: not NodeState.Down } && FindUnknownContainers(state, node).Any()
+        );
 
     private static bool HasReported(Node node) => node is { Inventory: not null, State: NodeState.Ready };
 

@@ -6,6 +6,7 @@ using Gantry.Model.Backups;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Settings;
+using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.Restore;
@@ -108,9 +109,18 @@ internal static class RestoreTransitions
         var state = tx.State;
         foreach (var volume in state.Volumes)
             tx.Put(RestoredVolumeDecision.AdoptNewerCopies(state, volume));
+        foreach (var task in state.Tasks.Where(task => MustNotStart(state, task)))
+            tx.Put(task with { Desired = DesiredTaskState.Shutdown, IsStopRequested = true });
         tx.Put(state.Settings with { Restore = state.Settings.Restore! with { ConfirmedAt = confirmation.At } });
         tx.AddEvent(confirmation);
     }
+
+    // A worker would start such a task at once, beside newer containers and even in a stopped stack. The task of a job
+    // stays if its stack runs, because its container may hold the result.
+    private static bool MustNotStart(Snapshot state, ServiceTask task) =>
+        task is { IsLive: true, State: >= TaskState.Assigned and < TaskState.Running, NodeId: { } node }
+        && state.Find(node)?.Inventory?.Containers.Any(container => container.TaskId == task.Id) != true
+        && (task.Run is null || state.FindStack(task.Stack) is { IsStopped: true });
 
     private static void Complete(Transaction tx, DateTimeOffset now)
     {

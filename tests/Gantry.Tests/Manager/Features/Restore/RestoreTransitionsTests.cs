@@ -5,6 +5,7 @@ using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
+using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
 using Gantry.Tests.Manager.Transport;
 
@@ -71,7 +72,27 @@ public sealed class RestoreTransitionsTests : IAsyncLifetime
         Confirm(isForced: false);
 
         Assert.True(Report(new NodeInventory([Known, Newer], []))?.IsConfirmed);
+        _tx.Put(Node with { State = NodeState.Suspected });
+        Assert.NotNull(Report(new NodeInventory([Known, Newer], [])));
         Assert.Null(Report(new NodeInventory([Known], [])));
+    }
+
+    [Fact]
+    public void A_task_that_the_backup_caught_before_its_start_is_not_started_by_the_confirmation()
+    {
+        Report(new NodeInventory([Known, Newer], []));
+        var running = _tx.State.Tasks.Single();
+        var pulling = running with
+        {
+            Id = TaskId.Parse("dddddddddddddddd"),
+            Slot = 2,
+            Observed = new ObservedTaskStatus(TaskState.Preparing, Now),
+        };
+        _tx.Put(pulling);
+
+        Confirm(isForced: false);
+
+        Assert.Equal(running, Assert.Single(_tx.State.Tasks, task => task.IsLive));
     }
 
     [Fact]
