@@ -19,7 +19,9 @@ public static class JsonWithoutDefaults
 
     /// <summary>Returns the options of this format for the types of any JSON context.</summary>
     public static JsonSerializerOptions GetOptions(IJsonTypeInfoResolver types) =>
-        OptionsByContext.GetValue(types, static resolver => new(ModelJsonContext.Default.Options) { TypeInfoResolver = resolver.WithAddedModifier(SkipDefaults) });
+        OptionsByContext.GetValue(types, static resolver =>
+            new(ModelJsonContext.Default.Options) { TypeInfoResolver = resolver.WithAddedModifier(SkipDefaults) }
+        );
 
     public static JsonTypeInfo<T> GetTypeInfo<T>() => (JsonTypeInfo<T>)Options.GetTypeInfo(typeof(T));
 
