@@ -89,11 +89,15 @@ install_etcd() {
   command -v etcd-3.5 >/dev/null && return 0
   local mirror work
   mirror="$(grep -hsv '^#' /etc/apt/sources.list.d/*.sources /etc/apt/sources.list | grep -oE 'https?://[^ ]+/debian/?( |$)' | head -1 || true)"
+  if [[ -z "$mirror" ]]; then
+    say "the etcd tests are skipped: they need etcd 3.5 as /usr/local/bin/etcd-3.5, or a Debian mirror in apt's sources"
+    return 0
+  fi
   install debian-archive-keyring
   say "installing etcd"
   work="$(mktemp -d)"
   mkdir -p "$work/lists/partial" "$work/none"
-  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] ${mirror:-https://deb.debian.org/debian} trixie main" >"$work/sources.list"
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror trixie main" >"$work/sources.list"
   local options=(-o "Dir::Etc::SourceList=$work/sources.list" -o "Dir::Etc::SourceParts=$work/none" -o "Dir::State::Lists=$work/lists"
     -o Dir::State::status=/dev/null -o "Dir::Cache=$work" -o Acquire::Languages=none -o "APT::Sandbox::User=$(id -un)")
   apt_get "${options[@]}" update --error-on=any
