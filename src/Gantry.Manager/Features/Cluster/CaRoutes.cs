@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -48,12 +47,9 @@ internal sealed class CaRoutes(ControlApiDependencies api, RotateCaOperation rot
                 request.Aborted
             )
         );
-        return new ApiResponse(
-            200,
-            JsonSerializer.SerializeToUtf8Bytes(
-                CaItemMapper.ToItem(api.Store.Current, settings, api.Authority),
-                ApiJsonContext.Default.CaItem
-            )
+        return ApiResponse.FromJson(
+            CaItemMapper.ToItem(api.Store.Current, settings, api.Authority),
+            ApiJsonContext.Default.CaItem
         );
     }
 }

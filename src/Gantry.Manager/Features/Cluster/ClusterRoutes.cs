@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -49,12 +48,9 @@ internal sealed class ClusterRoutes(ControlApiDependencies api, UpdateClusterSet
                 request.Aborted
             )
         );
-        return new ApiResponse(
-            200,
-            JsonSerializer.SerializeToUtf8Bytes(
-                ClusterItemMapper.ToItem(api.Store.Current, settings),
-                ApiJsonContext.Default.ClusterItem
-            )
+        return ApiResponse.FromJson(
+            ClusterItemMapper.ToItem(api.Store.Current, settings),
+            ApiJsonContext.Default.ClusterItem
         );
     }
 }

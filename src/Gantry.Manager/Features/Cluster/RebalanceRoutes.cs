@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning.Rebalancing;
 using Gantry.Manager.Transport;
@@ -42,10 +41,7 @@ internal sealed class RebalanceRoutes(ControlApiDependencies api, RebalanceTasks
             .. plan.Moves.Select(m => ToItem(m, isUnderWay: false)),
         ];
         var list = new ListResponse<RebalanceMove>(moves, api.Store.Current.Revision.ToString());
-        return new ApiResponse(
-            200,
-            JsonSerializer.SerializeToUtf8Bytes(list, ApiJsonContext.Default.ListResponseRebalanceMove)
-        );
+        return ApiResponse.FromJson(list, ApiJsonContext.Default.ListResponseRebalanceMove);
     }
 
     private static RebalanceMove ToItem(PlannedMove move, bool isUnderWay) =>

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -30,10 +29,7 @@ internal sealed class ImageRoutes(ControlApiDependencies api, ImageDigestLookup 
             {
                 request.RejectPrecondition("An image");
                 var pruned = await new ImagePruner(api).PruneAsync(request.Actor, request.IsDryRun, request.Aborted);
-                return new ApiResponse(
-                    200,
-                    JsonSerializer.SerializeToUtf8Bytes(pruned, ApiJsonContext.Default.ImagePruneResponse)
-                );
+                return ApiResponse.FromJson(pruned, ApiJsonContext.Default.ImagePruneResponse);
             }
         );
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Gantry.Manager.Features.Services;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
@@ -109,12 +108,9 @@ internal sealed class IngressApiRoutes(
                             request.Aborted
                         )
                     );
-                    return new ApiResponse(
-                        200,
-                        JsonSerializer.SerializeToUtf8Bytes(
-                            ServiceItemMapper.ToItem(api.Store.Current, service),
-                            ApiJsonContext.Default.ServiceItem
-                        )
+                    return ApiResponse.FromJson(
+                        ServiceItemMapper.ToItem(api.Store.Current, service),
+                        ApiJsonContext.Default.ServiceItem
                     );
                 }
             );
@@ -131,12 +127,9 @@ internal sealed class IngressApiRoutes(
         );
 
     private static ApiResponse ToResponse(ObjectChangeOutcome<StoredIngressCertificate> outcome) =>
-        new(
-            200,
-            JsonSerializer.SerializeToUtf8Bytes(
-                IngressItemMapper.ToItem(ChangeResponseMapper.GetResultOrThrow(outcome)),
-                ApiJsonContext.Default.IngressCertificateItem
-            )
+        ApiResponse.FromJson(
+            IngressItemMapper.ToItem(ChangeResponseMapper.GetResultOrThrow(outcome)),
+            ApiJsonContext.Default.IngressCertificateItem
         );
 
     private static WatchableList<IngressCertificateItem> CreateCertificateList() =>

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -121,19 +120,15 @@ internal sealed class JobRoutes(ControlApiDependencies api, JobOperations jobs, 
             api.Store.Current.ResolveService(request.Http.GetRouteText("service")).Id;
 
         ApiResponse ToResponse(ObjectChangeOutcome<Service> outcome) =>
-            new(
-                200,
-                JsonSerializer.SerializeToUtf8Bytes(
-                    JobItemMapper.ToItem(
-                        api.Store.Current,
-                        ChangeResponseMapper.GetResultOrThrow(outcome),
-                        api.Time.GetUtcNow()
-                    ),
-                    ApiJsonContext.Default.JobItem
-                )
+            ApiResponse.FromJson(
+                JobItemMapper.ToItem(
+                    api.Store.Current,
+                    ChangeResponseMapper.GetResultOrThrow(outcome),
+                    api.Time.GetUtcNow()
+                ),
+                ApiJsonContext.Default.JobItem
             );
     }
 
-    private static ApiResponse ToRunResponse(JobRun run) =>
-        new(200, JsonSerializer.SerializeToUtf8Bytes(run, ApiJsonContext.Default.JobRun));
+    private static ApiResponse ToRunResponse(JobRun run) => ApiResponse.FromJson(run, ApiJsonContext.Default.JobRun);
 }

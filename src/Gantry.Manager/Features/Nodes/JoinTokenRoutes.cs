@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -60,7 +59,7 @@ internal sealed class JoinTokenRoutes(ControlApiDependencies api, JoinTokenOpera
             text.ToString(),
             api.Managers()
         );
-        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(created, ApiJsonContext.Default.NewJoinToken));
+        return ApiResponse.FromJson(created, ApiJsonContext.Default.NewJoinToken);
     }
 
     private async Task<ApiResponse> RevokeAsync(MutatingApiRequest request)
@@ -69,12 +68,9 @@ internal sealed class JoinTokenRoutes(ControlApiDependencies api, JoinTokenOpera
         var token = ChangeResponseMapper.GetResultOrThrow(
             await joinTokens.RevokeAsync(id, GetPrecondition(request), request.Actor, request.IsDryRun, request.Aborted)
         );
-        return new ApiResponse(
-            200,
-            JsonSerializer.SerializeToUtf8Bytes(
-                JoinTokenItemMapper.ToItem(token, api.Time.GetUtcNow()),
-                ApiJsonContext.Default.JoinTokenItem
-            )
+        return ApiResponse.FromJson(
+            JoinTokenItemMapper.ToItem(token, api.Time.GetUtcNow()),
+            ApiJsonContext.Default.JoinTokenItem
         );
     }
 

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -122,12 +121,9 @@ internal sealed class NodeRoutes(
         api.Store.Current.ResolveNode(request.Http.GetRouteText("node")).Id;
 
     private ApiResponse ToResponse(Node node) =>
-        new(
-            200,
-            JsonSerializer.SerializeToUtf8Bytes(
-                NodeItemMapper.ToItem(api.Store.Current, node, api.System.NodeId(), api.Usages),
-                ApiJsonContext.Default.NodeItem
-            )
+        ApiResponse.FromJson(
+            NodeItemMapper.ToItem(api.Store.Current, node, api.System.NodeId(), api.Usages),
+            ApiJsonContext.Default.NodeItem
         );
 
     private static NodeEtagPrecondition GetPrecondition(MutatingApiRequest request) => new(request.IfMatch);

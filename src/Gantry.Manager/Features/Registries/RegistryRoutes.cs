@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -89,10 +88,7 @@ internal sealed class RegistryRoutes(
     {
         var registry = ChangeResponseMapper.GetResultOrThrow(outcome);
         var item = new RegistryItem(registry.Host, registry.Username, registry.UpdatedAt);
-        return new ApiResponse(
-            200,
-            JsonSerializer.SerializeToUtf8Bytes(item, RegistryJsonContext.Default.RegistryItem)
-        );
+        return ApiResponse.FromJson(item, RegistryJsonContext.Default.RegistryItem);
     }
 
     private static RegistryLoginEtagPrecondition GetPrecondition(MutatingApiRequest request) =>

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
@@ -39,9 +38,8 @@ internal sealed class SecretRoutes(
                 Response = typeof(SecretsLockStatus),
                 IsExclusive = true,
             },
-            async request => new ApiResponse(
-                200,
-                JsonSerializer.SerializeToUtf8Bytes(
+            async request =>
+                ApiResponse.FromJson(
                     ChangeResponseMapper.GetResultOrThrow(
                         await unlockSecrets.RunAsync(
                             request.Read(ApiJsonContext.Default.UnlockSecretsRequest),
@@ -52,7 +50,6 @@ internal sealed class SecretRoutes(
                     ),
                     ApiJsonContext.Default.SecretsLockStatus
                 )
-            )
         );
         routes.MapMutation(
             HttpMethods.Post,
@@ -65,9 +62,8 @@ internal sealed class SecretRoutes(
                 Response = typeof(ReencryptionResult),
                 IsExclusive = true,
             },
-            async request => new ApiResponse(
-                200,
-                JsonSerializer.SerializeToUtf8Bytes(
+            async request =>
+                ApiResponse.FromJson(
                     ChangeResponseMapper.GetResultOrThrow(
                         await rotateDataKey.RunAsync(
                             request.ClusterCondition,
@@ -78,7 +74,6 @@ internal sealed class SecretRoutes(
                     ),
                     ApiJsonContext.Default.ReencryptionResult
                 )
-            )
         );
     }
 
@@ -189,9 +184,8 @@ internal sealed class SecretRoutes(
                 Request = typeof(SecretPruneRequest),
                 Response = typeof(SecretPruneResult),
             },
-            async request => new ApiResponse(
-                200,
-                JsonSerializer.SerializeToUtf8Bytes(
+            async request =>
+                ApiResponse.FromJson(
                     ChangeResponseMapper.GetResultOrThrow(
                         await pruneSecret.RunAsync(
                             kind,
@@ -205,7 +199,6 @@ internal sealed class SecretRoutes(
                     ),
                     ApiJsonContext.Default.SecretPruneResult
                 )
-            )
         );
 
         string ResolveName(HttpContext http) =>
@@ -233,7 +226,7 @@ internal sealed class SecretRoutes(
         {
             Restarts = [.. SecretItemMapper.FindRestarts(state, version)],
         };
-        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(item, ApiJsonContext.Default.SecretItem));
+        return ApiResponse.FromJson(item, ApiJsonContext.Default.SecretItem);
     }
 
     private static SecretEtagPrecondition GetPrecondition(MutatingApiRequest request) =>

@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -46,13 +45,11 @@ internal sealed class CredentialRoutes(
                 Request = typeof(ChangePasswordRequest),
                 Response = typeof(UserItem),
             },
-            async request => new ApiResponse(
-                200,
-                JsonSerializer.SerializeToUtf8Bytes(
+            async request =>
+                ApiResponse.FromJson(
                     UserItemMapper.ToItem(await logins.ChangePasswordAsync(request)),
                     ApiJsonContext.Default.UserItem
                 )
-            )
         );
         routes.MapRead(
             AccessLevel.Self,
@@ -76,12 +73,9 @@ internal sealed class CredentialRoutes(
             {
                 request.RejectPrecondition("The code");
                 return Task.FromResult(
-                    new ApiResponse(
-                        200,
-                        JsonSerializer.SerializeToUtf8Bytes(
-                            new WebUiAccessResponse(api.System.PageAddress(), credentialOperations.FirstUserCode),
-                            ApiJsonContext.Default.WebUiAccessResponse
-                        )
+                    ApiResponse.FromJson(
+                        new WebUiAccessResponse(api.System.PageAddress(), credentialOperations.FirstUserCode),
+                        ApiJsonContext.Default.WebUiAccessResponse
                     )
                 );
             }
@@ -123,12 +117,9 @@ internal sealed class CredentialRoutes(
                         request.Aborted
                     )
                 );
-                return new ApiResponse(
-                    200,
-                    JsonSerializer.SerializeToUtf8Bytes(
-                        new NewCredential(UserItemMapper.ToItem(created), encoded.ToString()),
-                        ApiJsonContext.Default.NewCredential
-                    )
+                return ApiResponse.FromJson(
+                    new NewCredential(UserItemMapper.ToItem(created), encoded.ToString()),
+                    ApiJsonContext.Default.NewCredential
                 );
             }
         );
@@ -152,21 +143,18 @@ internal sealed class CredentialRoutes(
                 );
                 if (credential.Id != request.Caller.Credential)
                     RejectLimitedCaller(request.Caller);
-                return new ApiResponse(
-                    200,
-                    JsonSerializer.SerializeToUtf8Bytes(
-                        UserItemMapper.ToItem(
-                            ChangeResponseMapper.GetResultOrThrow(
-                                await credentialOperations.RevokeAsync(
-                                    credential.Id,
-                                    request.Actor,
-                                    request.IsDryRun,
-                                    request.Aborted
-                                )
+                return ApiResponse.FromJson(
+                    UserItemMapper.ToItem(
+                        ChangeResponseMapper.GetResultOrThrow(
+                            await credentialOperations.RevokeAsync(
+                                credential.Id,
+                                request.Actor,
+                                request.IsDryRun,
+                                request.Aborted
                             )
-                        ),
-                        ApiJsonContext.Default.UserCredentialItem
-                    )
+                        )
+                    ),
+                    ApiJsonContext.Default.UserCredentialItem
                 );
             }
         );

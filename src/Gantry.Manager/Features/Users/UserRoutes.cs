@@ -1,4 +1,3 @@
-using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
@@ -180,10 +179,7 @@ internal sealed class UserRoutes(ControlApiDependencies api, UserOperations user
     )
     {
         request.RejectPrecondition(subject);
-        return new ApiResponse(
-            200,
-            JsonSerializer.SerializeToUtf8Bytes(view(ChangeResponseMapper.GetResultOrThrow(await change())), type)
-        );
+        return ApiResponse.FromJson(view(ChangeResponseMapper.GetResultOrThrow(await change())), type);
     }
 
     private static WatchableList<UserItem> CreateUserList() =>

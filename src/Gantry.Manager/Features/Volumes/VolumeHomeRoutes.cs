@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Volumes;
@@ -131,6 +130,6 @@ internal sealed class VolumeHomeRoutes(
 
         // Clients follow the restart in the task list, so the list must already show it.
         await volumeCopies.WaitForStopRequestsAsync(name, request.Aborted);
-        return new ApiResponse(200, JsonSerializer.SerializeToUtf8Bytes(item, ApiJsonContext.Default.VolumeItem));
+        return ApiResponse.FromJson(item, ApiJsonContext.Default.VolumeItem);
     }
 }

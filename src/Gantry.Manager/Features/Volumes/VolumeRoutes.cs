@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -50,16 +49,13 @@ internal sealed class VolumeRoutes(
                 var removed = ChangeResponseMapper.GetResultOrThrow(
                     await removeVolume.RunAsync(name, nodes, request.Caller, request.IsDryRun, request.Aborted)
                 );
-                return new ApiResponse(
-                    200,
-                    JsonSerializer.SerializeToUtf8Bytes(
-                        item with
-                        {
-                            Nodes = removed,
-                            StaleNodes = [.. item.StaleNodes.Intersect(removed)],
-                        },
-                        ApiJsonContext.Default.VolumeItem
-                    )
+                return ApiResponse.FromJson(
+                    item with
+                    {
+                        Nodes = removed,
+                        StaleNodes = [.. item.StaleNodes.Intersect(removed)],
+                    },
+                    ApiJsonContext.Default.VolumeItem
                 );
             }
         );
