@@ -62,13 +62,5 @@ internal sealed record ChangeContext(Transaction Tx, Actor Actor, DateTimeOffset
         Tx.State.GetDeployments(stack).LastOrDefault(d => d.Service is null || d.Service == service);
 
     public void RecordEvent(string type, string message, string? stack = null, string? service = null) =>
-        Tx.AddEvent(
-            new ClusterEvent(Now, type, message)
-            {
-                Stack = stack,
-                Service = service,
-                Actor = Actor.Name,
-                Address = Actor.Address,
-            }
-        );
+        Tx.AddEvent(Actor.CreateEvent(Now, type, message) with { Stack = stack, Service = service });
 }

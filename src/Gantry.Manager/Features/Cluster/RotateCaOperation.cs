@@ -43,15 +43,11 @@ internal sealed class RotateCaOperation(StateStore store, ClusterCertificateAuth
         var next = settings with { CaRotation = new CaRotation(authority.Fingerprint, now, actor.Name) };
         tx.Put(next);
         tx.AddEvent(
-            new ClusterEvent(
+            actor.CreateEvent(
                 now,
                 EventType.CaRotating,
                 $"{actor} started a rotation of the cluster's CA: both CAs are accepted until every node uses the new one."
             )
-            {
-                Actor = actor.Name,
-                Address = actor.Address,
-            }
         );
         return new ObjectChangeOutcome<ClusterSettings>.Succeeded(next);
     }
@@ -73,15 +69,11 @@ internal sealed class RotateCaOperation(StateStore store, ClusterCertificateAuth
                 ? $"without {missing}, which must join again with a new token"
                 : "with every node on the new CA";
         tx.AddEvent(
-            new ClusterEvent(
+            actor.CreateEvent(
                 time.GetUtcNow(),
                 EventType.CaRotating,
                 $"{actor} finished the rotation of the cluster's CA {left}."
             )
-            {
-                Actor = actor.Name,
-                Address = actor.Address,
-            }
         );
         return new ObjectChangeOutcome<ClusterSettings>.Succeeded(next);
     }

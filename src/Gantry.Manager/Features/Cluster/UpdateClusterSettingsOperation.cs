@@ -51,15 +51,11 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
         {
             tx.Put(next);
             tx.AddEvent(
-                new ClusterEvent(
+                actor.CreateEvent(
                     now,
                     EventType.ClusterUpdated,
                     $"{actor} changed the cluster settings: {DescribeChanges(settings, next)}."
                 )
-                {
-                    Actor = actor.Name,
-                    Address = actor.Address,
-                }
             );
         }
 

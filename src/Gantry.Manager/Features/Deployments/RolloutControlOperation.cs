@@ -57,16 +57,14 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
             changed = others;
         changed.ForEach(service => Change(tx, service, action, actor, now));
         tx.AddEvent(
-            new ClusterEvent(
+            actor.CreateEvent(
                 now,
                 GetEventType(action),
                 $"{actor} {Format(action)}{(Format(action)[^1] == 'e' ? "d" : "ed")} the update of {string.Join(", ", changed.Select(s => s.Name))} in {deployment.Stack}."
-            )
+            ) with
             {
                 Stack = deployment.Stack,
                 Service = deployment.Service,
-                Actor = actor.Name,
-                Address = actor.Address,
             }
         );
         return new ObjectChangeOutcome<Deployment>.Succeeded(deployment);

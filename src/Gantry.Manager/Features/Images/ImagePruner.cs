@@ -24,11 +24,9 @@ internal sealed class ImagePruner(ControlApiDependencies api)
         {
             var message =
                 $"{actor} removed unused images from node {node.Name}: {string.Join(", ", images.Select(i => i.Name))}.";
-            var pruned = new ClusterEvent(api.Time.GetUtcNow(), EventType.ImagePruned, message)
+            var pruned = actor.CreateEvent(api.Time.GetUtcNow(), EventType.ImagePruned, message) with
             {
                 NodeId = node.Id,
-                Actor = actor.Name,
-                Address = actor.Address,
             };
             await api.Store.UpdateAsync(tx => tx.AddEvent(pruned), CancellationToken.None);
         }

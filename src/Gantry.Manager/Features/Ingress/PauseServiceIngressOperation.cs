@@ -39,16 +39,14 @@ internal sealed class PauseServiceIngressOperation(StateStore store, TimeProvide
         var next = service with { IsIngressPaused = isPaused };
         tx.Put(next);
         tx.AddEvent(
-            new ClusterEvent(
+            actor.CreateEvent(
                 time.GetUtcNow(),
                 isPaused ? EventType.IngressPaused : EventType.IngressResumed,
                 $"{actor} {(isPaused ? "paused" : "resumed")} requests to {service.FullName}."
-            )
+            ) with
             {
                 Stack = service.Stack,
                 Service = service.Name,
-                Actor = actor.Name,
-                Address = actor.Address,
             }
         );
         return new ObjectChangeOutcome<Service>.Succeeded(next);

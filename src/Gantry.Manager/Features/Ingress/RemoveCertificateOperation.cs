@@ -38,11 +38,11 @@ internal sealed class RemoveCertificateOperation(StateStore store, TimeProvider 
         )
             tx.Remove(signed);
         tx.AddEvent(
-            new ClusterEvent(time.GetUtcNow(), EventType.CertificateRemoved, $"{actor} removed the certificate {name}.")
-            {
-                Actor = actor.Name,
-                Address = actor.Address,
-            }
+            actor.CreateEvent(
+                time.GetUtcNow(),
+                EventType.CertificateRemoved,
+                $"{actor} removed the certificate {name}."
+            )
         );
         return new ObjectChangeOutcome<StoredIngressCertificate>.Succeeded(existing);
     }

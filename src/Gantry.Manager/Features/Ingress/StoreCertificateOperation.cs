@@ -76,15 +76,11 @@ internal sealed partial class StoreCertificateOperation(StateStore store, DataKe
             );
         tx.Put(next);
         tx.AddEvent(
-            new ClusterEvent(
+            actor.CreateEvent(
                 now,
                 EventType.CertificateStored,
                 $"{actor} stored the certificate {name}, which is valid until {next.ValidUntil:u}."
             )
-            {
-                Actor = actor.Name,
-                Address = actor.Address,
-            }
         );
         return new ObjectChangeOutcome<StoredIngressCertificate>.Succeeded(next);
     }

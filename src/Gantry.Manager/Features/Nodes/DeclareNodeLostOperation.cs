@@ -52,15 +52,13 @@ internal sealed class DeclareNodeLostOperation(StateStore store, TimeProvider ti
         var lost = NodeLossTracker.MarkDown(node, now);
         tx.Put(lost);
         tx.AddEvent(
-            new ClusterEvent(
+            actor.CreateEvent(
                 now,
                 EventType.NodeDown,
                 $"{actor} declared node {node.Name} lost: its tasks are replaced on other nodes."
-            )
+            ) with
             {
                 NodeId = id,
-                Actor = actor.Name,
-                Address = actor.Address,
             }
         );
         return new ObjectChangeOutcome<Node>.Succeeded(lost);

@@ -55,15 +55,11 @@ internal sealed class JoinTokenOperations(
                 ForgetOld(tx, now);
                 tx.Put(token);
                 tx.AddEvent(
-                    new ClusterEvent(
+                    actor.CreateEvent(
                         now,
                         EventType.JoinTokenCreated,
                         $"{actor} created join token {token.Id.Value.Shown} for {uses} {(uses == 1 ? "machine" : "machines")}, valid until {token.ExpiresAt:u}."
                     )
-                    {
-                        Actor = actor.Name,
-                        Address = actor.Address,
-                    }
                 );
                 return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.Succeeded(
                     (token, new EncodedJoinToken(authority.Fingerprint, token.Id, secret))
@@ -92,15 +88,11 @@ internal sealed class JoinTokenOperations(
                     return new ObjectChangeOutcome<JoinToken>.PreconditionFailed(conflict);
                 tx.Remove(id);
                 tx.AddEvent(
-                    new ClusterEvent(
+                    actor.CreateEvent(
                         time.GetUtcNow(),
                         EventType.JoinTokenRevoked,
                         $"{actor} revoked join token {id.Value.Shown}."
                     )
-                    {
-                        Actor = actor.Name,
-                        Address = actor.Address,
-                    }
                 );
                 return new ObjectChangeOutcome<JoinToken>.Succeeded(token);
             },

@@ -52,11 +52,9 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
         var tasks = tx.Base.CountReservingTasks(id);
         var rest = tasks == 0 ? "" : $" Its {(tasks == 1 ? "task is" : $"{tasks} tasks are")} replaced on other nodes.";
         tx.AddEvent(
-            new ClusterEvent(now, EventType.NodeRemoved, $"{actor} removed node {node.Name}.{rest}")
+            actor.CreateEvent(now, EventType.NodeRemoved, $"{actor} removed node {node.Name}.{rest}") with
             {
                 NodeId = id,
-                Actor = actor.Name,
-                Address = actor.Address,
             }
         );
         return new ObjectChangeOutcome<Node>.Succeeded(node);

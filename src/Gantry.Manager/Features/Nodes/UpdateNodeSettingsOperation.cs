@@ -62,14 +62,7 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
             next.Availability == node.Availability
                 ? $"{actor} changed the labels of node {node.Name}."
                 : $"{actor} set the availability of node {node.Name} to {next.Availability.ToString().ToLowerInvariant()}.";
-        tx.AddEvent(
-            new ClusterEvent(now, EventType.NodeUpdated, text)
-            {
-                NodeId = id,
-                Actor = actor.Name,
-                Address = actor.Address,
-            }
-        );
+        tx.AddEvent(actor.CreateEvent(now, EventType.NodeUpdated, text) with { NodeId = id });
         return new ObjectChangeOutcome<Node>.Succeeded(next);
     }
 

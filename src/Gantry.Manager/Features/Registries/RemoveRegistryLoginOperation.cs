@@ -34,11 +34,7 @@ internal sealed class RemoveRegistryLoginOperation(StateStore store, TimeProvide
 
         tx.Remove(registry);
         tx.AddEvent(
-            new ClusterEvent(now, RegistryEventType.Removed, $"{actor} removed the login for registry {host}.")
-            {
-                Actor = actor.Name,
-                Address = actor.Address,
-            }
+            actor.CreateEvent(now, RegistryEventType.Removed, $"{actor} removed the login for registry {host}.")
         );
         return new ObjectChangeOutcome<StoredRegistryLogin>.Succeeded(registry);
     }

@@ -70,15 +70,11 @@ internal sealed class StoreRegistryLoginOperation(
             return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(conflict);
         tx.Put(registry);
         tx.AddEvent(
-            new ClusterEvent(
+            actor.CreateEvent(
                 registry.UpdatedAt,
                 RegistryEventType.Login,
                 $"{actor} logged in to registry {registry.Host} as {registry.Username}."
             )
-            {
-                Actor = actor.Name,
-                Address = actor.Address,
-            }
         );
         return new ObjectChangeOutcome<StoredRegistryLogin>.Succeeded(registry);
     }

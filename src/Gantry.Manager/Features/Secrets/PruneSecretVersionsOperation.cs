@@ -50,17 +50,13 @@ internal sealed class PruneSecretVersionsOperation(StateStore store, TimeProvide
         var numbers = string.Join(", ", old.Select(v => v.Version));
         if (old.Count > 0)
             tx.AddEvent(
-                new ClusterEvent(
+                actor.CreateEvent(
                     now,
                     EventType.SecretRemoved,
                     isRemoved
                         ? $"{actor} removed {SecretKindNames.Format(kind)} {name}."
                         : $"{actor} removed old versions of {SecretKindNames.Format(kind)} {name}: {numbers}."
                 )
-                {
-                    Actor = actor.Name,
-                    Address = actor.Address,
-                }
             );
         return new ObjectChangeOutcome<SecretPruneResult>.Succeeded(
             new SecretPruneResult(name, [.. old.Select(v => v.Version)], isRemoved)

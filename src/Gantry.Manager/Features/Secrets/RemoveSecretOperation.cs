@@ -43,13 +43,7 @@ internal sealed class RemoveSecretOperation(StateStore store, TimeProvider time)
 
         foreach (var version in tx.State.GetSecretVersions(kind, name).ToList())
             tx.Remove(version);
-        tx.AddEvent(
-            new ClusterEvent(now, EventType.SecretRemoved, $"{actor} removed {word} {name}.")
-            {
-                Actor = actor.Name,
-                Address = actor.Address,
-            }
-        );
+        tx.AddEvent(actor.CreateEvent(now, EventType.SecretRemoved, $"{actor} removed {word} {name}."));
         return new ObjectChangeOutcome<StoredSecretVersion>.Succeeded(newest);
     }
 }

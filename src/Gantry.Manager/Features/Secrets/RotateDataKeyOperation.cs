@@ -40,15 +40,11 @@ internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher cip
         await store.UpdateAsync(
             tx =>
                 tx.AddEvent(
-                    new ClusterEvent(
+                    actor.CreateEvent(
                         time.GetUtcNow(),
                         EventType.SecretKeyRotated,
                         $"{actor} rotated the data key: all encrypted values now use a new key."
                     )
-                    {
-                        Actor = actor.Name,
-                        Address = actor.Address,
-                    }
                 ),
             CancellationToken.None
         );

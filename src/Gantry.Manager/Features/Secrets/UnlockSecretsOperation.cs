@@ -51,13 +51,7 @@ internal sealed class UnlockSecretsOperation(
         var description = request.Remove ? "removed the passphrase of the secrets" : "unlocked the secrets";
         await store.UpdateAsync(
             tx =>
-                tx.AddEvent(
-                    new ClusterEvent(time.GetUtcNow(), EventType.SecretsUnlocked, $"{actor} {description}.")
-                    {
-                        Actor = actor.Name,
-                        Address = actor.Address,
-                    }
-                ),
+                tx.AddEvent(actor.CreateEvent(time.GetUtcNow(), EventType.SecretsUnlocked, $"{actor} {description}.")),
             CancellationToken.None
         );
         return CreateOutcome();

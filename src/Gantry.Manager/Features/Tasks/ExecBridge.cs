@@ -91,14 +91,16 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
             ? $"'{string.Concat(first.TakeWhile(c => !char.IsWhiteSpace(c) && !char.IsControl(c)).Take(MaxProgramLength))}'"
             : "a command";
         var name = TaskSlotQueries.GetName(api.Store.Current, task);
-        var begun = new ClusterEvent(api.Time.GetUtcNow(), EventType.TaskExec, $"{actor} started {program} in {name}.")
+        var begun = actor.CreateEvent(
+            api.Time.GetUtcNow(),
+            EventType.TaskExec,
+            $"{actor} started {program} in {name}."
+        ) with
         {
             Stack = task.Stack,
             Service = task.Service,
             TaskId = task.Id,
             NodeId = task.NodeId,
-            Actor = actor.Name,
-            Address = actor.Address,
         };
         try
         {

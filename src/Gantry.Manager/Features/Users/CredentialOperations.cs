@@ -189,15 +189,11 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
                     );
                 tx.Remove(credential);
                 tx.AddEvent(
-                    new ClusterEvent(
+                    actor.CreateEvent(
                         time.GetUtcNow(),
                         EventType.CredentialRevoked,
                         $"{actor} revoked {credential.Name} of {credential.User}."
                     )
-                    {
-                        Actor = actor.Name,
-                        Address = actor.Address,
-                    }
                 );
                 return new ObjectChangeOutcome<Credential>.Succeeded(credential);
             },
@@ -240,17 +236,13 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
                     tx.Remove(old);
                 tx.Put(created);
                 tx.AddEvent(
-                    new ClusterEvent(
+                    actor.CreateEvent(
                         now,
                         type,
                         type == EventType.UserLoggedIn
                             ? $"{user} logged in from {name}."
                             : $"{actor} created {name} for {user}, valid until {created.ExpiresAt:u}."
                     )
-                    {
-                        Actor = actor.Name,
-                        Address = actor.Address,
-                    }
                 );
                 return new ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded((created, encoded));
             },

@@ -96,14 +96,7 @@ internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
         try
         {
             await store.UpdateAsync(
-                tx =>
-                    tx.AddEvent(
-                        new ClusterEvent(time.GetUtcNow(), EventType.RequestRefused, message)
-                        {
-                            Actor = actor.Name,
-                            Address = actor.Address,
-                        }
-                    ),
+                tx => tx.AddEvent(actor.CreateEvent(time.GetUtcNow(), EventType.RequestRefused, message)),
                 CancellationToken.None
             );
         }

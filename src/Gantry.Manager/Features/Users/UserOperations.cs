@@ -90,15 +90,11 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             EndSessions(tx, name);
         var isNew = state.FindUser(name) is null;
         tx.AddEvent(
-            new ClusterEvent(
+            actor.CreateEvent(
                 now,
                 isNew ? EventType.UserCreated : EventType.UserUpdated,
                 $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}."
             )
-            {
-                Actor = actor.Name,
-                Address = actor.Address,
-            }
         );
         return new ObjectChangeOutcome<User>.Succeeded(next);
     }
@@ -121,11 +117,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                 Revoke(tx, name, _ => true);
                 tx.Remove(user);
                 tx.AddEvent(
-                    new ClusterEvent(time.GetUtcNow(), EventType.UserRemoved, $"{actor} removed user {name}.")
-                    {
-                        Actor = actor.Name,
-                        Address = actor.Address,
-                    }
+                    actor.CreateEvent(time.GetUtcNow(), EventType.UserRemoved, $"{actor} removed user {name}.")
                 );
                 return new ObjectChangeOutcome<User>.Succeeded(user);
             },
@@ -162,15 +154,11 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                         .ForEach(member => EndSessions(tx, member.Name));
                 tx.Put(group);
                 tx.AddEvent(
-                    new ClusterEvent(
+                    actor.CreateEvent(
                         time.GetUtcNow(),
                         EventType.GroupUpdated,
                         $"{actor} changed group {name}: {string.Join(", ", group.Roles)}{FormatRules(group.AllowRules)}."
                     )
-                    {
-                        Actor = actor.Name,
-                        Address = actor.Address,
-                    }
                 );
                 return new ObjectChangeOutcome<UserGroup>.Succeeded(group);
             },
@@ -200,11 +188,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                     );
                 tx.Remove(group);
                 tx.AddEvent(
-                    new ClusterEvent(time.GetUtcNow(), EventType.GroupRemoved, $"{actor} removed group {name}.")
-                    {
-                        Actor = actor.Name,
-                        Address = actor.Address,
-                    }
+                    actor.CreateEvent(time.GetUtcNow(), EventType.GroupRemoved, $"{actor} removed group {name}.")
                 );
                 return new ObjectChangeOutcome<UserGroup>.Succeeded(group);
             },

@@ -97,15 +97,13 @@ internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener
             return;
         tx.Put(node.RemoveVolumes([volume]));
         tx.AddEvent(
-            new ClusterEvent(
+            actor.CreateEvent(
                 now,
                 EventType.VolumeRemoved,
                 $"{actor} removed volume {volume} and its data from node {node.Name}."
-            )
+            ) with
             {
                 NodeId = id,
-                Actor = actor.Name,
-                Address = actor.Address,
             }
         );
     }

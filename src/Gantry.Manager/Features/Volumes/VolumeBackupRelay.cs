@@ -139,15 +139,13 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyIn
 
     private async Task RecordAsync(string volume, Node node, Actor actor, CancellationToken ct)
     {
-        var restored = new ClusterEvent(
+        var restored = actor.CreateEvent(
             api.Time.GetUtcNow(),
             EventType.VolumeRestored,
             $"{actor} restored volume {volume} on node {node.Name} from a backup."
-        )
+        ) with
         {
             NodeId = node.Id,
-            Actor = actor.Name,
-            Address = actor.Address,
         };
         await api.Store.UpdateAsync(tx => tx.AddEvent(restored), ct);
 
