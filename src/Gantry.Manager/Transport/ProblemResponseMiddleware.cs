@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text.Json;
+using Gantry.Backup;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
@@ -107,6 +108,7 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
                 "invalid_request",
                 bad.Message
             ),
+            BackupException => ApiProblemFactory.CreateRefused(failure.Message),
             WorkerConnectionException => ApiProblemFactory.CreateWorkerUnreachable(failure.Message),
             _ => null,
         };

@@ -1,4 +1,3 @@
-using Gantry.Backup;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -83,22 +82,10 @@ internal sealed class BackupRoutes(
         );
     }
 
-    private static async Task<T> TranslateErrorsAsync<T>(Task<T> operation)
-    {
-        try
-        {
-            return await operation;
-        }
-        catch (BackupException ex)
-        {
-            throw ApiProblemFactory.CreateRefused(ex.Message);
-        }
-    }
-
     private async Task ListAsync(HttpContext http, CancellationToken ct)
     {
         var state = api.Store.Current;
-        var files = await TranslateErrorsAsync(storages.ListAsync(state, ct));
+        var files = await storages.ListAsync(state, ct);
         await ApiRouteTable.WriteAsync(
             http,
             new ListResponse<BackupFileItem>(files, $"{state.Revision}"),
@@ -108,7 +95,7 @@ internal sealed class BackupRoutes(
 
     private async Task DownloadAsync(HttpContext http, CancellationToken ct)
     {
-        var archive = await TranslateErrorsAsync(backups.DownloadAsync(http.Caller.Actor, ct));
+        var archive = await backups.DownloadAsync(http.Caller.Actor, ct);
         (http.Response.ContentType, http.Response.ContentLength) = (ArchiveType, archive.Bytes.Length);
         await http.Response.Body.WriteAsync(archive.Bytes, ct);
     }
@@ -116,9 +103,7 @@ internal sealed class BackupRoutes(
     private async Task<ApiResponse> ExportKeyAsync(MutatingApiRequest request)
     {
         request.RejectPrecondition("The recovery key");
-        var key = request.IsDryRun
-            ? ""
-            : await TranslateErrorsAsync(backups.ExportKeyAsync(request.Actor, request.Aborted));
+        var key = request.IsDryRun ? "" : await backups.ExportKeyAsync(request.Actor, request.Aborted);
         return ApiResponse.FromJson(new RecoveryKeyItem(key), BackupJsonContext.Default.RecoveryKeyItem);
     }
 
