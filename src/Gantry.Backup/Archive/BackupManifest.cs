@@ -3,7 +3,7 @@ namespace Gantry.Backup.Archive;
 /// <summary>The part of a cluster backup that can be read without the recovery key.</summary>
 /// <param name="Version">The version of Gantry that made the backup.</param>
 /// <param name="Epoch">The epoch of the store; with <paramref name="Revision"/>, the state that the backup holds.</param>
-/// <param name="RecoveryKeyId">The <see cref="RecoveryKey.Id"/> of the key that opens the backup.</param>
+/// <param name="RecoveryKeyId">The <see cref="RecoveryKey.Id"/> of the key that decrypts the backup.</param>
 /// <param name="HasPassphrase">Whether the secrets in the backup also need their passphrase.</param>
 public sealed record BackupManifest(
     string ClusterId,

@@ -104,7 +104,7 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
         var (location, credentials) = S3Environment.Read(place, endpoint, environment.Variable);
         return location.Split().Key.Length > 0
             ? new S3BackupStorage(location, credentials)
-            : throw CliException.CreateUsageError($"{place} names no object. Use s3://BUCKET/KEY.");
+            : throw CliException.CreateUsageError($"{place} has no object key. Use s3://BUCKET/KEY.");
     }
 
     private async Task WriteFileAsync(Func<Stream, Task> write, CancellationToken ct)

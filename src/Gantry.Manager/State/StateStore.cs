@@ -317,7 +317,7 @@ internal sealed partial class StateStore : IAsyncDisposable
         if (tx.Operations > Limits.Operations || (tx.Writes.Count > 1 && tx.Bytes > Limits.Bytes))
         {
             throw new TransactionTooLargeException(
-                $"The change is too large: it has {tx.Operations} operations and {tx.Bytes} bytes, but the store takes {Limits.Operations} and {Limits.Bytes}. Split it, or raise the limits of etcd if you use that."
+                $"The change is too large: it has {tx.Operations} operations and {tx.Bytes} bytes, but the limits are {Limits.Operations} operations and {Limits.Bytes} bytes. Split the change. With etcd, you can also raise the limits."
             );
         }
     }

@@ -6,7 +6,7 @@ namespace Gantry.Model.Api;
 /// <param name="Manager">The name of the manager's node.</param>
 /// <param name="Version">The manager's version of Gantry.</param>
 /// <param name="Backups">The backups of the cluster, then those of services by name.</param>
-/// <param name="IsRecoveryKeyExported">Whether an administrator has ever fetched the key that opens the backups.</param>
+/// <param name="IsRecoveryKeyExported">Whether an administrator has ever fetched the key that decrypts the backups.</param>
 /// <param name="S3">Where backups are uploaded to; null if they stay on the manager.</param>
 /// <param name="Restore">Null unless the cluster is being restored from a backup.</param>
 public sealed record ClusterStatus(

@@ -55,7 +55,7 @@ internal sealed class EtcdOptions
             configuration.FindValue(_key)
         );
         if ((certificate is null) != (key is null))
-            throw CliException.CreateUsageError("Give --etcd-cert and --etcd-key together.");
+            throw CliException.CreateUsageError("--etcd-cert and --etcd-key must be set together.");
         var needsTls = (authority ?? certificate) is not null;
         var settings = new EtcdSettings(
             [.. endpoints.Split(',', StringSplitOptions.TrimEntries).Select(text => ParseEndpoint(text, needsTls))],

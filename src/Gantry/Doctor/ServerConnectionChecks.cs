@@ -188,7 +188,7 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
             Add(
                 "backups",
                 DoctorCheckResult.Warn,
-                "This version of the server makes no backups.",
+                "This version of the server does not support backups.",
                 "Upgrade the server."
             );
         }

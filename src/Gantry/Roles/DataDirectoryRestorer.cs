@@ -138,7 +138,7 @@ internal sealed partial class DataDirectoryRestorer(string dataDirectory, TimePr
         owner ??= EtcdStoreMarker.Read(dataDirectory)?.ClusterId;
         if (owner is not null && owner != manifest.ClusterId)
             throw new BackupException(
-                $"It is of cluster {manifest.ClusterId}, but {dataDirectory} belongs to cluster {owner}. Use another machine, or move that directory away."
+                $"It is a backup of cluster {manifest.ClusterId}, but {dataDirectory} belongs to cluster {owner}. Use another machine, or move that directory away."
             );
     }
 

@@ -79,7 +79,7 @@ internal sealed partial class StoreOpener(ServerSettings settings, TimeProvider 
             );
         if (EventSealSigner.Open(keys).Newest?.Revision > stored.Revision.Number)
             throw new StoreOpenException(
-                $"{settings.Etcd} has lost changes of this manager, perhaps because it was restored from a snapshot. Restore a backup of Gantry."
+                $"{settings.Etcd} has lost changes of this manager, perhaps because it was restored from a snapshot. Restore a cluster backup with 'gantry server --restore'."
             );
     }
 

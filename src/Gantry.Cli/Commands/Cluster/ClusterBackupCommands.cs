@@ -46,7 +46,7 @@ internal static class ClusterBackupCommands
                     },
                     ct
                 );
-                context.Printer.WriteNote($"Saved the cluster to {location}.");
+                context.Printer.WriteNote($"Saved the backup to {location}.");
                 ClusterStatusCommand.WarnAboutKey(context.Printer, await ClusterStatusCommand.ReadAsync(context, ct));
                 return ExitCode.Ok;
             });
@@ -62,7 +62,7 @@ internal static class ClusterBackupCommands
     private static Command CreateKey(SharedArguments shared) =>
         new Command(
             "key",
-            "Print the recovery key, which opens all backups of the cluster. Keep it outside the cluster, and apart from the backups"
+            "Print the recovery key, which decrypts all backups of the cluster. Keep it outside the cluster, and apart from the backups"
         ).WithAction(shared, async (context, ct) =>
         {
             var request = ApiRequest.Post(ApiPathBuilder.Build("backups", "recovery-key"));
@@ -83,7 +83,7 @@ internal static class ClusterBackupCommands
         var endpoint = VolumeBackupCommands.CreateEndpointOption();
         return new Command(
             "verify",
-            "Check that a cluster backup is intact, and that the recovery key opens it. Needs no server"
+            "Check that a cluster backup is intact, and that the recovery key decrypts it. Needs no server"
         )
             .With(file, keyFile, endpoint)
             .WithAction(shared, async (context, ct) =>
@@ -112,7 +112,7 @@ internal static class ClusterBackupCommands
         printer.WriteLine(
             content is null
                 ? "Its checksum is correct. To check that you can decrypt it, pass --recovery-key-file."
-                : $"It is intact, and the key opens it: {content.Objects.Count} objects, {content.Events.Sum(events => events.Count)} events."
+                : $"It is intact, and the key decrypts it: {content.Objects.Count} objects, {content.Events.Sum(events => events.Count)} events."
         );
         if (manifest.HasPassphrase)
             printer.WriteLine("Its secrets also need their passphrase.");

@@ -14,7 +14,7 @@ internal static class ClusterStatusCommand
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     public static Command Create(SharedArguments shared) =>
-        new Command("status", "Show the manager, the last backups, and what a restore waits for")
+        new Command("status", "Show the manager, the latest backups, and the progress of a restore")
             .With(shared.Common.Output, shared.Common.Format)
             .WithAction(shared, async (context, ct) =>
             {

@@ -34,7 +34,7 @@ internal static class ScheduledBackupCommands
             Description = "Full name of a service with x-gantry.backup (default: cluster)",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        return new Command("run", "Make a scheduled backup now, wait for it, and print where it is")
+        return new Command("run", "Run a scheduled backup now, wait for it to finish, and print its location")
             .With(service)
             .WithAction(shared, async (context, ct) =>
             {

@@ -45,7 +45,7 @@ internal static class BackupCommandRunner
             if (result.ExitCode == 0)
                 return;
             var reason = result.Error ?? $"exit code {result.ExitCode}. {errors.ReplaceLineEndings(" ")}";
-            throw new BackupException($"Its command failed in {task.Name}: {reason.Trim()}");
+            throw new BackupException($"The backup command failed in {task.Name}: {reason.Trim()}");
         }
 
         throw new BackupException($"The connection to {task.Name} was lost while the command ran.");

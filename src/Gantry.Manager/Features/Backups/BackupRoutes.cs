@@ -46,7 +46,7 @@ internal sealed class BackupRoutes(
             "/v1/backups/recovery-key",
             new RouteMetadata(
                 AccessLevel.Admin,
-                "Returns the key that opens the cluster's backups, and records that it was exported."
+                "Returns the key that decrypts the cluster's backups, and records that it was exported."
             )
             {
                 Response = typeof(RecoveryKeyItem),

@@ -5,7 +5,7 @@ using Gantry.Manager.Crypto;
 namespace Gantry.Manager.Features.Backups;
 
 /// <summary>
-/// The manager's copy of the recovery key. It is a file, so that it opens the local backups when the store is damaged.
+/// The manager's copy of the recovery key. It is a file, so that it can decrypt the local backups when the store is damaged.
 /// </summary>
 internal sealed class RecoveryKeyFile(EncryptionKeyStore keys)
 {

@@ -39,7 +39,7 @@ internal sealed class UpdateBackupSettingsOperation(StateStore store, DataKeyCip
         {
             { S3: null, Credentials: null } => null,
             { RemoveS3: true } => "S3 cannot be set and removed at the same time.",
-            { S3: null } or { Credentials: null } => "Give the S3 location and its credentials together.",
+            { S3: null } or { Credentials: null } => "The S3 location and its credentials must be set together.",
             { Credentials.SessionToken.Length: > 0 } =>
                 "This S3 access key has a session token, so it will expire. Use a permanent key for scheduled backups.",
             _ => request.S3.Validate(),

@@ -12,7 +12,7 @@ internal sealed class ClusterStatusRoutes(ControlApiDependencies api, RecoveryKe
     public void Map(ApiRouteTable routes) =>
         routes.MapItem(
             "/v1/cluster/status",
-            "Returns the manager, the results of backups, and what a restore waits for.",
+            "Returns the manager, the results of backups, and the progress of a restore.",
             (_, state) => (Read(state), null),
             BackupJsonContext.Default.ClusterStatus
         );

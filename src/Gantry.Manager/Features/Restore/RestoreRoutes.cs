@@ -15,7 +15,7 @@ internal sealed class RestoreRoutes(StateStore store, TimeProvider time) : IApiR
             "/v1/cluster/restore/confirm",
             new RouteMetadata(
                 AccessLevel.Admin,
-                "Lets a restored manager take over the nodes. Containers that its backup does not know are removed."
+                "Lets a restored manager take over the nodes. Containers that are not in the backup are removed."
             )
             {
                 Request = typeof(ConfirmRestoreRequest),

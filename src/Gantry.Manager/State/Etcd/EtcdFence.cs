@@ -40,7 +40,7 @@ internal sealed class EtcdFence(EtcdConnection connection, EtcdSettings settings
         };
 
     /// <returns>The etcd revision at which the head was read.</returns>
-    /// <exception cref="StoreOpenException">The head is of another program, or of a newer version.</exception>
+    /// <exception cref="StoreOpenException">The head was written by another program or by a newer version.</exception>
     public async Task<long> LoadAsync(CancellationToken ct)
     {
         var response = await connection.SendAsync(new RangeRequest { Key = Key }, ct);
@@ -49,7 +49,7 @@ internal sealed class EtcdFence(EtcdConnection connection, EtcdSettings settings
             _head = Parse(pair) is { Format: EtcdHead.CurrentFormat } head
                 ? head
                 : throw new StoreOpenException(
-                    $"The data in {settings} is of another program, or of a newer version of Gantry. Use another --etcd-prefix, or install that version."
+                    $"The data in {settings} was written by another program or by a newer version of Gantry. Use another --etcd-prefix, or install that version."
                 );
             _modRevision = pair.ModRevision;
         }
@@ -144,7 +144,7 @@ internal sealed class EtcdFence(EtcdConnection connection, EtcdSettings settings
         else if (!TryAdopt(response.Responses[0].ResponseRange))
             throw new StoreUnavailableException(
                 StoreFailureReason.Lost,
-                $"Another manager has written to {settings}, or etcd has lost data. This manager can save nothing more."
+                $"Another manager has written to {settings}, or etcd has lost data. This manager can no longer save changes."
             );
     }
 
