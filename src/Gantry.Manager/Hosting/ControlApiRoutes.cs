@@ -47,6 +47,7 @@ internal static class ControlApiRoutes
             .AddSingleton(cipher)
             .AddSingleton(reservedPorts)
             .AddSingleton<WriteConcurrencyLimiter>()
+            .AddSingleton<IdempotencyStore>()
             .AddOpenApiDocument()
             .AddFeatures();
     }
@@ -84,6 +85,7 @@ internal static class ControlApiRoutes
             app,
             api,
             new IdempotencyCache(api.Time),
+            app.Services.GetRequiredService<IdempotencyStore>(),
             app.Services.GetRequiredService<WriteConcurrencyLimiter>(),
             app.Lifetime.ApplicationStopping
         );

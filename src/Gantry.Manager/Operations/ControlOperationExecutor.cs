@@ -31,22 +31,24 @@ internal sealed class ControlOperationExecutor(StateStore store, IdGenerator ids
             return new StackChangeReport(planned!, IsDryRun: true, state.Revision) { Plan = _ => plan };
         }
 
-        var (outcome, @base, now) = await store.UpdateAsync(
+        var report = await RequestCommitHook.UpdateAsync(
+            store,
             tx =>
             {
                 // Read here, so that deployments have their times in the order of their commits.
                 var context = new ChangeContext(tx, actor, time.GetUtcNow(), ids);
-                return (apply(context), tx.Base, context.Now);
+                var (outcome, @base, now) = (apply(context), tx.Base, context.Now);
+                return new StackChangeReport(outcome, IsDryRun: false, @base.Revision.Next)
+                {
+                    Plan = isMinimal =>
+                        isMinimal && GetStackName(outcome) is { } stack
+                            ? StackStateDiffBuilder.CreateEmpty(stack, @base)
+                            : BuildPlan(apply, actor, now, @base),
+                };
             },
             ct
         );
-        return new StackChangeReport(outcome, IsDryRun: false, store.Current.Revision)
-        {
-            Plan = isMinimal =>
-                isMinimal && GetStackName(outcome) is { } stack
-                    ? StackStateDiffBuilder.CreateEmpty(stack, @base)
-                    : BuildPlan(apply, actor, now, @base),
-        };
+        return report with { Revision = store.Current.Revision };
     }
 
     // The plan starts from exactly the state that the change was committed on, so it shows this change and no other.

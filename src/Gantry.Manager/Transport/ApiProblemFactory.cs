@@ -52,6 +52,19 @@ internal static class ApiProblemFactory
 
     public static ApiProblemException CreateConflict(string detail) => Create(409, "Conflict", "conflict", detail);
 
+    public static ApiProblemException CreateAlreadyApplied() =>
+        Create(
+            409,
+            "Already applied",
+            FailoverProtocol.AlreadyApplied,
+            "The change was applied, but its response was lost in a restart or a change of the leader. Run 'gantry events' to see the change. If it created a token, revoke that token and create another."
+        );
+
+    public static ApiProblemException CreateKeyReused(string key) =>
+        CreateRefused(
+            $"Idempotency-Key '{key}' was already used for a different request within the last ten minutes. Use a new key."
+        );
+
     public static ApiProblemException CreateAmbiguous(string detail) =>
         Create(409, "Ambiguous name", "ambiguous_name", detail);
 

@@ -17,6 +17,7 @@ internal sealed class ApiRouteTable(
     IEndpointRouteBuilder routes,
     ControlApiDependencies api,
     IdempotencyCache idempotencyCache,
+    IdempotencyStore idempotencyStore,
     WriteConcurrencyLimiter writeLimiter,
     CancellationToken stopping
 )
@@ -54,7 +55,7 @@ internal sealed class ApiRouteTable(
     private static readonly (string, string)[] ChangeHeaders =
     [
         (
-            "Idempotency-Key",
+            FailoverProtocol.IdempotencyKeyHeader,
             "Unique key for this request. Repeating the request with the same key within ten minutes returns the first response without changing anything again."
         ),
         ("If-Match", "ETag from your last read; returns 412 if the object has changed since then."),
@@ -345,7 +346,7 @@ internal sealed class ApiRouteTable(
         await WriteAsync(http, await idempotencyCache.ExecuteOnceAsync(request, async () =>
             {
                 using var lease = await writeLimiter.BeginAsync(metadata.IsExclusive, request.Aborted);
-                return await change(request);
+                return await idempotencyStore.ExecuteOnceAsync(request, () => change(request));
             }));
     }
 

@@ -2,8 +2,7 @@ namespace Gantry.Manager.Transport;
 
 /// <summary>
 /// Remembers responses by Idempotency-Key, so that a client that lost a response can retry without repeating the
-/// change. Kept in memory only: after a server restart a repeated request counts as new, which the store's own rules
-/// make harmless.
+/// change. Kept in memory: <see cref="IdempotencyStore"/> covers a restart and a change of the leader.
 /// </summary>
 internal sealed class IdempotencyCache(TimeProvider time)
 {
@@ -75,9 +74,7 @@ internal sealed class IdempotencyCache(TimeProvider time)
             {
                 return known.Fingerprint == fingerprint
                     ? (known, false)
-                    : throw ApiProblemFactory.CreateRefused(
-                        $"Idempotency-Key '{key.Key}' was already used for a different request within the last ten minutes. Use a new key."
-                    );
+                    : throw ApiProblemFactory.CreateKeyReused(key.Key);
             }
 
             var cached = new CachedResponse(

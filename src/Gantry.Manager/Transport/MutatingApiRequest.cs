@@ -3,6 +3,7 @@ using System.Text;
 using System.Text.Json.Serialization.Metadata;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Users;
 using Microsoft.AspNetCore.Http;
@@ -45,7 +46,7 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
     {
         get
         {
-            var key = Http.Request.Headers["Idempotency-Key"].ToString();
+            var key = Http.Request.Headers[FailoverProtocol.IdempotencyKeyHeader].ToString();
             if (key.Length > MaxKeyLength)
                 throw ApiProblemFactory.CreateInvalidRequest(
                     $"The Idempotency-Key has {key.Length} characters; the limit is {MaxKeyLength}."

@@ -3,6 +3,12 @@ namespace Gantry.Model.Api;
 /// <summary>The response headers and problem codes of a cluster with several managers.</summary>
 public static class FailoverProtocol
 {
+    /// <summary>The request header that makes a change safe to repeat. Its value is unique for each change.</summary>
+    public const string IdempotencyKeyHeader = "Idempotency-Key";
+
+    /// <summary>Status 409: an earlier request with this key made the change, and its response is not available.</summary>
+    public const string AlreadyApplied = "already_applied";
+
     /// <summary>The addresses of all managers, <c>https://host:port</c>, separated by commas.</summary>
     public const string ManagersHeader = "Gantry-Managers";
 

@@ -1,4 +1,5 @@
 using Gantry.Manager.Crypto;
+using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -13,6 +14,7 @@ internal static class ClusterFeature
             .AddSingleton<RotateCaOperation>()
             .AddSingleton<UpdateClusterSettingsOperation>()
             .AddSingleton<DecryptionCheck>()
+            .AddSingleton<LeaderLoop, IdempotencyLoop>()
             .AddSingleton<IApiRoutes, CaRoutes>()
             .AddSingleton<IApiRoutes, ClusterRoutes>()
             .AddSingleton<IApiRoutes, ClusterStatusRoutes>()

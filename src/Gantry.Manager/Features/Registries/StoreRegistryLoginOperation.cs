@@ -49,7 +49,7 @@ internal sealed class StoreRegistryLoginOperation(
             cipher.Seal(JsonWithoutDefaults.WriteBytes(login)),
             time.GetUtcNow()
         );
-        return await store.UpdateAsync(tx => Apply(tx, registry, condition, actor), ct);
+        return await store.UpdateAsync(tx => Apply(tx, registry, condition, actor), dryRun, ct);
     }
 
     internal static string? ValidateHost(string host) =>

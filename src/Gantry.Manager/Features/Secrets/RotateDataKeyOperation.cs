@@ -26,7 +26,7 @@ internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher cip
         if (condition.Check(state) is { } conflict)
             return new ObjectChangeOutcome<ReencryptionResult>.PreconditionFailed(conflict);
         var rotation = new ReencryptionResult(
-            state.EncryptedObjects.Count(o => o is not StackRevision),
+            state.EncryptedObjects.Count(o => o is not (StackRevision or IdempotencyRecord)),
             state.Stacks.Sum(s => state.GetRevisions(s.Name).Count())
         );
         if (dryRun)

@@ -1,5 +1,6 @@
 using Gantry.Manager.Operations;
 using Gantry.Manager.Transport;
+using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -46,7 +47,7 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials)
         http.Features.Set(new WebhookCaller(caller));
 
         // Senders repeat a delivery whose answer they did not get. It counts once.
-        http.Request.Headers["Idempotency-Key"] = signature;
+        http.Request.Headers[FailoverProtocol.IdempotencyKeyHeader] = signature;
         (http.Request.Body, http.Request.ContentLength) = (Stream.Null, 0);
         await next(http);
     }

@@ -203,6 +203,7 @@ internal static class ObjectTypeRegistry
         ),
         DescribeNamed<BackupSettings>(21, "backup settings", BackupJsonContext.Default, _ => BackupSettings.Name),
         DescribeNamed<BackupStatus>(22, "backup status", BackupJsonContext.Default, status => status.Name),
+        DescribeNamed<IdempotencyRecord>(26, "idempotency key", IdempotencyJsonContext.Default, key => key.Name),
     ];
 
     private static readonly ObjectTypeDescriptor?[] ByKind =

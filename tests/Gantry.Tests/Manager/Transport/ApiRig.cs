@@ -11,6 +11,7 @@ using Gantry.Manager.Features.Events;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Hosting;
+using Gantry.Manager.Leadership;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.State;
@@ -49,6 +50,9 @@ internal sealed class ApiRig : IAsyncDisposable
 
     public StateStore Store { get; }
 
+    /// <summary>The cipher of the next API that starts.</summary>
+    public DataKeyCipher Cipher { get; set; } = new([new byte[32]], _ => { });
+
     public WebApplication App { get; private set; } = null!;
 
     public HttpClient Http { get; private set; } = null!;
@@ -65,7 +69,7 @@ internal sealed class ApiRig : IAsyncDisposable
 
     public static IReadOnlyList<string> Managers => ["https://192.0.2.1:4000"];
 
-    private string SocketPath => Path.Combine(_folder.FullName, "api.sock");
+    public string SocketPath => Path.Combine(_folder.FullName, "api.sock");
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -89,6 +93,20 @@ internal sealed class ApiRig : IAsyncDisposable
         await rig.ListenAsync(ids);
         return rig;
     }
+
+    /// <summary>Replaces the API with one that knows only what is in the store, like that of a new leader.</summary>
+    public async Task RestartApiAsync()
+    {
+        Http.Dispose();
+        await App.StopAsync(Ct);
+        await App.DisposeAsync();
+        await _inbox!.StopAsync(Ct);
+        _inbox.Dispose();
+        await ListenAsync(IdGenerator.CreateSecure());
+    }
+
+    /// <summary>Runs the loop until the rig is disposed.</summary>
+    public void StartLoop(LeaderLoop loop) => _loops.Add(loop.RunAsync(_stopCts.Token));
 
     public static DeployRequest Compose(string text) =>
         new(
@@ -265,7 +283,7 @@ internal sealed class ApiRig : IAsyncDisposable
                 api,
                 ids,
                 keys,
-                new DataKeyCipher([new byte[32]], _ => { }),
+                Cipher,
                 [new ServerListeningPort(4000, "tcp", null, "the control API")]
             )
             .AddSingleton(FolderBackupStorage.FromDataDirectory(_folder.FullName))
