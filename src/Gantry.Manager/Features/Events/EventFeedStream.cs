@@ -1,6 +1,7 @@
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Events;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Events;
@@ -8,6 +9,8 @@ namespace Gantry.Manager.Features.Events;
 /// <summary>Streams events to one client as they happen.</summary>
 internal sealed class EventFeedStream(StateStore store, TimeProvider time, EventFilter filter)
 {
+    private const int MaxMissedEvents = 10_000;
+
     private static readonly TimeSpan KeepAliveInterval = TimeSpan.FromSeconds(15);
 
     /// <param name="query">Selects the events sent first.</param>
@@ -19,9 +22,7 @@ internal sealed class EventFeedStream(StateStore store, TimeProvider time, Event
         var after = http.LastEvent
             ?? (ClusterRevision.TryParse(http.GetQueryText("since"), out var since) ? since : null);
         var isResumed = after is not null;
-        var revision = after ?? store.Current.Revision;
-        if (isResumed)
-            store.GetChangesAfter(revision);
+        var (revision, missed) = after is { } last ? await ResumeAsync(last, ct) : (store.Current.Revision, []);
 
         events.Begin();
         if (!isResumed)
@@ -31,12 +32,14 @@ internal sealed class EventFeedStream(StateStore store, TimeProvider time, Event
                 ApiJsonContext.Default.ListResponseEventItem,
                 ct
             );
+        foreach (var commit in missed.GroupBy(e => e.Revision, e => e.Event))
+            await SendAsync(events, commit.Key, commit, ct);
         await events.FlushAsync(ct);
         while (true)
         {
             foreach (var set in store.GetChangesAfter(revision))
             {
-                await SendAsync(events, set, ct);
+                await SendAsync(events, set.Revision, set.Events, ct);
                 revision = set.Revision;
             }
 
@@ -57,13 +60,42 @@ internal sealed class EventFeedStream(StateStore store, TimeProvider time, Event
         return [.. stored.Select(e => new EventItem(e.Revision.ToString(), e.Event))];
     }
 
-    private async Task SendAsync(ServerSentEventWriter events, ChangeSet set, CancellationToken ct)
+    // A new leader has no changes from before its term in memory, but their events are stored.
+    private async Task<(ClusterRevision Revision, IReadOnlyList<StoredEvent> Missed)> ResumeAsync(
+        ClusterRevision after,
+        CancellationToken ct
+    )
     {
-        var at = set.Revision.ToString();
-        var changes = set
-            .Events.Where(filter.Matches)
+        var current = store.Current.Revision;
+        try
+        {
+            store.GetChangesAfter(after);
+            return (after, []);
+        }
+        catch (RevisionCompactedException) when (after.Epoch == current.Epoch && current.IsAfter(after))
+        {
+            var missed = await store.ReadEventsAsync(
+                new EventQuery(after, MaxMissedEvents) { Wanted = filter.Matches },
+                ct
+            );
+            if (missed.Count == MaxMissedEvents)
+                throw;
+            return (current, [.. missed.Where(e => !e.Revision.IsAfter(current))]);
+        }
+    }
+
+    private async Task SendAsync(
+        ServerSentEventWriter events,
+        ClusterRevision revision,
+        IEnumerable<ClusterEvent> committed,
+        CancellationToken ct
+    )
+    {
+        var at = revision.ToString();
+        var changes = committed
+            .Where(filter.Matches)
             .Select(e => new WatchEvent<EventItem>("put", at, at, new EventItem(at, e)))
             .ToList();
-        await events.SendChangesAsync(set.Revision, changes, ApiJsonContext.Default.WatchEventEventItem, ct);
+        await events.SendChangesAsync(revision, changes, ApiJsonContext.Default.WatchEventEventItem, ct);
     }
 }
