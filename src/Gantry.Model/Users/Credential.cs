@@ -41,6 +41,11 @@ public sealed record Credential(
     /// <summary>Accurate to a few minutes. Null: never used.</summary>
     public DateTimeOffset? LastUsedAt { get; init; }
 
+    /// <summary>
+    /// The latest time of an accepted signature that was ahead of the server's clock, in Unix seconds; 0 if none was.
+    /// </summary>
+    public long SignedUntil { get; init; }
+
     byte[] IEncryptedObject.Ciphertext => [.. Secret];
 
     string IEncryptedObject.Description => $"the access key {Name} of {User}";

@@ -18,6 +18,12 @@ public sealed record RequestSignature(CredentialId Key, long Time, string Nonce,
 {
     public const string Scheme = "GANTRY-HMAC-SHA256";
 
+    /// <summary>
+    /// Sent with status 401 if an earlier leader may have accepted the signature. The value is the earliest
+    /// <see cref="Time"/> that this leader accepts: sign the request again.
+    /// </summary>
+    public const string EarliestTimeHeader = "Gantry-Earliest-Signature";
+
     private const int NonceBytes = 12;
 
     /// <param name="path">The path and query, exactly as sent.</param>

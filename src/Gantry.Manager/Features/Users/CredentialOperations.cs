@@ -24,6 +24,11 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
 
     private readonly RequestReplayGuard _replayGuard = new(2 * MaxClockSkew);
 
+    // The nonces that earlier leaders saw are gone, so every signature that they could have accepted is refused.
+    private readonly Dictionary<CredentialId, long> _earliestSignatures = store
+        .Current.Credentials.Where(c => c.Kind == CredentialKind.AccessKey)
+        .ToDictionary(c => c.Id, c => Math.Max(c.SignedUntil, time.GetUtcNow().ToUnixTimeSeconds()) + 1);
+
     private readonly string _firstUserCode = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(10));
 
     /// <summary>
@@ -46,6 +51,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
         var now = time.GetUtcNow();
         if (
             store.Current.Find(signature.Key) is not { Kind: CredentialKind.AccessKey } credential
+            || signature.Time < GetEarliestSignatureTime(signature.Key)
             || (now - DateTimeOffset.FromUnixTimeSeconds(signature.Time)).Duration() > MaxClockSkew
         )
             return null;
@@ -84,13 +90,20 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             ? UserAccessResolver.Resolve(store.Current, credential, time.GetUtcNow())
             : null;
 
+    /// <summary>Returns the earliest time that a signature of this access key may have, in Unix seconds.</summary>
+    public long GetEarliestSignatureTime(CredentialId key) => _earliestSignatures.GetValueOrDefault(key);
+
     /// <summary>Remembers that a credential is in use.</summary>
-    public async ValueTask RecordUseAsync(CredentialId id, CancellationToken ct)
+    /// <param name="signature">
+    /// The request's signature, if any. A time in the future is stored, because it may lie in the next leader's term.
+    /// </param>
+    public async ValueTask RecordUseAsync(CredentialId id, RequestSignature? signature, CancellationToken ct)
     {
         var now = time.GetUtcNow();
+        var signedUntil = signature?.Time > now.ToUnixTimeSeconds() ? signature.Time : 0;
         if (
             store.Current.Find(id) is not { } credential
-            || (credential.LastUsedAt is { } last && now - last < LastUsedPrecision)
+            || (now - credential.LastUsedAt < LastUsedPrecision && signedUntil <= credential.SignedUntil)
         )
             return;
         try
@@ -99,7 +112,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
                 tx =>
                 {
                     if (tx.State.Find(id) is { } still)
-                        tx.Put(still with { LastUsedAt = now });
+                        tx.Put(still with { LastUsedAt = now, SignedUntil = Math.Max(still.SignedUntil, signedUntil) });
                 },
                 ct
             );

@@ -4,6 +4,7 @@ using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
+using Gantry.Model.Users;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 
@@ -89,7 +90,7 @@ internal sealed class RouteAccessCheck(
     /// </summary>
     private async Task InvokeAsync(HttpContext http, RequestDelegate next, CredentialId credential, Caller caller)
     {
-        await credentials.RecordUseAsync(credential, http.RequestAborted);
+        await credentials.RecordUseAsync(credential, http.Features.Get<RequestSignature>(), http.RequestAborted);
         await using var check = time.CreateTimer(
             _ => EndIfRefused(http, credential, caller),
             null,
@@ -130,6 +131,18 @@ internal sealed class RouteAccessCheck(
 
     private ApiProblemException CreateUnauthenticatedError(HttpContext http, RouteMetadata metadata)
     {
+        if (
+            http.Features.Get<RequestSignature>() is { } signature
+            && credentials.GetEarliestSignatureTime(signature.Key) is var earliest
+            && signature.Time < earliest
+        )
+        {
+            http.Response.Headers[RequestSignature.EarliestTimeHeader] = $"{earliest}";
+            return ApiProblemFactory.CreateUnauthorized(
+                $"The request was signed before the server restarted or the leader changed. Sign it again, with a time of at least {earliest}."
+            );
+        }
+
         if (credentials.FirstUserCode is not null)
             http.Response.Headers[LoginRequest.FirstUserHeader] = "required";
         return ApiProblemFactory.CreateUnauthorized(

@@ -31,7 +31,7 @@ public sealed class CredentialOperationsTests
         await Assert.ThrowsAsync<StoreUnavailableException>(async () =>
             await store.UpdateAsync(tx => tx.Put(CreateGroup("mine")), Ct)
         );
-        await credentials.RecordUseAsync(encoded.Id, Ct);
+        await credentials.RecordUseAsync(encoded.Id, signature: null, Ct);
 
         Assert.Equal(
             ("ann", AccessLevel.Read),
