@@ -14,6 +14,9 @@ public sealed class ApiException(HttpStatusCode status, string message, IReadOnl
     /// </summary>
     public IReadOnlyList<string> Problems => problems;
 
+    /// <summary>The stable problem code; null if the response had none.</summary>
+    public string? Code { get; init; }
+
     public bool IsUnanswered => status == 0;
 
     public bool NeedsLogin => status == HttpStatusCode.Unauthorized;

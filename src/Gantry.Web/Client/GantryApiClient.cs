@@ -2,6 +2,7 @@ using System.IO.Pipelines;
 using System.Net.Http.Json;
 using System.Net.ServerSentEvents;
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Gantry.Model.Api;
@@ -16,6 +17,9 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
     private const int LogChunk = 64 << 10;
     private const int EventChunk = 32 << 10;
     private const int LongList = 1 << 20;
+    private const int MaxLeaderChanges = 10;
+
+    private static readonly TimeSpan RetryDelayStep = TimeSpan.FromMilliseconds(100);
 
     /// <summary>Whether the server has reported that no user exists yet.</summary>
     public bool NeedsFirstUser { get; private set; }
@@ -39,52 +43,41 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
         string? tag = null
     )
     {
-        var request = new HttpRequestMessage(method, path) { Content = JsonContent.Create(body, type) };
-        if (tag is not null)
-            request.Headers.TryAddWithoutValidation("If-Match", tag);
-        using var response = await SendAsync(request, ResponseContentRead, CancellationToken.None);
+        using var response = await ChangeAsync(
+            method,
+            path,
+            JsonSerializer.Serialize(body, type),
+            tag is null ? null : ("If-Match", tag)
+        );
         return (await response.Content.ReadFromJsonAsync(responseType))!;
     }
 
     /// <inheritdoc cref="GetAsync"/>
     public async Task<TAnswer> PostAsync<TAnswer>(string path, JsonTypeInfo<TAnswer> responseType)
     {
-        using var response = await SendAsync(
-            new HttpRequestMessage(HttpMethod.Post, path),
-            ResponseContentRead,
-            CancellationToken.None
-        );
+        using var response = await ChangeAsync(HttpMethod.Post, path, json: null, condition: null);
         return (await response.Content.ReadFromJsonAsync(responseType))!;
     }
 
     /// <inheritdoc cref="GetAsync"/>
-    public async Task SendAsync<TRequest>(HttpMethod method, string path, TRequest body, JsonTypeInfo<TRequest> type)
-    {
-        using var response = await SendAsync(
-            new HttpRequestMessage(method, path) { Content = JsonContent.Create(body, type) },
-            ResponseContentRead,
-            CancellationToken.None
-        );
-    }
+    public Task SendAsync<TRequest>(HttpMethod method, string path, TRequest body, JsonTypeInfo<TRequest> type) =>
+        IgnoreResponseAsync(ChangeAsync(method, path, JsonSerializer.Serialize(body, type), condition: null));
 
     /// <summary>Creates or updates an object as requested, and never falls back to the other operation.</summary>
     /// <inheritdoc cref="GetAsync" path="/exception"/>
-    public async Task PutAsync<TRequest>(string path, TRequest body, JsonTypeInfo<TRequest> type, bool isNew)
-    {
-        var request = new HttpRequestMessage(HttpMethod.Put, path) { Content = JsonContent.Create(body, type) };
-        request.Headers.TryAddWithoutValidation(isNew ? "If-None-Match" : "If-Match", "*");
-        using var response = await SendAsync(request, ResponseContentRead, CancellationToken.None);
-    }
+    public Task PutAsync<TRequest>(string path, TRequest body, JsonTypeInfo<TRequest> type, bool isNew) =>
+        IgnoreResponseAsync(
+            ChangeAsync(
+                HttpMethod.Put,
+                path,
+                JsonSerializer.Serialize(body, type),
+                (isNew ? "If-None-Match" : "If-Match", "*")
+            )
+        );
 
     /// <inheritdoc cref="GetAsync"/>
-    public async Task SendAsync(HttpMethod method, string path)
-    {
-        using var response = await SendAsync(
-            new HttpRequestMessage(method, path),
-            ResponseContentRead,
-            CancellationToken.None
-        );
-    }
+    public Task SendAsync(HttpMethod method, string path) =>
+        IgnoreResponseAsync(ChangeAsync(method, path, json: null, condition: null));
 
     /// <summary>
     /// Streams container logs. Yields an empty batch when the server responds, then batches of the available lines.
@@ -165,18 +158,68 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
         return byId;
     }
 
-    // Browsers abort requests when the machine's networks change, as they do when a container starts there. Reading
-    // again is safe.
-    private async Task<HttpResponseMessage> OpenAsync(string path, HttpCompletionOption until, CancellationToken ct)
+    private static async Task IgnoreResponseAsync(Task<HttpResponseMessage> change)
     {
         try
         {
-            return await SendAsync(CreateRequest(), until, ct);
+            (await change).Dispose();
         }
-        catch (ApiException ex) when (ex.IsUnanswered)
+        catch (ApiException ex) when (ex.Code == FailoverProtocol.AlreadyApplied)
         {
-            return await SendAsync(CreateRequest(), until, ct);
+            // Only the response was lost.
         }
+    }
+
+    private Task<HttpResponseMessage> ChangeAsync(
+        HttpMethod method,
+        string path,
+        string? json,
+        (string Name, string Value)? condition
+    )
+    {
+        var key = Guid.CreateVersion7(time.GetUtcNow()).ToString();
+        return SendWithRetriesAsync(CreateRequest, ResponseContentRead, CancellationToken.None);
+
+        HttpRequestMessage CreateRequest()
+        {
+            var request = new HttpRequestMessage(method, path);
+            request.Headers.TryAddWithoutValidation(FailoverProtocol.IdempotencyKeyHeader, key);
+            if (condition is var (name, value))
+                request.Headers.TryAddWithoutValidation(name, value);
+            if (json is not null)
+                request.Content = new StringContent(json, Encoding.UTF8, "application/json");
+            return request;
+        }
+    }
+
+    private async Task<HttpResponseMessage> SendWithRetriesAsync(
+        Func<HttpRequestMessage> createRequest,
+        HttpCompletionOption until,
+        CancellationToken ct
+    )
+    {
+        var (wasUnanswered, leaderChanges) = (false, 0);
+        while (true)
+        {
+            try
+            {
+                return await SendAsync(createRequest(), until, ct);
+            }
+            catch (ApiException ex) when (ex.IsUnanswered && !wasUnanswered)
+            {
+                // Browsers abort requests when the machine's networks change, as they do when a container starts there.
+                wasUnanswered = true;
+            }
+            catch (ApiException ex) when (ex.Code == FailoverProtocol.LeaderChanged && leaderChanges < MaxLeaderChanges)
+            {
+                await Task.Delay(leaderChanges++ * RetryDelayStep, time, ct);
+            }
+        }
+    }
+
+    private Task<HttpResponseMessage> OpenAsync(string path, HttpCompletionOption until, CancellationToken ct)
+    {
+        return SendWithRetriesAsync(CreateRequest, until, ct);
 
         HttpRequestMessage CreateRequest()
         {
@@ -218,7 +261,10 @@ public sealed class GantryApiClient(HttpClient http, BrowserTimeProvider time)
                 response.StatusCode,
                 problem?.Detail ?? $"The server returned status {(int)response.StatusCode}.",
                 problem?.Problems ?? []
-            );
+            )
+            {
+                Code = problem?.Code,
+            };
         }
     }
 }
