@@ -1,23 +1,36 @@
 using System.Net.ServerSentEvents;
 using System.Net.WebSockets;
 using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Gantry.Cli.Output;
+using Gantry.Model.Api;
 using Gantry.Model.Users;
 
 namespace Gantry.Cli.Client;
 
-/// <summary>Client of the control API. Each call uses its own connection, to the first server that responds.</summary>
-internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time)
+/// <summary>
+/// Client of the control API. Each call uses its own connection, to the first server that responds, and is repeated if
+/// a failover interrupts it.
+/// </summary>
+/// <param name="warn">Prints a warning.</param>
+internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time, Action<string>? warn = null)
 {
     public const string ExecProtocol = "gantry.exec.v1";
+
+    /// <summary>The <see cref="CliException.Code"/> of a request that must be signed again.</summary>
+    public const string SignatureTooOld = "signature_too_old";
 
     private const string EventStream = "text/event-stream";
 
     // Long enough for a server with slow fsync; streams have no timeout.
     private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(60);
+
+    private readonly ServerAddressList _servers = new(target);
+    private long _earliestSignature;
+    private bool _hasWarned;
 
     public ApiClientConfiguration Target => target;
 
@@ -41,30 +54,21 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         SendWithTimeoutAsync(ApiRequest.Get(path), (answer, token) => ReadAsync(answer.Body, type, token), ct, timeout);
 
     /// <summary>Sends a call and ignores the response body.</summary>
-    public Task SendAsync(ApiRequest request, CancellationToken ct) =>
-        SendWithTimeoutAsync(request, static (_, _) => Task.FromResult(true), ct);
-
-    /// <summary>Sends a call and returns the successful response with its body unread.</summary>
-    public async Task<HttpExchange> OpenAsync(ApiRequest call, CancellationToken ct)
+    public async Task SendAsync(ApiRequest request, CancellationToken ct)
     {
-        var (address, stream) = await new ServerConnector(target, time).OpenAsync(ct);
-        using var request = CreateRequest(call, address);
-        HttpExchange? answer = null;
         try
         {
-            answer = await TranslateErrorsAsync(call, HttpExchange.SendAsync(stream, request, ct));
-            if (!answer.Response.IsSuccessStatusCode && answer.Status != 101)
-                throw await TranslateErrorsAsync(call, ApiProblemTranslator.ReadAsync(answer, address, ct));
-            return answer;
+            await SendWithTimeoutAsync(request, static (_, _) => Task.FromResult(true), ct);
         }
-        catch
+        catch (CliException ex) when (ex.Code == FailoverProtocol.AlreadyApplied)
         {
-            if (answer is not null)
-                await answer.DisposeAsync();
-            await stream.DisposeAsync();
-            throw;
+            // Only the response was lost.
         }
     }
+
+    /// <summary>Sends a call and returns the successful response with its body unread.</summary>
+    public Task<HttpExchange> OpenAsync(ApiRequest call, CancellationToken ct) =>
+        SendWithRetriesAsync(call, static (answer, _) => Task.FromResult(answer), ct);
 
     /// <summary>Reads server-sent events until the server ends the stream.</summary>
     /// <exception cref="IOException">The connection broke: resume after the last id.</exception>
@@ -130,7 +134,12 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         var timeout = timeoutOverride ?? CallTimeout;
         try
         {
-            return await TimeoutRunner.RunAsync(timeout, time, ReadWholeAsync, ct);
+            return await TimeoutRunner.RunAsync(
+                timeout,
+                time,
+                token => SendWithRetriesAsync(request, ReadWholeAsync, token),
+                ct
+            );
         }
         catch (TimeoutException)
         {
@@ -146,12 +155,94 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
             );
         }
 
-        async Task<T> ReadWholeAsync(CancellationToken token)
+        async Task<T> ReadWholeAsync(HttpExchange answer, CancellationToken token)
         {
-            await using var answer = await OpenAsync(request, token);
-            return await TranslateErrorsAsync(request, read(answer, token));
+            await using (answer)
+                return await TranslateErrorsAsync(request, read(answer, token));
         }
     }
+
+    private async Task<T> SendWithRetriesAsync<T>(
+        ApiRequest call,
+        Func<HttpExchange, CancellationToken, Task<T>> read,
+        CancellationToken ct
+    )
+    {
+        if (!call.OnlyReads)
+        {
+            var key = RandomNumberGenerator.GetHexString(32, lowercase: true);
+            call = call with { Headers = [.. call.Headers ?? [], (FailoverProtocol.IdempotencyKeyHeader, key)] };
+        }
+
+        var retries = new RequestRetryState(call, _servers);
+        while (true)
+        {
+            ApiAddress? address = null;
+            try
+            {
+                var addresses = retries.GetAddresses();
+                var connector = new ServerConnector(target with { Addresses = addresses }, time)
+                {
+                    CanFailOver = addresses.Count > 1 && !call.IsUpgrade,
+                };
+                (address, var stream) = await connector.OpenAsync(ct);
+                return await read(await SendOnceAsync(call, address, stream, ct), ct);
+            }
+            catch (CliException ex)
+            {
+                await Task.Delay(retries.GetDelayOrThrow(ex, address), time, ct);
+            }
+        }
+    }
+
+    private async Task<HttpExchange> SendOnceAsync(
+        ApiRequest call,
+        ApiAddress address,
+        Stream stream,
+        CancellationToken ct
+    )
+    {
+        using var request = CreateRequest(call, address);
+        HttpExchange? answer = null;
+        try
+        {
+            answer = await TranslateErrorsAsync(call, HttpExchange.SendAsync(stream, request, ct));
+            ReadClusterHeaders(answer, address);
+            if (answer.Response.IsSuccessStatusCode || answer.Status == 101)
+                return answer;
+            var problem = await TranslateErrorsAsync(call, ApiProblemTranslator.ReadAsync(answer, address, ct));
+            if (!uint.TryParse(answer.FindHeader(RequestSignature.EarliestTimeHeader), out var earliest))
+                throw problem;
+            _earliestSignature = earliest;
+            throw new CliException(problem.ExitCode, problem.Message) { Code = SignatureTooOld };
+        }
+        catch
+        {
+            if (answer is not null)
+                await answer.DisposeAsync();
+            await stream.DisposeAsync();
+            throw;
+        }
+    }
+
+    private void ReadClusterHeaders(HttpExchange answer, ApiAddress address)
+    {
+        if (answer.FindHeader(FailoverProtocol.StaleHeader) is not { } seconds)
+        {
+            _servers.Prefer(address);
+            if (answer.FindHeader(FailoverProtocol.ManagersHeader) is { } managers)
+                _servers.UpdateManagers(managers);
+        }
+        else if (answer.Response.IsSuccessStatusCode && !Interlocked.Exchange(ref _hasWarned, true))
+        {
+            warn?.Invoke(
+                $"The manager at {address} has had no leader for {seconds} s, so this output may be out of date. See 'gantry cluster status'."
+            );
+        }
+    }
+
+    private DateTimeOffset GetSignatureTime() =>
+        DateTimeOffset.FromUnixTimeSeconds(Math.Max(time.GetUtcNow().ToUnixTimeSeconds(), _earliestSignature));
 
     private static async Task<ReadOnlyMemory<byte>> ReadAllAsync(Stream body, CancellationToken ct)
     {
@@ -178,7 +269,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
 
     private string BuildAuthorization(string token, ApiRequest request) =>
         EncodedCredential.TryParse(token, out var key) && key.Kind == CredentialKind.AccessKey
-            ? $"{RequestSignature.Sign(key, request.Method, request.Path, request.Body ?? [], time.GetUtcNow())}"
+            ? $"{RequestSignature.Sign(key, request.Method, request.Path, request.Body ?? [], GetSignatureTime())}"
             : $"Bearer {token}";
 
     private HttpRequestMessage CreateRequest(ApiRequest call, ApiAddress address)
@@ -201,7 +292,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
     private CliException CreateTimeoutError(ApiRequest request, TimeSpan timeout) =>
         new(ExitCode.Unreachable, $"{target} did not respond within {timeout.TotalSeconds:0} s.", GetHint(request));
 
-    private static string GetHint(ApiRequest request) =>
+    public static string GetHint(ApiRequest request) =>
         request.OnlyReads
             ? "Check the connection with gantry doctor, then retry."
             : "The change may or may not have been applied, so check before you retry. Run gantry doctor to check the connection to the server.";

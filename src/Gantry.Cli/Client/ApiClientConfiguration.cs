@@ -22,5 +22,11 @@ internal sealed record ApiClientConfiguration(
     /// </summary>
     public Action<string>? KeepAuthority { get; init; }
 
+    /// <summary>The addresses of further managers, which the cluster has reported.</summary>
+    public IReadOnlyList<ApiAddress> Managers { get; init; } = [];
+
+    /// <summary>Saves a new list of <see cref="Managers"/>. Null if only <see cref="Addresses"/> may be used.</summary>
+    public Action<IReadOnlyList<ApiAddress>>? SaveManagers { get; init; }
+
     public override string ToString() => string.Join(", ", Addresses);
 }

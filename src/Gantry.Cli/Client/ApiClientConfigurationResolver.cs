@@ -38,7 +38,9 @@ internal static class ApiClientConfigurationResolver
 
         // A context with the same address provides the CA and token, so that --host alone is enough.
         var file = CliContextFile.FromEnvironment(getVariable);
-        var known = file.Load().Contexts.FirstOrDefault(c => c.Addresses.Any(a => IsSame(a, address)));
+        var contexts = file.Load().Contexts;
+        var known = contexts.FirstOrDefault(c => c.Addresses.Any(a => IsSame(a, address)))
+            ?? contexts.FirstOrDefault(c => c.Managers.Any(a => IsSame(a, address)));
         var named = ReadAuthority(getVariable);
         return new ApiClientConfiguration([address], known?.Token, named ?? known?.CertificateAuthority)
         {
@@ -65,7 +67,23 @@ internal static class ApiClientConfigurationResolver
                 $"Context '{name}' in {file.Path} has no address.",
                 $"Set one with: gantry context update {name} --address https://HOST"
             );
-        return context.ToTarget() with { KeepAuthority = CreateAuthoritySaver(file, context) };
+        return context.ToTarget() with
+        {
+            KeepAuthority = CreateAuthoritySaver(file, context),
+
+            // Without the cluster's CA, the certificates of the other managers cannot be verified.
+            SaveManagers = context.CertificateAuthority is null
+                ? null
+                : managers => SaveManagers(file, context, managers),
+        };
+    }
+
+    private static void SaveManagers(CliContextFile file, CliContextFileEntry used, IReadOnlyList<ApiAddress> managers)
+    {
+        // The user may have changed the context while this command was running.
+        var contexts = file.Load();
+        if (contexts.Find(used.Name) is { } context && context.Addresses.SequenceEqual(used.Addresses))
+            file.Save(contexts.With(context with { Managers = [.. managers.Select(m => $"{m}")] }));
     }
 
     private static Action<string>? CreateAuthoritySaver(CliContextFile file, CliContextFileEntry? context) =>

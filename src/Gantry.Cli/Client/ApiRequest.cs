@@ -13,6 +13,9 @@ internal sealed record ApiRequest(string Method, string Path, byte[]? Body = nul
     /// <summary>Whether the call changes nothing and can be retried safely.</summary>
     public bool OnlyReads => Method == "GET" || Path.Contains("dryRun=true", StringComparison.Ordinal);
 
+    /// <summary>Whether the call opens a WebSocket. It has no idempotency key, and may start a command.</summary>
+    public bool IsUpgrade => Headers?.Any(h => h.Name == "Upgrade") == true;
+
     public static ApiRequest Get(string path) => new("GET", path);
 
     public static ApiRequest Post(string path) => new("POST", path, []);

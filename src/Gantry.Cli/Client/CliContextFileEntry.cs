@@ -10,8 +10,14 @@ internal sealed record CliContextFileEntry(
     string? CertificateAuthority = null
 )
 {
+    /// <summary>The addresses of further managers, which the cluster has reported.</summary>
+    public IReadOnlyList<string> Managers { get; init; } = [];
+
     public ApiClientConfiguration ToTarget() =>
-        new([.. Addresses.Select(ApiAddress.Parse)], Token, CertificateAuthority);
+        new([.. Addresses.Select(ApiAddress.Parse)], Token, CertificateAuthority)
+        {
+            Managers = [.. Managers.Select(ApiAddress.Parse)],
+        };
 
     // Omit the token: a record would print all its members.
     public override string ToString() => $"context {Name}";

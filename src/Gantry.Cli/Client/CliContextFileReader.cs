@@ -59,6 +59,8 @@ internal sealed class CliContextFileReader(string path)
         var last = _contexts[^1];
         if (StripPrefix("      - ", line) is { } address)
             _contexts[^1] = last with { Addresses = [.. last.Addresses, Unquote(address)] };
+        else if (StripPrefix("    managers: ", line) is { } managers)
+            _contexts[^1] = last with { Managers = Unquote(managers).Split(',') };
         else if (StripPrefix("    token: ", line) is { } token)
             _contexts[^1] = last with { Token = Unquote(token) };
         else if (line == "    ca: |")

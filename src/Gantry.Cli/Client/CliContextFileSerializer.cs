@@ -25,6 +25,8 @@ internal static class CliContextFileSerializer
             text.Append("  - name: ").Append(Quote(context.Name)).Append("\n    addresses:\n");
             foreach (var address in context.Addresses)
                 text.Append("      - ").Append(Quote(address)).Append('\n');
+            if (context.Managers.Count > 0)
+                text.Append("    managers: ").Append(Quote(string.Join(',', context.Managers))).Append('\n');
             if (context.Token is { } token)
                 text.Append("    token: ").Append(Quote(token)).Append('\n');
             if (context.CertificateAuthority is { } authority)

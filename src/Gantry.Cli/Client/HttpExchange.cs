@@ -13,6 +13,10 @@ internal sealed class HttpExchange(HttpClient client, HttpResponseMessage respon
     /// <summary>The media type without parameters; empty if the response has none.</summary>
     public string ContentType => response.Content.Headers.ContentType?.MediaType ?? "";
 
+    /// <returns>Null if the response has no such header.</returns>
+    public string? FindHeader(string name) =>
+        response.Headers.NonValidated.TryGetValues(name, out var values) ? values.ToString() : null;
+
     /// <summary>Creates a request for <see cref="SendAsync"/>.</summary>
     /// <param name="host">The value of the Host header.</param>
     /// <param name="path">The escaped path, with its query. It is sent unchanged, because access keys sign it.</param>

@@ -14,38 +14,52 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
         "Check that the address is correct, that gantry server is running there, and that no firewall blocks the connection.";
 
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan NextAddressDelay = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Connects to the first address that responds, and returns the connection and the address.</summary>
+    /// <summary>
+    /// Whether another manager can continue the request. A machine that stops responding is then given up after five
+    /// seconds instead of two minutes.
+    /// </summary>
+    public bool CanFailOver { get; init; }
+
+    /// <summary>
+    /// Connects to the first address that responds, and returns the connection and the address. The next address is
+    /// tried as soon as one fails or takes longer than 200 ms.
+    /// </summary>
     /// <exception cref="CliException">No address responded; the message gives the reason for each.</exception>
     public async Task<(ApiAddress Address, Stream Stream)> OpenAsync(CancellationToken ct)
     {
-        var failures = new List<CliException>();
-        foreach (var address in target.Addresses)
-        {
-            if (address is ApiAddress.UnixSocketAddress socket && !File.Exists(socket.Path))
-            {
-                // The most common failure: report it without the cost of a socket exception.
-                failures.Add(CreateNoServerError(socket));
-                continue;
-            }
+        if (target.Addresses is [var only])
+            return (only, await OpenAsync(only, ct));
 
+        using var raceCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var attempts = await RaceAsync(raceCts.Token);
+        var winner = attempts.Find(a => a.IsCompletedSuccessfully);
+        await raceCts.CancelAsync();
+        var failures = new List<CliException>();
+        foreach (var attempt in attempts.Where(a => a != winner))
+        {
             try
             {
-                return (address, await OpenAsync(address, ct));
+                await (await attempt).DisposeAsync();
             }
             catch (CliException ex)
             {
                 failures.Add(ex);
             }
+            catch (OperationCanceledException) when (winner is not null)
+            {
+                // Another address was faster.
+            }
         }
 
-        throw failures.Count == 1
-            ? failures[0]
-            : new CliException(
-                ExitCode.Unreachable,
-                $"None of the servers of {target} responded: {string.Join(" ", failures.Select(f => f.Message))}",
-                "Start a server with gantry server, or select another with --host or --context."
-            );
+        if (winner is not null)
+            return (target.Addresses[attempts.IndexOf(winner)], await winner);
+        throw new CliException(
+            ExitCode.Unreachable,
+            $"None of the servers of {target} responded: {string.Join(" ", failures.Select(f => f.Message))}",
+            "Start a server with gantry server, or select another with --host or --context."
+        );
     }
 
     /// <summary>Asks a server that is not trusted yet for its cluster's CA. Nothing is sent to it.</summary>
@@ -95,8 +109,39 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
         throw new CliException(ExitCode.Unreachable, $"{address} is not a Gantry server.", AddressHint);
     }
 
+    /// <returns>The attempts in the order of the addresses, once one has succeeded or all have failed.</returns>
+    private async Task<List<Task<Stream>>> RaceAsync(CancellationToken ct)
+    {
+        List<Task<Stream>> attempts = [];
+        List<Task> pending = [];
+        while (!attempts.Exists(a => a.IsCompletedSuccessfully))
+        {
+            if (attempts.Count < target.Addresses.Count)
+            {
+                attempts.Add(OpenAsync(target.Addresses[attempts.Count], ct));
+                pending.Add(attempts[^1]);
+            }
+
+            if (pending.Count == 0)
+                break;
+            var first = Task.WhenAny(pending);
+            if (
+                !first.IsCompleted
+                && attempts.Count < target.Addresses.Count
+                && await Task.WhenAny(first, Task.Delay(NextAddressDelay, time, ct)) != first
+            )
+                continue;
+            pending.Remove(await first);
+        }
+
+        return attempts;
+    }
+
     private async Task<Stream> OpenAsync(ApiAddress address, CancellationToken ct)
     {
+        // The most common failure: report it without the cost of a socket exception.
+        if (address is ApiAddress.UnixSocketAddress local && !File.Exists(local.Path))
+            throw CreateNoServerError(local);
         try
         {
             return address switch
@@ -208,7 +253,7 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
         }
     }
 
-    private static async Task<SslStream> OpenTlsAsync(
+    private async Task<SslStream> OpenTlsAsync(
         ApiAddress.Https address,
         SslClientAuthenticationOptions options,
         CancellationToken ct
@@ -218,7 +263,9 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
         SslStream? tls = null;
         try
         {
-            await socket.ConnectAsync(new DnsEndPoint(address.Host, address.Port), ct);
+            // A name lookup cannot be cancelled, and must not delay the connection to another manager.
+            await socket.ConnectAsync(new DnsEndPoint(address.Host, address.Port), ct).AsTask().WaitAsync(ct);
+            EnableKeepAlive(socket);
             tls = new SslStream(new NetworkStream(socket, ownsSocket: true));
             await tls.AuthenticateAsClientAsync(options, ct);
             return tls;
@@ -230,6 +277,26 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
             socket.Dispose();
             throw;
         }
+    }
+
+    // A machine that loses power does not close its connections.
+    private void EnableKeepAlive(Socket socket)
+    {
+        const int probes = 4;
+        const int tcpUserTimeout = 18;
+        var seconds = CanFailOver ? 1 : 24;
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, seconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, seconds);
+        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, probes);
+
+        // The kernel sends no probes while a part of the request is unacknowledged.
+        if (CanFailOver && OperatingSystem.IsLinux())
+            socket.SetRawSocketOption(
+                (int)SocketOptionLevel.Tcp,
+                tcpUserTimeout,
+                BitConverter.GetBytes((probes + 1) * seconds * 1000)
+            );
     }
 
     private SslClientAuthenticationOptions CreateTlsOptions(ApiAddress.Https address)

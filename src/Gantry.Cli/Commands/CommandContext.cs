@@ -22,7 +22,7 @@ internal sealed class CommandContext(ParseResult parseResult, SharedArguments sh
 
     public Printer Printer { get; } = new(shared.Environment);
 
-    public ApiClient Api => _api ??= new ApiClient(Target, Time);
+    public ApiClient Api => _api ??= new ApiClient(Target, Time, Printer.WriteWarning);
 
     public ApiClientConfiguration Target =>
         ApiClientConfigurationResolver.Resolve(Get(Common.Host), Get(Common.Context), Environment.Variable);

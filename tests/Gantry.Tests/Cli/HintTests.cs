@@ -29,12 +29,13 @@ public sealed class HintTests
             "contexts:\n  - name: nowhere\n    addresses:\n  - name: gone\n    addresses:\n      - \"unix:///nowhere/a.sock\"\n      - \"unix:///nowhere/b.sock\"\n"
         );
         Directory.CreateDirectory(Path.Combine(server.Folder, "folder"));
+        if (line.EndsWith("--watch", StringComparison.Ordinal))
+            server.Json("GET /v1/stacks", Canned.List<StackItem>(), ApiJsonContext.Default.ListResponseStackItem);
         server
-            .Raw(line.EndsWith("--watch", StringComparison.Ordinal) ? "GET /v1/none" : "GET /v1/stacks", "")
+            .Raw("GET /v1/stacks", "")
             .Raw("PUT /v1/stacks/shop", "")
             .Raw("PUT /v1/stacks/shop?dryRun=true", "")
             .Raw("DELETE /v1/registries/r.example", "")
-            .Json("GET /v1/stacks", Canned.List<StackItem>(), ApiJsonContext.Default.ListResponseStackItem)
             .Json("GET /v1/tasks/shop_web.1/exec", "{}");
         var run = new CliRun(server) { ["GANTRY_CONFIG"] = Path.Combine(server.Folder, "contexts.yaml") };
         if (line.Contains("--context", StringComparison.Ordinal))

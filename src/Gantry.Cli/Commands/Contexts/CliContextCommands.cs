@@ -32,7 +32,7 @@ internal static class CliContextCommands
                 var items = contexts.Contexts.Select(c => new CliContextItem(
                     c.Name,
                     c.Name == contexts.Current,
-                    c.Addresses,
+                    [.. c.Addresses, .. c.Managers],
                     c.Token is not null,
                     c.CertificateAuthority is not null
                 ));
@@ -134,7 +134,11 @@ internal static class CliContextCommands
                     [.. all.Select(a => ApiAddress.Parse(a).ToString()!)],
                     token?.Trim() ?? before.Token,
                     certificate ?? before.CertificateAuthority
-                );
+                )
+                {
+                    // Other addresses may be those of another cluster.
+                    Managers = all.SequenceEqual(before.Addresses) ? before.Managers : [],
+                };
                 var contexts = saved.With(context);
                 file.Save(
                     commandContext.Get(use) || contexts.Contexts.Count == 1

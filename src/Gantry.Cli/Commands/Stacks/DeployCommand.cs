@@ -1,5 +1,4 @@
 using System.CommandLine;
-using System.Security.Cryptography;
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Commands.Volumes;
@@ -93,7 +92,7 @@ internal static class DeployCommand
         var (stack, request) = await requestBuilder.GatherAsync(isDryRun: false, ct);
         request = request with { AllowEmptyVolumes = allowsEmptyVolumes };
         var path = ApiPathBuilder.Build("stacks", stack);
-        List<(string, string)> headers = [("Idempotency-Key", RandomNumberGenerator.GetHexString(32, lowercase: true))];
+        List<(string, string)> headers = [];
         if (!context.Get(context.Common.Yes))
         {
             var dryRun = ApiRequest.Put(

@@ -87,7 +87,9 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
     }
 
     private IAsyncEnumerable<LogLine> ReadLines(LogSource source, CancellationToken ct) =>
-        context.Api.ReadLinesAsync(query.AddTo(source.Path), ApiJsonContext.Default.LogLine, ct);
+        query.Follow
+            ? new LogFollower(context.Api, query, context.Time).ReadAsync(source.Path, ct)
+            : context.Api.ReadLinesAsync(query.AddTo(source.Path), ApiJsonContext.Default.LogLine, ct);
 
     /// <summary>
     /// Reads one of several sources. If it fails, a line reports that in its place and the others continue, as on the

@@ -62,13 +62,12 @@ internal static class LoginCommands
                     ct
                 );
                 var contexts = file.Load();
-                var known = contexts.Contexts.FirstOrDefault(c => c.Addresses.Contains($"{server}"));
-                var context = new CliContextFileEntry(
-                    known?.Name ?? server.Host,
-                    known?.Addresses ?? [$"{server}"],
-                    created.Text,
-                    authority
-                );
+                var known = contexts.Contexts.FirstOrDefault(c => c.Addresses.Concat(c.Managers).Contains($"{server}"));
+                var context = (known ?? new CliContextFileEntry(server.Host, [$"{server}"])) with
+                {
+                    Token = created.Text,
+                    CertificateAuthority = authority,
+                };
                 file.Save(contexts.With(context) with { Current = context.Name });
                 commandContext.Printer.WriteLine(
                     $"Logged in to {server} as {created.Credential.User}. Current context is now {context.Name}."

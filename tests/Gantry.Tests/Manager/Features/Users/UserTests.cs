@@ -7,6 +7,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Registries;
 using Gantry.Model.Stacks;
 using Gantry.Model.Users;
+using Gantry.Tests.Cli;
 using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Manager.Features.Users;
@@ -513,6 +514,32 @@ public sealed class UserTests
             using var response = await rig.SendAsync(HttpMethod.Post, path, body, ("Authorization", authorization));
             return response.StatusCode;
         }
+    }
+
+    [Theory]
+    [InlineData(0)]
+    [InlineData(4)]
+    public async Task A_new_leader_refuses_a_replay_and_the_command_line_signs_again(int minutesAhead)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await CreateTokenAsync(rig, "ci", "viewer");
+        using var created = await rig.SendAsync(
+            HttpMethod.Post,
+            "/v1/credentials",
+            """{"kind":"accessKey","name":"key","user":"ci"}"""
+        );
+        var text = (await ApiRig.ReadAsync(created, ApiJsonContext.Default.NewCredential)).Text;
+        Assert.True(EncodedCredential.TryParse(text, out var key));
+        var signedAt = TimeProvider.System.GetUtcNow().AddMinutes(minutesAhead);
+        var header = ("Authorization", $"{RequestSignature.Sign(key, "GET", "/v1/stacks", [], signedAt)}");
+        using var first = await rig.SendAsync(HttpMethod.Get, "/v1/stacks", null, header);
+
+        await rig.RestartApiAsync();
+        using var replay = await rig.SendAsync(HttpMethod.Get, "/v1/stacks", null, header);
+        var cli = new CliRun { Clock = TimeProvider.System, ["GANTRY_TOKEN"] = text };
+
+        Assert.Equal((HttpStatusCode.OK, HttpStatusCode.Unauthorized), (first.StatusCode, replay.StatusCode));
+        Assert.Equal(0, (await cli.RunAsync("stack", "ls", "--host", $"unix://{rig.SocketPath}")).ExitCode);
     }
 
     [Fact]

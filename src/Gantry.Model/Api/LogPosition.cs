@@ -1,11 +1,10 @@
-using Gantry.Model.Api;
 using Gantry.Model.Wire;
 
-namespace Gantry.Manager.Features.Tasks;
+namespace Gantry.Model.Api;
 
 /// <summary>How far the output of one task was read, so that a new stream continues there.</summary>
 /// <param name="tail">The number of most recent lines to request until the first line has been read.</param>
-internal sealed class LogPosition(int? tail = null)
+public sealed class LogPosition(int? tail = null)
 {
     private DateTimeOffset? _newest;
     private int _linesThen;
@@ -23,9 +22,12 @@ internal sealed class LogPosition(int? tail = null)
     /// </summary>
     public TaskLogOptions Resume(TaskLogOptions options)
     {
-        (_from, _repeated) = (_newest, _linesThen);
+        Rewind();
         return _newest is null ? options with { Tail = tail } : options with { Since = _newest, Tail = null };
     }
+
+    /// <summary>Expects a stream that may repeat any of the lines read so far.</summary>
+    public void Rewind() => (_from, _repeated) = (_newest, _linesThen);
 
     /// <returns>False for a line that was read before, and for a problem that is already reported.</returns>
     public bool IsNew(LogLine line)
