@@ -69,7 +69,7 @@ public sealed class RestoreTests(LocalEngine engine)
         var before = cluster.Running();
         await old.KillAsync(Ct);
 
-        var steps = BackupGuide.ReadBlocks("Restore the manager", "sh");
+        var steps = Guide.ReadBlocks("backups.md", "Restore the manager", "sh");
         await using var restored = await ServerProcess.StartAsync(
             LabCluster.CreateServerPlace(spare) with
             {

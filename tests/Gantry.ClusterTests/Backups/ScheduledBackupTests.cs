@@ -19,16 +19,16 @@ public sealed class ScheduledBackupTests(LocalEngine engine)
         var (admin, stack) = (server.CreateAdmin(), RandomStack.CreateName("dump"));
         foreach (var (name, value) in s3.Variables)
             admin[name] = value;
-        var compose = BackupGuide
-            .ReadBlocks("Back up volumes", "yaml")
+        var compose = Guide
+            .ReadBlocks("backups.md", "Back up volumes", "yaml")
             .Single()
             .Replace("postgres:15", ShopImages.Postgres, StringComparison.Ordinal)
             .Replace("keep: 14", "keep: 1", StringComparison.Ordinal);
         await File.WriteAllTextAsync(Path.Combine(server.Folder, "compose.yaml"), compose, Ct);
 
         await RunAsync("AWS_SECRET_ACCESS_KEY=wrong gantry cluster backup configure --s3 s3://backups", ExitCode.Error);
-        await RunAsync(BackupGuide.ReadScript("Set up backups"));
-        await RunAsync(BackupGuide.ReadScript("Make a backup by hand"));
+        await RunAsync(Guide.ReadScript("backups.md", "Set up backups"));
+        await RunAsync(Guide.ReadScript("backups.md", "Make a backup by hand"));
         await RunAsync(
             $"""
             gantry secret set db-password --generate 16
@@ -37,7 +37,7 @@ public sealed class ScheduledBackupTests(LocalEngine engine)
             gantry exec shop_db psql -U postgres -c 'create table orders as select 42 as id' shop
             """
         );
-        await RunAsync(BackupGuide.ReadScript("Back up volumes"));
+        await RunAsync(Guide.ReadScript("backups.md", "Back up volumes"));
         Assert.Equal(
             "42\n",
             (await RunAsync("gantry exec shop_db psql -U postgres -Atc 'table orders' restored")).Output
