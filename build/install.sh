@@ -84,26 +84,37 @@ install_conda_tools() {
   command -v actionlint >/dev/null || install_from_conda actionlint 1.7.12 actionlint "the workflow check"
 }
 
-# Debian 12 has etcd 3.4, so this unpacks the package of Debian 13, with package lists of its own.
 install_etcd() {
   command -v etcd-3.5 >/dev/null && return 0
+  local files
+  files="$(mktemp -d)"
+  unpack_etcd "$files" "$own_arch"
+  if [ -x "$files/usr/bin/etcd" ]; then
+    mv "$files/usr/bin/etcd" /usr/local/bin/etcd-3.5
+  else
+    say "the etcd tests are skipped: they need etcd 3.5 as /usr/local/bin/etcd-3.5, or a Debian mirror in apt's sources"
+  fi
+  rm -rf "$files"
+}
+
+# unpack_etcd FOLDER amd64|arm64: Debian 12 has etcd 3.4, so this unpacks the package of Debian 13, with package lists of
+# its own. Does nothing without a Debian mirror.
+unpack_etcd() {
   local mirror work
   mirror="$(grep -hsv '^#' /etc/apt/sources.list.d/*.sources /etc/apt/sources.list | grep -oE 'https?://[^ ]+/debian/?( |$)' | head -1 || true)"
-  if [[ -z "$mirror" ]]; then
-    say "the etcd tests are skipped: they need etcd 3.5 as /usr/local/bin/etcd-3.5, or a Debian mirror in apt's sources"
-    return 0
-  fi
+  mirror="${GANTRY_DEBIAN_MIRROR:-$mirror}"
+  [ -n "$mirror" ] || return 0
   install debian-archive-keyring
-  say "installing etcd"
+  say "downloading etcd"
   work="$(mktemp -d)"
   mkdir -p "$work/lists/partial" "$work/none"
   echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror trixie main" >"$work/sources.list"
   local options=(-o "Dir::Etc::SourceList=$work/sources.list" -o "Dir::Etc::SourceParts=$work/none" -o "Dir::State::Lists=$work/lists"
+    -o "APT::Architecture=$2" -o "APT::Architectures=$2"
     -o Dir::State::status=/dev/null -o "Dir::Cache=$work" -o Acquire::Languages=none -o "APT::Sandbox::User=$(id -un)")
   apt_get "${options[@]}" update --error-on=any
   (cd "$work" && apt_get "${options[@]}" download etcd-server)
-  dpkg -x "$work"/etcd-server_*.deb "$work/files"
-  mv "$work/files/usr/bin/etcd" /usr/local/bin/etcd-3.5
+  dpkg -x "$work"/etcd-server_*.deb "$1"
   rm -rf "$work"
 }
 

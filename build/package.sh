@@ -6,6 +6,7 @@ publish() {
   local folder="${1:-$packages}" arch="${2:-$own_arch}" version
   install "${publish_packages[@]}"
   publish_binary "$folder" "$arch"
+  publish_etcd "$folder" "$arch"
   version="$(build/version.sh)"
   rm -f "$folder"/gantry_*_"$arch".deb
   # Debian sorts 0.2.0~dev before 0.2.0, but 0.2.0-dev after it.
@@ -35,11 +36,28 @@ publish_binary() {
   command install -D -m 755 "artifacts/publish/Gantry/release_$runtime/gantry" "$folder/gantry"
 }
 
+# publish_etcd FOLDER amd64|arm64: the etcd that several managers run, with its licence.
+publish_etcd() {
+  local files="$1/etcd-$2"
+  [ -x "$files/usr/bin/etcd" ] || unpack_etcd "$files" "$2"
+  [ -x "$files/usr/bin/etcd" ] && return 0
+  [ -z "${CI:-}" ] || die "etcd cannot be packaged: apt has no Debian mirror. Set GANTRY_DEBIAN_MIRROR."
+  say "the package and the image lack etcd, because apt has no Debian mirror; set GANTRY_DEBIAN_MIRROR"
+}
+
+# copy_etcd FILES ROOT
+copy_etcd() {
+  [ -x "$1/usr/bin/etcd" ] || return 0
+  command install -D -m 755 "$1/usr/bin/etcd" "$2/usr/lib/gantry/etcd"
+  command install -D -m 644 "$1/usr/share/doc/etcd-server/copyright" "$2/usr/share/doc/gantry/copyright.etcd"
+}
+
 make_package() {
   local folder="$1" arch="$2" version="$3" root unit
   root="$(mktemp -d)"
   chmod 755 "$root"
   command install -D -m 755 "$folder/gantry" "$root/usr/bin/gantry"
+  copy_etcd "$folder/etcd-$arch" "$root"
   for unit in gantry gantry-worker; do
     command install -D -m 644 "packaging/systemd/$unit.service" "$root/lib/systemd/system/$unit.service"
     sed -i 's|/usr/local/bin/gantry|/usr/bin/gantry|' "$root/lib/systemd/system/$unit.service"
@@ -56,7 +74,7 @@ make_package() {
   rm -rf "$root"
 }
 
-# The image has no base distribution, only the binary, the tools for published ports, the mesh and secrets, the
+# The image has no base distribution, only the binary, etcd, the tools for published ports, the mesh and secrets, the
 # libraries that these load, and time zones.
 make_gantry_image() {
   local folder="$1" version="$2" root tool xtables
@@ -65,6 +83,7 @@ make_gantry_image() {
   mkdir -p "$root"/{etc/ssl/certs,root,run,tmp,usr/bin,usr/sbin,usr/share,var/lib}
   chmod 1777 "$root/tmp"
   cp "$folder/gantry" "$root/usr/bin/gantry"
+  copy_etcd "$folder/etcd-$own_arch" "$root"
   cp packaging/image/gantry-healthcheck "$root/usr/bin/"
   # dash and tr run the health check.
   for tool in iptables ip wg chown chroot dash tr; do cp -L "$(command -v $tool)" "$root/usr/sbin/$tool"; done
