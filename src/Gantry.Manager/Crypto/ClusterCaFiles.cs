@@ -35,7 +35,7 @@ internal sealed class ClusterCaFiles(EncryptionKeyStore keys)
 
     public void WriteFirst(ClusterCaKeys created)
     {
-        keys.Write(KeyFile, ExportKey(created));
+        keys.Write(KeyFile, ExportKey(created.Issuing));
         keys.Write(CertificateFile, created.Issuing.ExportCertificatePem());
     }
 
@@ -48,7 +48,7 @@ internal sealed class ClusterCaFiles(EncryptionKeyStore keys)
             throw new InvalidOperationException("The new CA is not signed by the previous CA.");
         var text = string.Join(
             '\n',
-            ExportKey(next),
+            ExportKey(next.Issuing),
             next.Issuing.ExportCertificatePem(),
             crossSigned.ExportCertificatePem(),
             before.ExportCertificatePem()
@@ -87,9 +87,10 @@ internal sealed class ClusterCaFiles(EncryptionKeyStore keys)
         return all;
     }
 
-    private static string ExportKey(ClusterCaKeys authority)
+    /// <returns>The private key, PEM.</returns>
+    public static string ExportKey(X509Certificate2 certificate)
     {
-        using var key = authority.Issuing.GetECDsaPrivateKey()
+        using var key = certificate.GetECDsaPrivateKey()
             ?? throw new InvalidOperationException("The CA certificate has no private key.");
         return key.ExportPkcs8PrivateKeyPem();
     }

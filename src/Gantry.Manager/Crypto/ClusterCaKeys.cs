@@ -70,7 +70,25 @@ internal sealed record ClusterCaKeys(
     public ClusterCaKeys WithoutBefore() => new(Issuing, null, CrossSigned);
 
     /// <summary>A certificate for this server's API.</summary>
-    public X509Certificate2 IssueServer(IEnumerable<string> names, IEnumerable<IPAddress> addresses, DateTimeOffset now)
+    public X509Certificate2 IssueServer(
+        IEnumerable<string> names,
+        IEnumerable<IPAddress> addresses,
+        DateTimeOffset now
+    ) => IssueForHost(names, addresses, [ServerAuthOid], ClusterCertificateAuthority.ServerLifetime, now);
+
+    /// <summary>A certificate for an etcd member, which is both server and client of the others.</summary>
+    public X509Certificate2 IssuePeer(string host, DateTimeOffset now) =>
+        IPAddress.TryParse(host, out var address)
+            ? IssueForHost([], [address], [ServerAuthOid, ClientAuthOid], AuthorityLifetime, now)
+            : IssueForHost([host], [], [ServerAuthOid, ClientAuthOid], AuthorityLifetime, now);
+
+    private X509Certificate2 IssueForHost(
+        IEnumerable<string> names,
+        IEnumerable<IPAddress> addresses,
+        string[] uses,
+        TimeSpan lifetime,
+        DateTimeOffset now
+    )
     {
         using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var alternatives = new SubjectAlternativeNameBuilder();
@@ -78,9 +96,9 @@ internal sealed record ClusterCaKeys(
             alternatives.AddDnsName(name);
         foreach (var address in addresses.Distinct())
             alternatives.AddIpAddress(address);
-        var request = CreateRequest("gantry-server", new PublicKey(keyPair), ServerAuthOid);
+        var request = CreateRequest("gantry-server", new PublicKey(keyPair), uses);
         request.CertificateExtensions.Add(alternatives.Build());
-        using var issued = Sign(request, now, ClusterCertificateAuthority.ServerLifetime);
+        using var issued = Sign(request, now, lifetime);
         return issued.CopyWithPrivateKey(keyPair);
     }
 
@@ -137,12 +155,14 @@ internal sealed record ClusterCaKeys(
             includeIssuerAndSerial: false
         );
 
-    private CertificateRequest CreateRequest(string name, PublicKey key, string use)
+    private CertificateRequest CreateRequest(string name, PublicKey key, params string[] uses)
     {
         var request = new CertificateRequest(new X500DistinguishedName($"CN={name}"), key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(false, false, 0, true));
         request.CertificateExtensions.Add(new X509KeyUsageExtension(X509KeyUsageFlags.DigitalSignature, true));
-        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension([new Oid(use)], false));
+        request.CertificateExtensions.Add(
+            new X509EnhancedKeyUsageExtension([.. uses.Select(use => new Oid(use))], false)
+        );
         request.CertificateExtensions.Add(CreateAuthorityKeyIdentifier(Issuing));
         return request;
     }

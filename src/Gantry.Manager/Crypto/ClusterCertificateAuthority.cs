@@ -69,6 +69,16 @@ internal sealed class ClusterCertificateAuthority
         }
     }
 
+    /// <summary>Reads the files again, after another manager or a restore has changed them.</summary>
+    public void Reload()
+    {
+        lock (_lock)
+        {
+            if (_files.Read() is { } keys && keys.AllFingerprints != Fingerprints)
+                Volatile.Write(ref _keys, keys);
+        }
+    }
+
     /// <summary>Stops accepting the previous CA. Idempotent.</summary>
     public void ForgetBefore()
     {

@@ -30,6 +30,18 @@ internal sealed class EncryptionKeyStore
     /// <summary>Whether the data key is encrypted with a passphrase.</summary>
     public bool HasPassphrase => File.Exists(GetPath(ProtectedFile));
 
+    /// <summary>
+    /// The key that was derived from the passphrase; null until that has been entered. Managers pass it to each other,
+    /// so that a new leader needs no passphrase. It is never written to a disk.
+    /// </summary>
+    public byte[]? UnlockKey { get; set; }
+
+    /// <summary>
+    /// Changes a file, or deletes it for null content. With several managers, it replaces the write to this folder, and
+    /// throws <see cref="State.StoreUnavailableException"/> unless a quorum has the change.
+    /// </summary>
+    public Action<string, byte[]?>? ReplicatedWrite { get; set; }
+
     public static EncryptionKeyStore FromDataDirectory(string dataDirectory)
     {
         var path = System.IO.Path.Combine(dataDirectory, "keys");
@@ -64,11 +76,22 @@ internal sealed class EncryptionKeyStore
     {
         if (!HasPassphrase)
             throw new InvalidOperationException("The secrets are not protected by a passphrase.");
+        var salt = File.ReadAllBytes(GetPath(ProtectedFile))[..PassphraseDerivedKey.SaltLength];
+        return FindCipherByUnlockKey(PassphraseDerivedKey.Derive(passphrase, salt));
+    }
+
+    /// <param name="key">An <see cref="UnlockKey"/>, of this manager or of another.</param>
+    /// <returns>Null when the key is null or wrong, or the keys have no passphrase.</returns>
+    public DataKeyCipher? FindCipherByUnlockKey(byte[]? key)
+    {
+        if (key is null || !HasPassphrase)
+            return null;
         var file = File.ReadAllBytes(GetPath(ProtectedFile));
-        var master = new PassphraseDerivedKey(file.AsSpan(0, PassphraseDerivedKey.SaltLength).ToArray(), passphrase);
+        var master = new PassphraseDerivedKey(file[..PassphraseDerivedKey.SaltLength], key);
         var wrapped = file.AsSpan(PassphraseDerivedKey.SaltLength);
         if (!master.Box.CanOpen(wrapped))
             return null;
+        UnlockKey = key;
 
         // Left by a crash while the passphrase was set or removed.
         Delete(DataFile);
@@ -81,10 +104,9 @@ internal sealed class EncryptionKeyStore
     /// <summary>Encrypts the keys with a passphrase, which every start needs from then on.</summary>
     public void SetPassphrase(DataKeyCipher cipher, string passphrase)
     {
-        var master = new PassphraseDerivedKey(
-            RandomNumberGenerator.GetBytes(PassphraseDerivedKey.SaltLength),
-            passphrase
-        );
+        var salt = RandomNumberGenerator.GetBytes(PassphraseDerivedKey.SaltLength);
+        UnlockKey = PassphraseDerivedKey.Derive(passphrase, salt);
+        var master = new PassphraseDerivedKey(salt, UnlockKey);
         cipher.MoveTo(keys => Write(ProtectedFile, master.Wrap(keys)));
         Delete(DataFile);
         Delete(MasterFile);
@@ -133,19 +155,32 @@ internal sealed class EncryptionKeyStore
         return files;
     }
 
-    /// <summary>Makes these the only files. Not atomic: the server must not be running.</summary>
+    /// <summary>Makes these the only files in this folder. Not atomic.</summary>
     public void ReplaceAll(IReadOnlyDictionary<string, byte[]> files)
     {
         foreach (var (name, bytes) in files)
-            Write(System.IO.Path.GetFileName(name), bytes);
+            WriteLocal(System.IO.Path.GetFileName(name), bytes);
         foreach (var name in ReadAll().Keys.Except(files.Keys))
-            Delete(name);
+            WriteLocal(name, null);
     }
 
     public void Write(string name, string text) => Write(name, System.Text.Encoding.UTF8.GetBytes(text));
 
     /// <summary>Does nothing when the file does not exist.</summary>
-    public void Delete(string name) => File.Delete(GetPath(name));
+    public void Delete(string name)
+    {
+        if (File.Exists(GetPath(name)))
+            (ReplicatedWrite ?? WriteLocal)(name, null);
+    }
+
+    /// <summary>Changes a file, or deletes it for null content, on this manager only.</summary>
+    public void WriteLocal(string name, byte[]? bytes)
+    {
+        if (bytes is null)
+            File.Delete(GetPath(name));
+        else
+            DurableFile.Write(GetPath(name), bytes);
+    }
 
     private DataKeyCipher CreateCipher(IReadOnlyList<byte[]> dataKeys, DataKeyCipher master) =>
         new(dataKeys, CreateKeySaver(master));
@@ -153,7 +188,7 @@ internal sealed class EncryptionKeyStore
     private Action<IReadOnlyList<byte[]>> CreateKeySaver(DataKeyCipher master) =>
         keys => Write(DataFile, master.Seal(keys.SelectMany(k => k).ToArray()));
 
-    private void Write(string name, byte[] bytes) => DurableFile.Write(GetPath(name), bytes);
+    private void Write(string name, byte[] bytes) => (ReplicatedWrite ?? WriteLocal)(name, bytes);
 
     private string GetPath(string name) => System.IO.Path.Combine(Path, name);
 }

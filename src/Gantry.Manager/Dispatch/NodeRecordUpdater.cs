@@ -71,6 +71,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
         {
             Address = hello.Address,
             Mesh = hello.Mesh,
+            HasNoWorker = false,
         };
         if (node.State is NodeState.Unknown or NodeState.Incompatible)
         {

@@ -4,6 +4,7 @@ using System.Text;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
+using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
@@ -47,6 +48,8 @@ internal sealed class WorkerSessions(
             _ => new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
         )
     );
+    private readonly ConcurrentDictionary<NodeId, (IReadOnlyList<string> Managers, string? Promotion)> _announced =
+        new();
     private readonly DnsUpdateThrottle _throttle = new(time);
     private readonly Lock _sharingLock = new();
     private int _isWaking;
@@ -82,6 +85,7 @@ internal sealed class WorkerSessions(
         );
         var node = await nodeUpdater.RegisterAsync(hello, ct);
         var state = store.Current;
+        var (addresses, promotion) = _announced[node.Id] = (managers(), FindPromotion(node.Id));
         return new WorkerHelloResponse(
             Math.Min(hello.MaxVersion, WorkerProtocolVersion.Newest),
             state.Settings.ClusterId.ToString(),
@@ -90,7 +94,8 @@ internal sealed class WorkerSessions(
         )
         {
             HeartbeatEvery = heartbeats.RecordHeartbeat(hello.NodeId, state.Settings.Liveness),
-            Managers = managers(),
+            Managers = addresses,
+            IsPromoted = promotion is not null,
             Authorities = authority.CertificatePem,
         };
     }
@@ -158,6 +163,8 @@ internal sealed class WorkerSessions(
             );
         if (heartbeat.IsStopping)
             heartbeats.RecordStop(node);
+        else
+            ThrowIfManagersChanged(node);
         if (_connections.TryGetValue(node, out var connection))
         {
             // Other sessions may be waiting for this acknowledgement. This session also rechecks at each heartbeat, in
@@ -279,6 +286,22 @@ internal sealed class WorkerSessions(
         {
             streams.Forget(request.Id);
         }
+    }
+
+    private string? FindPromotion(NodeId node) =>
+        store.Current.FindMember(node) is { Phase: ManagerPhase.Joining } member ? member.Id : null;
+
+    // Workers of every version learn the managers at the start of a session.
+    private void ThrowIfManagersChanged(NodeId node)
+    {
+        if (
+            !_announced.TryGetValue(node, out var known)
+            || (known.Promotion == FindPromotion(node) && known.Managers.SequenceEqual(managers()))
+        )
+            return;
+        heartbeats.RecordHeartbeat(node);
+        _reconnected[node] = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        throw new WorkerConnectionException("The managers of the cluster have changed.");
     }
 
     /// <summary>

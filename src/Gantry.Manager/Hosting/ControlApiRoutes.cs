@@ -32,9 +32,7 @@ internal static class ControlApiRoutes
         IReadOnlyList<ServerListeningPort> reservedPorts
     )
     {
-        // A proxy in front may not take a bare line feed for the end of a header. Kestrel has no other way to refuse
-        // it.
-        AppContext.SetSwitch("Microsoft.AspNetCore.Server.Kestrel.DisableHttp1LineFeedTerminators", true);
+        RefuseBareLineFeeds();
         return services
             .AddSingleton(api)
             .AddSingleton(api.Store)
@@ -51,6 +49,13 @@ internal static class ControlApiRoutes
             .AddOpenApiDocument()
             .AddFeatures();
     }
+
+    /// <summary>
+    /// A proxy in front may not take a bare line feed for the end of a header. Call this before Kestrel is created,
+    /// which has no other way to refuse it.
+    /// </summary>
+    public static void RefuseBareLineFeeds() =>
+        AppContext.SetSwitch("Microsoft.AspNetCore.Server.Kestrel.DisableHttp1LineFeedTerminators", true);
 
     /// <summary>
     /// Maps everything under <c>/v1</c>, with its middleware: problem responses, access log, authorization.

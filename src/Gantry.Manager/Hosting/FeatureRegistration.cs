@@ -5,6 +5,7 @@ using Gantry.Manager.Features.Events;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.Features.Jobs;
+using Gantry.Manager.Features.Managers;
 using Gantry.Manager.Features.Networks;
 using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.Features.Registries;
@@ -34,6 +35,7 @@ internal static class FeatureRegistration
             .AddImages()
             .AddIngress()
             .AddJobs()
+            .AddManagers()
             .AddNetworks()
             .AddNodes()
             .AddRegistries()

@@ -33,6 +33,8 @@ internal sealed partial class StateStore : IAsyncDisposable
     private Snapshot _current;
     private TaskCompletionSource _changed = CreateSignal();
     private long _illegalMoves;
+    private long _savedGroups;
+    private long _saveTicks;
     private volatile bool _isClosing;
     private volatile bool _isClosed;
     private volatile string? _outage;
@@ -59,6 +61,10 @@ internal sealed partial class StateStore : IAsyncDisposable
 
     /// <summary>Invalid task state transitions refused since the start. Anything but 0 indicates a bug.</summary>
     public long IllegalMoves => Interlocked.Read(ref _illegalMoves);
+
+    /// <summary>How many writes the backend has saved since the start, and how long they took in total.</summary>
+    public (long Count, TimeSpan Duration) Saves =>
+        (Interlocked.Read(ref _savedGroups), TimeSpan.FromTicks(Interlocked.Read(ref _saveTicks)));
 
     /// <summary>
     /// Opens the store and takes ownership of the backend: it is disposed with the store, or when opening fails.
@@ -201,6 +207,13 @@ internal sealed partial class StateStore : IAsyncDisposable
         }
     }
 
+    /// <summary>Completes when the state meets the condition, or the store is closed.</summary>
+    public async Task WaitUntilAsync(Func<Snapshot, bool> condition, CancellationToken ct)
+    {
+        for (var state = Current; !_isClosed && !condition(state); state = Current)
+            await WaitForChangeAsync(state.Revision, ct);
+    }
+
     /// <summary>Returns the changes after a revision, without waiting.</summary>
     /// <exception cref="RevisionCompactedException">The revision is too old or foreign.</exception>
     public IReadOnlyList<ChangeSet> GetChangesAfter(ClusterRevision after) =>
@@ -252,12 +265,18 @@ internal sealed partial class StateStore : IAsyncDisposable
     /// <inheritdoc cref="IStateBackend.RemoveEventsAsync"/>
     public Task RemoveEventsAsync(long until, CancellationToken ct) => _backend.RemoveEventsAsync(until, ct);
 
-    /// <summary>Completes the submitted commits, then closes the backend.</summary>
-    public async ValueTask DisposeAsync()
+    /// <summary>Completes the submitted commits, and refuses all further ones. <see cref="Current"/> is then final.</summary>
+    public Task StopWritesAsync()
     {
         _isClosing = true;
         _commits.Close();
-        await _loop;
+        return _loop;
+    }
+
+    /// <summary>Completes the submitted commits, then closes the backend.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        await StopWritesAsync();
         _isClosed = true;
         Volatile.Read(ref _changed).TrySetResult();
         await _backend.DisposeAsync();
@@ -345,7 +364,10 @@ internal sealed partial class StateStore : IAsyncDisposable
             {
                 ThrowIfOutage();
                 Failpoint.Hit("store.before-commit");
+                var start = _time.GetTimestamp();
                 await _backend.CommitAsync(group.ToBatch());
+                Interlocked.Add(ref _saveTicks, _time.GetElapsedTime(start).Ticks);
+                Interlocked.Increment(ref _savedGroups);
                 Failpoint.Hit("store.after-commit");
                 Publish(group);
             }

@@ -128,6 +128,22 @@ internal static class ApiProblemFactory
     public static ApiProblemException CreateStoreUnavailable(string detail) =>
         Create(503, "Store unavailable", "store_unavailable", detail);
 
+    public static ApiProblemException CreateLeaderChanged() =>
+        Create(
+            503,
+            "Leader changed",
+            FailoverProtocol.LeaderChanged,
+            "The leading manager failed or changed during this request. A change may or may not have been saved: check before you retry, or retry with the same Idempotency-Key."
+        );
+
+    public static ApiProblemException CreateNoLeader() =>
+        Create(
+            503,
+            "No leader",
+            FailoverProtocol.NoLeader,
+            "This manager cannot reach a leader or a majority of the managers. Containers keep running. Start or reconnect the other managers. If they are lost for good, run 'gantry cluster recover' on this machine."
+        );
+
     public static ApiProblemException CreateStoreFull(string detail) => Create(507, "Store full", "store_full", detail);
 
     public static ApiProblemException Create(int status, string title, string code, string detail) =>

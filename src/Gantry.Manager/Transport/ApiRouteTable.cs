@@ -125,7 +125,12 @@ internal sealed class ApiRouteTable(
         Map(
             [HttpMethods.Get],
             pattern,
-            new RouteMetadata(access, summary) { Response = typeof(T), Problems = GetLookupErrorStatuses(pattern) },
+            new RouteMetadata(access, summary)
+            {
+                IsServedWithoutLeader = true,
+                Response = typeof(T),
+                Problems = GetLookupErrorStatuses(pattern),
+            },
             http =>
             {
                 var (item, etag) = read(http, api.Store.Current);
@@ -146,6 +151,7 @@ internal sealed class ApiRouteTable(
             pattern,
             new RouteMetadata(AccessLevel.Read, summary)
             {
+                IsServedWithoutLeader = true,
                 Response = type,
                 Problems = GetLookupErrorStatuses(pattern),
             },
@@ -306,6 +312,7 @@ internal sealed class ApiRouteTable(
             Query = [.. query, .. WatchQuery],
             Headers = WatchHeaders,
             CanWatch = true,
+            IsServedWithoutLeader = true,
             ForStacks = StackScopedRoleAccess.Filtered,
             Problems = [.. problems, 410],
             Response = typeof(ListResponse<T>),

@@ -56,6 +56,8 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
         response.StatusCode = problem.Status;
         if (problem.Status == StatusCodes.Status401Unauthorized && problem.Code == "unauthorized")
             response.Headers.WWWAuthenticate = "Bearer";
+        if (problem.Code is FailoverProtocol.LeaderChanged or FailoverProtocol.NoLeader)
+            response.Headers.RetryAfter = "1";
         var body = JsonSerializer.SerializeToUtf8Bytes(problem, ApiJsonContext.Default.ApiProblem);
         response.ContentType = "application/problem+json";
         response.ContentLength = body.Length;
@@ -86,6 +88,8 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
 
     private ApiProblem ToProblem(HttpContext http, Exception failure)
     {
+        if (http.Features.Get<TermFeature>()?.IsCauseOf(failure) == true)
+            return ApiProblemFactory.CreateLeaderChanged().Problem;
         if ((ExplainRequestFailure(http, failure) ?? ExplainStoreFailure(failure)) is { } known)
             return known.Problem;
         LogFailed(http.Request.Method, http.Request.Path, failure);

@@ -35,6 +35,9 @@ internal sealed record RouteMetadata(AccessLevel Access, string Summary)
     /// <summary>Whether the route could destroy data if the store is outdated, as it may be during a restore.</summary>
     public bool NeedsCurrentState { get; init; }
 
+    /// <summary>Whether the route reads only the snapshot, so that a manager without a leader can serve it.</summary>
+    public bool IsServedWithoutLeader { get; init; }
+
     /// <summary>The type of the request body, or null if there is no body.</summary>
     public Type? Request { get; init; }
 

@@ -54,6 +54,14 @@ public static class DurableFile
             FlushFolder(Path.GetDirectoryName(Path.GetFullPath(path)) ?? "/");
     }
 
+    /// <summary>Deletes a file, if it exists. The deletion is on the disk when this returns.</summary>
+    public static void Delete(string path)
+    {
+        File.Delete(path);
+        if (!OperatingSystem.IsWindows())
+            FlushFolder(Path.GetDirectoryName(Path.GetFullPath(path)) ?? "/");
+    }
+
     // Without this, a power loss can undo the rename. .NET cannot open folders. Some file systems cannot flush them,
     // and then there is nothing else to do.
     [UnsupportedOSPlatform("windows")]

@@ -20,10 +20,11 @@ public sealed record Node(
     DateTimeOffset CreatedAt
 )
 {
-    /// <summary>
-    /// True for a server that runs its worker in the same process: the node is both manager and worker.
-    /// </summary>
+    /// <summary>Whether the node's process also runs a manager that can lead.</summary>
     public bool IsManager { get; init; }
+
+    /// <summary>It was started with <c>--no-worker</c>, so its state stays unknown and it has no containers.</summary>
+    public bool HasNoWorker { get; init; }
 
     public IReadOnlyDictionary<string, string> Labels
     {
@@ -158,6 +159,8 @@ public sealed record Node(
     public bool IsSteady => State == NodeState.Ready && SettledAt is null;
 
     public bool TakesTasks => IsSteady && Availability == NodeAvailability.Active;
+
+    public Node WithoutWorker() => this with { HasNoWorker = true, Problem = "runs no tasks (--no-worker)" };
 }
 
 /// <summary>

@@ -4,6 +4,7 @@ using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ingress;
 using Gantry.Model.Jobs;
+using Gantry.Model.Managers;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Secrets;
@@ -27,6 +28,11 @@ namespace Gantry.Model.Wire;
     RespectNullableAnnotations = true,
     AllowOutOfOrderMetadataProperties = true
 )]
+[JsonSerializable(typeof(ManagerMember))]
+[JsonSerializable(typeof(ManagerJoinRequest))]
+[JsonSerializable(typeof(ManagerJoinResponse))]
+[JsonSerializable(typeof(ManagerPing))]
+[JsonSerializable(typeof(ManagerPingResponse))]
 [JsonSerializable(typeof(Stack))]
 [JsonSerializable(typeof(StackRevision))]
 [JsonSerializable(typeof(StackSpec))]

@@ -9,6 +9,9 @@ public sealed class WorkerConnectionException(string message, Exception? cause =
     /// <summary>The other side responded with a refusal: retrying soon will not help.</summary>
     public bool IsRefused { get; init; }
 
+    /// <summary>The other side is a manager, but not the leader.</summary>
+    public bool IsNotLeader { get; init; }
+
     /// <summary>The refusal has already been recorded as a cluster event.</summary>
     public bool IsOnRecord { get; init; }
 }

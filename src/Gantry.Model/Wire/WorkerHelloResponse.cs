@@ -8,6 +8,9 @@ public sealed record WorkerHelloResponse(int Version, string ClusterId, string N
     /// <summary>The heartbeat interval. Zero when the manager is too old to send it: use the default.</summary>
     public TimeSpan HeartbeatEvery { get; init; }
 
+    /// <summary>Whether the node was promoted, and is to send a <see cref="Model.Managers.ManagerJoinRequest"/>.</summary>
+    public bool IsPromoted { get; init; }
+
     /// <summary>Addresses of the managers, <c>https://host:port</c>; empty in-process.</summary>
     public IReadOnlyList<string> Managers
     {

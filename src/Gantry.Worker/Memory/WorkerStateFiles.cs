@@ -9,8 +9,10 @@ namespace Gantry.Worker.Memory;
 internal sealed class WorkerStateFiles(string folder, TimeProvider time, ILogger<WorkerStateFiles> log)
     : BackgroundService
 {
+    private const string RoutesFile = "routes.json";
+
     private readonly JsonStateFile<StoredServiceDiscoveryState> _routes = new(
-        Path.Combine(folder, "routes.json"),
+        Path.Combine(folder, RoutesFile),
         WorkerStateJsonContext.Default.StoredServiceDiscoveryState,
         time,
         log
@@ -38,6 +40,9 @@ internal sealed class WorkerStateFiles(string folder, TimeProvider time, ILogger
         _routes.Flush();
         _images.Flush();
     }
+
+    /// <summary>Whether a worker has run on this data directory.</summary>
+    public static bool ExistIn(string dataDirectory) => File.Exists(Path.Combine(dataDirectory, RoutesFile));
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
         Task.WhenAll(_routes.RunAsync(stoppingToken), _images.RunAsync(stoppingToken));

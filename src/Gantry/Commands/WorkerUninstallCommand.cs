@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Gantry.Cli.Commands;
 using Gantry.Cli.Output;
+using Gantry.Manager.State.Etcd;
 using Gantry.Model.Ids;
 using Gantry.Roles;
 using Gantry.Worker.Docker;
@@ -55,6 +56,12 @@ internal static class WorkerUninstallCommand
                     TimeProvider.System,
                     ct
                 );
+                if (EtcdStoreMarker.Read(folder) is { IsReplicated: true })
+                    throw new CliException(
+                        ExitCode.Conflict,
+                        $"Node {node.Name} is a manager, and {folder} has a copy of the cluster's state.",
+                        $"Start it, and run 'gantry node demote {node.Name}' first. If the cluster no longer exists, delete {EtcdStoreMarker.FileName} there."
+                    );
                 var printer = new Printer(environment);
                 if (
                     !parseResult.GetValue(yes)

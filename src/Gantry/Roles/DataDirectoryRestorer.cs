@@ -1,3 +1,4 @@
+using System.Text;
 using Gantry.Backup;
 using Gantry.Backup.Archive;
 using Gantry.Backup.Storage;
@@ -14,6 +15,7 @@ using Gantry.Model.Faults;
 using Gantry.Model.Files;
 using Gantry.Model.Ids;
 using Gantry.Model.Settings;
+using Gantry.Replication;
 using Gantry.Worker.Session.Https;
 using Microsoft.Extensions.Logging;
 
@@ -25,6 +27,7 @@ internal sealed partial class DataDirectoryRestorer(string dataDirectory, TimePr
     /// <summary>Exists while the directory has a mix of old and new files.</summary>
     private const string MarkerFile = "restore.incomplete";
 
+    private const string FormerRestoreFile = "restored.sha256";
     private const string StagingFolder = "restore.new";
 
     public static readonly string[] StoreFiles =
@@ -97,9 +100,21 @@ internal sealed partial class DataDirectoryRestorer(string dataDirectory, TimePr
         }
     }
 
+    /// <summary>
+    /// Call this before a store is given up. A <c>--restore</c> that was left in a unit file must stay without effect.
+    /// </summary>
+    public void RememberRestore()
+    {
+        if (EtcdStoreMarker.Read(dataDirectory)?.BackupChecksum is { } checksum)
+            DurableFile.Write(Path.Combine(dataDirectory, FormerRestoreFile), Encoding.ASCII.GetBytes(checksum));
+    }
+
     /// <returns>The file of the store, if that was last restored from this backup; otherwise null.</returns>
     private string? FindStoreRestoredFrom(ClusterArchive archive, Snapshot? existing)
     {
+        var former = Path.Combine(dataDirectory, FormerRestoreFile);
+        if (File.Exists(former) && File.ReadAllText(former) == archive.Checksum)
+            return former;
         var (file, checksum) = EtcdStoreMarker.Read(dataDirectory) is { } etcd
             ? (EtcdStoreMarker.FileName, etcd.BackupChecksum)
             : (ServerSettings.StoreFile, existing?.Settings.Restore?.BackupChecksum);
@@ -184,14 +199,13 @@ internal sealed partial class DataDirectoryRestorer(string dataDirectory, TimePr
         DurableFile.Write(MarkerPath, []);
         LocalNodeIdResolver.Save(dataDirectory, node);
         MoveFiles(dataDirectory, previous, [.. StoreFiles, EtcdStoreMarker.FileName, .. NodeCredentialsStore.Files]);
+        new ManagerFolder(dataDirectory).MoveInto(previous);
         Failpoint.Hit("restore.after-set-aside");
         keys.ReplaceAll(content.KeyFiles);
         MoveFiles(staging, dataDirectory, StoreFiles);
         Failpoint.Hit("restore.after-files");
-
-        // Unlike a deletion, a rename is flushed to the disk.
-        DurableFile.Move(MarkerPath, MarkerPath + DurableFile.DraftExtension);
-        File.Delete(MarkerPath + DurableFile.DraftExtension);
+        new NodeRoleFile(dataDirectory).RecordRestore();
+        DurableFile.Delete(MarkerPath);
         Directory.Delete(staging, recursive: true);
         if (Directory.Exists(previous))
             LogKept(previous);

@@ -11,6 +11,9 @@ namespace Gantry.Roles;
 /// </summary>
 internal sealed class InProcessManagerClient(IManagerClient manager) : IManagerClient
 {
+    /// <summary>Cancelled when the manager stops, which ends the worker's session.</summary>
+    public CancellationToken Stopping { get; init; }
+
     public async Task<WorkerHelloResponse> RegisterAsync(WorkerHello hello, CancellationToken ct) =>
         CloneViaJson(await TranslateStoreErrorsAsync(manager.RegisterAsync(CloneViaJson(hello), ct)));
 
@@ -19,7 +22,8 @@ internal sealed class InProcessManagerClient(IManagerClient manager) : IManagerC
         [EnumeratorCancellation] CancellationToken ct
     )
     {
-        await foreach (var message in manager.ReceiveAsync(node, ct))
+        using var session = CancellationTokenSource.CreateLinkedTokenSource(ct, Stopping);
+        await foreach (var message in manager.ReceiveAsync(node, session.Token))
             yield return CloneViaJson(message);
     }
 

@@ -32,7 +32,7 @@ internal sealed class ManagerComponents
         Events = new EventIntegrityVerifier(store, seals);
         Inbox = new TaskStatusInbox(store, time, logs.CreateLogger<TaskStatusInbox>());
         Registration = new NodeRecordUpdater(store, time);
-        var heartbeats = new NodeHeartbeatTracker(time);
+        var heartbeats = Heartbeats = new NodeHeartbeatTracker(time);
         Sessions = new WorkerSessions(
             store,
             Inbox,
@@ -82,6 +82,8 @@ internal sealed class ManagerComponents
     public TaskStatusInbox Inbox { get; }
 
     public NodeRecordUpdater Registration { get; }
+
+    public NodeHeartbeatTracker Heartbeats { get; }
 
     public WorkerSessions Sessions { get; }
 

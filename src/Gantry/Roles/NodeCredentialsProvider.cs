@@ -18,6 +18,9 @@ internal sealed partial class NodeCredentialsProvider(
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(2);
 
+    /// <inheritdoc cref="ClusterJoinClient.Role"/>
+    public NodeRole Role { get; init; } = NodeRole.Worker;
+
     /// <returns>Null if the worker was stopped before it received credentials.</returns>
     public async Task<NodeCredentials?> GetCredentialsAsync(NodeCredentialsStore folder, CancellationToken ct)
     {
@@ -41,7 +44,7 @@ internal sealed partial class NodeCredentialsProvider(
         {
             try
             {
-                return await new ClusterJoinClient(folder, time).JoinAsync(
+                return await new ClusterJoinClient(folder, time) { Role = Role }.JoinAsync(
                     manager,
                     token,
                     settings.Name,

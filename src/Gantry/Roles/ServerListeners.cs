@@ -1,22 +1,16 @@
 using System.Net;
 using System.Net.Sockets;
-using Gantry.Backup.Storage;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Stacks;
-using Gantry.Manager.Features.Telemetry;
-using Gantry.Manager.Features.Users;
 using Gantry.Manager.Hosting;
-using Gantry.Manager.Leadership;
-using Gantry.Manager.Operations;
-using Gantry.Manager.Transport;
-using Gantry.Manager.Transport.OpenApi;
+using Gantry.Replication;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
+using Yarp.ReverseProxy.Forwarder;
 
 namespace Gantry.Roles;
 
@@ -24,69 +18,34 @@ namespace Gantry.Roles;
 internal sealed class ServerListeners : IAsyncDisposable
 {
     private readonly ServerSettings _settings;
-    private readonly DataKeyCipher _cipher;
     private readonly WebApplication _control;
     private readonly WebApplication _telemetry;
     private bool _hasOwnPort;
+    private bool _hasSocket;
+    private Task? _stopped;
 
     public ServerListeners(
         ServerSettings settings,
-        ManagerComponents manager,
-        WorkerComponents worker,
-        DataKeyCipher cipher,
-        EncryptionKeyStore keys,
+        RequestRouter router,
         ClusterCertificateAuthority authority,
-        AdminToken token,
         TimeProvider time,
         ILoggerFactory logs
     )
     {
         _settings = settings;
-        _cipher = cipher;
-        var now = time.GetUtcNow();
-        var streams = new WorkerStreamOpener(manager.Sessions.OpenAsync, manager.Ids);
-        IReadOnlyList<string> managers = [settings.ManagerAddress];
-        var runtimeStatus = new ServerRuntimeStatus(
-            ProductVersion.Text,
-            settings.Etcd is null ? "sqlite" : "etcd",
-            now,
-            () => worker.Identity.Id,
-            _ => Task.FromResult(ServerSelfChecks.Run(manager.Store, worker, cipher, settings.DataDirectory))
-        )
-        {
-            PageAddress = () =>
-                _hasOwnPort
-                    ? new UriBuilder(settings.ManagerAddress) { Port = settings.UiListen?.Port ?? 0 }.Uri.ToString()
-                    : $"{settings.ManagerAddress}/",
-        };
-        var api = new ControlApiDependencies(
-            manager.Store,
-            streams,
-            runtimeStatus,
-            authority,
-            manager.Sessions,
-            manager.Usages,
-            () => managers,
-            time
-        );
+        ControlApiRoutes.RefuseBareLineFeeds();
         _control = BuildApplication(
             logs,
             kestrel => ListenControl(kestrel, authority, time),
-            services =>
-                services
-                    .AddControlApi(api, manager.Ids, keys, cipher, GetReservedPorts())
-                    .AddSingleton(manager.Events)
-                    .AddSingleton(FolderBackupStorage.FromDataDirectory(settings.DataDirectory))
+            services => services.AddHttpForwarder()
         );
-        var authenticator = new RequestAuthenticator(
-            token,
-            _control.Services.GetRequiredService<CredentialOperations>(),
-            new NodeAuthenticator(authority, manager.Store, time)
-        );
+
+        // The follower that forwards a request has checked the name, which is its own.
         var hosts = new HostHeaderCheck([.. GetOwnNames()]);
+        _control.Use(next => http => ForwardedRequest.IsClaimed(http) ? router.ServeControlAsync(http) : next(http));
         _control.Use(next => http => http.Request.IsHttps ? hosts.InvokeAsync(http, next) : next(http));
         _control.Use(next => http => WebUiFileServer.InvokeAsync(http, next));
-        _control.MapControlApi(authenticator.Authenticate);
+        _control.Run(router.ServeControlAsync);
 
         _telemetry = BuildApplication(logs, kestrel => kestrel.Listen(settings.TelemetryListen), _ => { });
 
@@ -94,30 +53,29 @@ internal sealed class ServerListeners : IAsyncDisposable
         // name.
         if (IPAddress.IsLoopback(settings.TelemetryListen.Address))
             _telemetry.Use(next => http => hosts.InvokeAsync(http, next));
-        _telemetry.MapTelemetry(manager.Store, manager.Usages, runtimeStatus, time, ct =>
-            OpenApiDocumentBuilder.WriteAsync(_control.Services, ct)
-        );
+        _telemetry.Run(router.ServeTelemetryAsync);
     }
 
-    /// <summary>The background work that features have registered.</summary>
-    public IEnumerable<LeaderLoop> LeaderLoops => _control.Services.GetServices<LeaderLoop>();
+    public IHttpForwarder Forwarder => _control.Services.GetRequiredService<IHttpForwarder>();
 
-    public bool AreSecretsLocked => _cipher.IsLocked;
+    /// <summary>The URL of the web UI.</summary>
+    public string PageAddress =>
+        _hasOwnPort
+            ? new UriBuilder(_settings.ManagerAddress) { Port = _settings.UiListen?.Port ?? 0 }.Uri.ToString()
+            : $"{_settings.ManagerAddress}/";
 
     /// <exception cref="CliException">An address is already in use.</exception>
     public async Task StartAsync(CancellationToken ct)
     {
         using (ControlSocket.RestrictToOwnerAndGroup())
             await StartAsync(_control, $"{_settings.ApiListen}", "--api-listen", ct);
+        _hasSocket = true;
         ControlSocket.GrantGroupAccess(_settings.SocketPath);
         await StartAsync(_telemetry, $"{_settings.TelemetryListen}", "--telemetry-listen", ct);
     }
 
-    public async Task StopAsync(CancellationToken ct)
-    {
-        await Task.WhenAll(_control.StopAsync(ct), _telemetry.StopAsync(ct));
-        File.Delete(_settings.SocketPath);
-    }
+    /// <summary>Stops accepting connections, and lets requests finish for a short time. Safe to repeat.</summary>
+    public Task StopAsync() => _stopped ??= StopOnceAsync();
 
     public async ValueTask DisposeAsync()
     {
@@ -125,7 +83,7 @@ internal sealed class ServerListeners : IAsyncDisposable
         await _telemetry.DisposeAsync();
     }
 
-    private static WebApplication BuildApplication(
+    public static WebApplication BuildApplication(
         ILoggerFactory logs,
         Action<KestrelServerOptions> listen,
         Action<IServiceCollection> services
@@ -144,6 +102,14 @@ internal sealed class ServerListeners : IAsyncDisposable
                 listen(kestrel);
             });
         return builder.Build();
+    }
+
+    private async Task StopOnceAsync()
+    {
+        using var timeout = new CancellationTokenSource(NodeContext.ShutdownTimeout);
+        await Task.WhenAll(_control.StopAsync(timeout.Token), _telemetry.StopAsync(timeout.Token));
+        if (_hasSocket)
+            File.Delete(_settings.SocketPath);
     }
 
     private static async Task StartAsync(WebApplication app, string address, string flag, CancellationToken ct)
@@ -167,6 +133,8 @@ internal sealed class ServerListeners : IAsyncDisposable
         var certificate = new ServerCertificateProvider(authority, [.. GetOwnNames()], [.. GetOwnAddresses()], time);
         kestrel.ListenUnixSocket(_settings.SocketPath, listen => listen.Protocols = HttpProtocols.Http1);
         kestrel.Listen(_settings.ApiListen, ListenWithTls);
+
+        // The same page is also at the API's address, so the server starts even if another program uses this port.
         if (_settings.UiListen is { } page && (_hasOwnPort = IsFree(page)))
             kestrel.Listen(page, ListenWithTls);
 
@@ -177,8 +145,7 @@ internal sealed class ServerListeners : IAsyncDisposable
         }
     }
 
-    // The same page is also at the API's address, so the server starts even if another program uses this port.
-    private static bool IsFree(IPEndPoint address)
+    public static bool IsFree(IPEndPoint address)
     {
         using var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
@@ -217,13 +184,16 @@ internal sealed class ServerListeners : IAsyncDisposable
             yield return _settings.ApiListen.Address;
     }
 
-    private List<ServerListeningPort> GetReservedPorts() =>
+    public List<ServerListeningPort> GetReservedPorts(bool isReplicated) =>
         [
             new(_settings.ApiListen.Port, "tcp", GetHostIp(_settings.ApiListen), "the control API"),
             .. _settings.UiListen is { } page
                 ? [new ServerListeningPort(page.Port, "tcp", GetHostIp(page), "the web UI")]
                 : Array.Empty<ServerListeningPort>(),
             new(_settings.TelemetryListen.Port, "tcp", GetHostIp(_settings.TelemetryListen), "telemetry"),
+            .. isReplicated && _settings.Replication.PeerListen is var peer
+                ? [new ServerListeningPort(peer.Port, "tcp", GetHostIp(peer), "replication between managers")]
+                : Array.Empty<ServerListeningPort>(),
         ];
 
     private static string? GetHostIp(IPEndPoint endpoint) =>

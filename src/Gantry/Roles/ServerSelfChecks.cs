@@ -1,7 +1,10 @@
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
+using Gantry.Replication;
 
 namespace Gantry.Roles;
 
@@ -15,22 +18,35 @@ internal static class ServerSelfChecks
 
     public static IReadOnlyList<ServerSelfCheckResult> Run(
         StateStore store,
-        WorkerComponents worker,
+        WorkerComponents? worker,
         DataKeyCipher cipher,
         string dataDirectory
     ) =>
         [
             new("data directory", FindDiskProblem(dataDirectory)),
-            new(
-                "worker",
-                store.Current.Find(worker.Identity.Id) is { State: not NodeState.Unknown }
-                    ? null
-                    : "The worker has not connected to the manager yet. Wait a moment."
-            ),
             .. store.Outage is { } outage ? [new("store", outage)] : Array.Empty<ServerSelfCheckResult>(),
+            .. worker is null
+                ? []
+                : CheckWorker(worker, store.Current.Find(worker.Identity.Id) is { State: not NodeState.Unknown }),
+            new("secrets", cipher.IsLocked ? new SecretsLockedException().Message : null),
+        ];
+
+    public static IReadOnlyList<ServerSelfCheckResult> RunOnFollower(
+        LeaderTracker tracker,
+        EtcdMemberStatus etcd,
+        string dataDirectory
+    ) =>
+        [
+            new("data directory", FindDiskProblem(dataDirectory)),
+            new("store", etcd.Problem),
+            new("leader", tracker.Leader is null ? ApiProblemFactory.CreateNoLeader().Message : null),
+        ];
+
+    private static ServerSelfCheckResult[] CheckWorker(WorkerComponents worker, bool hasConnected) =>
+        [
+            new("worker", hasConnected ? null : "The worker has not connected to the manager yet. Wait a moment."),
             new("engine", worker.Engine.Problem),
             new("published ports", worker.Routes.Problem),
-            new("secrets", cipher.IsLocked ? new SecretsLockedException().Message : null),
         ];
 
     private static string? FindDiskProblem(string dataDirectory)

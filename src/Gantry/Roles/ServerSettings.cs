@@ -2,12 +2,14 @@ using System.Net;
 using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.State.Etcd;
 using Gantry.Model.Networks;
+using Gantry.Model.Nodes;
+using Gantry.Replication;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Ingress;
 
 namespace Gantry.Roles;
 
-/// <summary>Settings of a server. It opens only paths under the data directory, and the socket.</summary>
+/// <summary>Settings of a server, or of a worker that may become one. It opens only paths under the data directory, and the socket.</summary>
 /// <param name="Advertise">Address or name at which others reach this machine.</param>
 internal sealed record ServerSettings(
     string DataDirectory,
@@ -52,6 +54,26 @@ internal sealed record ServerSettings(
 
     public IngressListenerSettings Ingress { get; init; } = new(null, null);
 
+    /// <inheritdoc cref="WorkerSettings.IsAdvertiseDetected"/>
+    public bool IsAdvertiseDetected { get; init; }
+
+    /// <summary>False for a manager that runs no tasks, and needs no Docker Engine.</summary>
+    public bool HasWorker { get; init; } = true;
+
+    /// <summary>The manager to join; null to use the data directory, or to found a cluster.</summary>
+    public Uri? Join { get; init; }
+
+    public EncodedJoinToken? JoinToken { get; init; }
+
+    public ReplicationSettings Replication { get; init; } = ReplicationSettings.Default;
+
+    /// <summary>The address that the etcd members of other managers connect to.</summary>
+    public string PeerUrl => $"https://{NetworkSubnetCalculator.JoinHostPort(Advertise, Replication.PeerListen.Port)}";
+
     public WorkerSettings Worker =>
-        new(DataDirectory, Engine, Advertise, Name, DnsListen, MeshPort) { Ingress = Ingress };
+        new(DataDirectory, Engine, Advertise, Name, DnsListen, MeshPort)
+        {
+            Ingress = Ingress,
+            IsAdvertiseDetected = IsAdvertiseDetected,
+        };
 }

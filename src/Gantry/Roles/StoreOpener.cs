@@ -32,23 +32,28 @@ internal sealed partial class StoreOpener(ServerSettings settings, TimeProvider 
         marker ??= await MoveToEtcdAsync(etcd, ct);
         await using (var backend = new EtcdBackend(etcd, time))
             ThrowIfForeign(await backend.LoadAsync(ct), marker, keys);
-        DataDirectoryRestorer.MoveFiles(
-            settings.DataDirectory,
-            Path.Combine(settings.DataDirectory, $"before-etcd-{marker.Epoch}"),
-            DataDirectoryRestorer.StoreFiles
-        );
+        SetDatabaseAside(marker);
         return await OpenAsync(new EtcdBackend(etcd, time), ct);
     }
 
-    private Task<StateStore> OpenAsync(IStateBackend backend, CancellationToken ct) =>
+    public Task<StateStore> OpenAsync(IStateBackend backend, CancellationToken ct) =>
         StateStore.OpenAsync(backend, time, logs.CreateLogger<StateStore>(), ct);
 
     // A new cluster and a restored one take this way too. Until the marker is written, SQLite has the store.
     private async Task<EtcdStoreMarker> MoveToEtcdAsync(EtcdSettings etcd, CancellationToken ct)
     {
         await using var source = await OpenAsync(new SqliteBackend(settings.StorePath), ct);
+        var marker = EtcdStoreMarker.FromSnapshot(source.Current);
+        await CopyToEtcdAsync(source, source.Current, etcd, ct);
+        SwitchToEtcd(marker, etcd);
+        return marker;
+    }
+
+    /// <summary>Copies a state, with the events of its store, and compares the copy.</summary>
+    /// <inheritdoc cref="OpenAsync(EncryptionKeyStore, CancellationToken)" path="/exception"/>
+    public async Task CopyToEtcdAsync(StateStore source, Snapshot state, EtcdSettings etcd, CancellationToken ct)
+    {
         await using var target = new EtcdBackend(etcd, time);
-        var state = source.Current;
         await target.ImportAsync(
             state,
             await source.ReadEventRowsAsync(after: 0, state.Revision.Number, int.MaxValue, ct),
@@ -56,16 +61,26 @@ internal sealed partial class StoreOpener(ServerSettings settings, TimeProvider 
         );
         if (!ListValues((await target.LoadAsync(ct)).ToSnapshot()).SetEquals(ListValues(state)))
             throw new StoreOpenException(
-                $"The copy in {etcd} differs from the database, which is unchanged. Start the server without --etcd-endpoints."
+                $"The copy in {etcd} differs from the database, which is unchanged and can still be used without etcd."
             );
+    }
 
+    /// <summary>Makes the copy the store of this data directory.</summary>
+    public void SwitchToEtcd(EtcdStoreMarker marker, EtcdSettings etcd)
+    {
         Failpoint.Hit("etcd.before-marker");
-        var marker = EtcdStoreMarker.FromSnapshot(state);
         marker.Write(settings.DataDirectory);
         Failpoint.Hit("etcd.after-marker");
         LogMoved(logs.CreateLogger<StoreOpener>(), etcd);
-        return marker;
     }
+
+    /// <summary>Moves the SQLite database away, so that nothing opens it by mistake.</summary>
+    public void SetDatabaseAside(EtcdStoreMarker marker) =>
+        DataDirectoryRestorer.MoveFiles(
+            settings.DataDirectory,
+            Path.Combine(settings.DataDirectory, $"before-etcd-{marker.Epoch}"),
+            DataDirectoryRestorer.StoreFiles
+        );
 
     private static HashSet<string> ListValues(Snapshot state) =>
         [.. StoredState.FromSnapshot(state).Objects.Select(stored => StableHash.ComputeSha256Hex(stored.Bytes))];

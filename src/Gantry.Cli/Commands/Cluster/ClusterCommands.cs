@@ -14,6 +14,8 @@ internal static class ClusterCommands
     public static Command Create(SharedArguments shared) =>
         new Command("cluster", "Manage the settings and backups of the cluster").With(
             ClusterStatusCommand.Create(shared),
+            ManagerCommands.CreateTransferLeader(shared),
+            ManagerCommands.CreateRecover(shared),
             CreateInspect(shared),
             CreateUpdate(shared),
             ClusterBackupCommands.Create(shared),

@@ -14,7 +14,7 @@ internal static class ClusterStatusCommand
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     public static Command Create(SharedArguments shared) =>
-        new Command("status", "Show the manager, the latest backups, and the progress of a restore")
+        new Command("status", "Show the managers, the latest backups, and the progress of a restore")
             .With(shared.Common.Output, shared.Common.Format)
             .WithAction(shared, async (context, ct) =>
             {
@@ -72,7 +72,12 @@ internal static class ClusterStatusCommand
     public static void Print(CommandContext context, ClusterStatus status)
     {
         var (printer, now) = (context.Printer, context.Time.GetUtcNow());
-        printer.WriteLine($"Cluster {status.ClusterId} has one manager: {status.Manager}, version {status.Version}.");
+        if (status.Managers.Count > 1)
+            PrintManagers(printer, status.Managers);
+        else
+            printer.WriteLine(
+                $"Cluster {status.ClusterId} has one manager: {status.Manager}, version {status.Version}."
+            );
         printer.WriteLine();
         if (status.Restore is { } restore)
         {
@@ -90,6 +95,25 @@ internal static class ClusterStatusCommand
 
         PrintBackups(printer, status, now);
         WarnAboutKey(printer, status);
+    }
+
+    private static void PrintManagers(Printer printer, IReadOnlyList<ManagerItem> managers)
+    {
+        var table = new TextTable(["MANAGER", "ROLE", "REACHABLE", "VERSION", "LAG", "DATABASE"]);
+        foreach (var manager in managers)
+            table.Add([
+                manager.Node,
+                manager.Role,
+                manager.IsReachable ? "yes" : "no",
+                manager.Version ?? "-",
+                manager.Lag is { } lag ? $"{lag}" : "-",
+                manager.DatabaseBytes is { } bytes ? ByteSizeFormatter.Format(bytes) : "-",
+            ]);
+        foreach (var line in table.FormatLines())
+            printer.WriteLine(line);
+        foreach (var manager in managers.Where(m => m.Problem is not null))
+            printer.WriteWarningLine($"{manager.Node}: {manager.Problem}");
+        printer.WriteLine(ManagerItem.DescribeTolerance(managers));
     }
 
     private static void PrintBackups(Printer printer, ClusterStatus status, DateTimeOffset now)

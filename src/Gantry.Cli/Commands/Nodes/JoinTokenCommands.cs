@@ -16,9 +16,9 @@ internal static class JoinTokenCommands
     {
         var role = new Option<string?>("--role")
         {
-            Description = "Role of the machines. Only worker is supported",
+            Description = "Role of the machines: worker (default) or manager",
             HelpName = "ROLE",
-            CompletionSources = { "worker" },
+            CompletionSources = { "worker", "manager" },
         };
         var ttl = new Option<string?>("--ttl")
         {
@@ -112,7 +112,8 @@ internal static class JoinTokenCommands
             $"To add a machine to the cluster, run this command on it as root within {AgeFormatter.FormatShort(created.Token.ExpiresAt - created.Token.CreatedAt)}:"
         );
         context.Printer.WriteLine();
-        context.Printer.WriteLine($"  gantry worker --join {created.Managers[0]} --token {created.Text}");
+        var command = created.Token.Role == NodeRole.Manager ? "server" : "worker";
+        context.Printer.WriteLine($"  gantry {command} --join {created.Managers[0]} --token {created.Text}");
     }
 
     private static NodeRole ParseRole(string text) =>
@@ -120,7 +121,7 @@ internal static class JoinTokenCommands
         {
             "worker" => NodeRole.Worker,
             "manager" => NodeRole.Manager,
-            _ => throw CliException.CreateUsageError($"--role {text}: must be worker."),
+            _ => throw CliException.CreateUsageError($"--role {text}: must be worker or manager."),
         };
 
     private static int ParseSeconds(string text) =>

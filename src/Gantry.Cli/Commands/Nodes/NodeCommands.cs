@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Gantry.Cli.Client;
+using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Commands.Tasks;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
@@ -22,6 +23,8 @@ internal static class NodeCommands
             NodeAvailabilityCommands.CreateCordon(shared),
             NodeAvailabilityCommands.CreateUncordon(shared),
             NodeDrainCommand.Create(shared),
+            ManagerCommands.CreatePromote(shared),
+            ManagerCommands.CreateDemote(shared),
             NodeRemovalCommands.CreateDeclareLost(shared),
             NodeRemovalCommands.CreateRm(shared),
             JoinTokenCommands.Create(shared)

@@ -1,4 +1,5 @@
 using Gantry.Manager.Features.Backups;
+using Gantry.Manager.Features.Managers;
 using Gantry.Manager.Features.Restore;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -6,13 +7,17 @@ using Gantry.Model.Api;
 
 namespace Gantry.Manager.Features.Cluster;
 
-/// <summary>The API route for the state of the manager and its backups.</summary>
-internal sealed class ClusterStatusRoutes(ControlApiDependencies api, RecoveryKeyFile recoveryKey) : IApiRoutes
+/// <summary>The API route for the state of the managers and their backups.</summary>
+internal sealed class ClusterStatusRoutes(
+    ControlApiDependencies api,
+    RecoveryKeyFile recoveryKey,
+    ManagerHealthTracker managers
+) : IApiRoutes
 {
     public void Map(ApiRouteTable routes) =>
         routes.MapItem(
             "/v1/cluster/status",
-            "Returns the manager, the results of backups, and the progress of a restore.",
+            "Returns the managers, the results of backups, and the progress of a restore.",
             (_, state) => (Read(state), null),
             BackupJsonContext.Default.ClusterStatus
         );
@@ -22,12 +27,15 @@ internal sealed class ClusterStatusRoutes(ControlApiDependencies api, RecoveryKe
         var settings = state.GetBackupSettings();
         return new ClusterStatus(
             $"{state.Settings.ClusterId}",
-            state.Nodes.FirstOrDefault(node => node.IsManager)?.Name ?? "",
+            state.Nodes.FirstOrDefault(node => node.Id == api.System.NodeId())?.Name ?? "",
             api.System.Version,
             [.. BackupPlan.FindAll(state).Select(plan => plan.ToItem(api.Time.GetUtcNow()))],
             recoveryKey.HasKey(settings.ExportedKeyId),
             settings.S3,
             RestoreComparison.Compare(state)
-        );
+        )
+        {
+            Managers = managers.ListManagers(state),
+        };
     }
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using System.Security.Cryptography;
+using System.Text;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
@@ -22,10 +23,12 @@ internal sealed class EventSealSigner
     /// </summary>
     public const int MaxMarks = 256;
 
+    /// <summary>The checkpoint. It shows tampering with the store, so each manager keeps its own.</summary>
+    public const string SealedFile = "events.sealed";
+
     private const int MarkLength = 16;
     private const int DistanceLength = sizeof(uint);
     private const string KeyFile = "events.key";
-    private const string SealedFile = "events.sealed";
 
     private readonly EncryptionKeyStore _keys;
     private readonly byte[] _key;
@@ -72,7 +75,7 @@ internal sealed class EventSealSigner
     public void RecordLatest(EventSeal seal)
     {
         var newest = new EventSealCheckpoint(seal.Until, seal.Newest);
-        _keys.Write(SealedFile, newest.ToString());
+        _keys.WriteLocal(SealedFile, Encoding.ASCII.GetBytes($"{newest}"));
         _newest = newest;
     }
 

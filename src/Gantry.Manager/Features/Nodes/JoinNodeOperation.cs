@@ -4,6 +4,7 @@ using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
+using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
 
@@ -151,7 +152,7 @@ internal sealed class JoinNodeOperation(
         );
         if (!isRepeated)
         {
-            tx.Put(token with { UsesLeft = token.UsesLeft - 1 });
+            UseToken(tx, token, node.Id, now);
             var again = existing is null ? "joined" : "joined again";
             tx.AddEvent(
                 new ClusterEvent(
@@ -166,6 +167,13 @@ internal sealed class JoinNodeOperation(
         }
 
         return new NodeJoinOutcome.JoinAccepted(CreateResponse(tx.State, node, request.SigningRequest));
+    }
+
+    private void UseToken(Transaction tx, JoinToken token, NodeId node, DateTimeOffset now)
+    {
+        tx.Put(token with { UsesLeft = token.UsesLeft - 1 });
+        if (token.Role == NodeRole.Manager && tx.State.FindMember(node) is null)
+            tx.Put(ManagerMember.CreateJoining(node, ids, now));
     }
 
     private JoinResponse CreateResponse(Snapshot state, Node node, string signingRequest) =>

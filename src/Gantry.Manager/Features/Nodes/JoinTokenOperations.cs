@@ -102,8 +102,8 @@ internal sealed class JoinTokenOperations(
 
     private static string? Validate(NodeRole role, TimeSpan lifetime, int uses)
     {
-        if (role != NodeRole.Worker)
-            return "Machines can only join as workers: a cluster that stores its state in SQLite has a single manager.";
+        if (role is not (NodeRole.Worker or NodeRole.Manager))
+            return "The role of a join token must be worker or manager.";
         if (lifetime < MinLifetime || lifetime > MaxLifetime)
             return "The lifetime of a join token must be from 1 minute to 365 days.";
         return uses is >= 1 and <= MaxUses ? null : $"A join token can be valid for 1 to {MaxUses} machines.";

@@ -44,6 +44,10 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
             return new ObjectChangeOutcome<Node>.Rejected(
                 $"Node {node.Name} is the server's own worker and cannot be removed. To stop running tasks on it, drain it: gantry node drain {node.Name}"
             );
+        if (tx.State.FindMember(id) is not null)
+            return new ObjectChangeOutcome<Node>.Rejected(
+                $"Node {node.Name} is a manager. Demote it first: gantry node demote {node.Name}"
+            );
         if (!force && WouldLose(tx.State, node) is { } loss)
             return new ObjectChangeOutcome<Node>.Rejected(loss);
 

@@ -278,15 +278,15 @@ internal sealed class WorkerApiRoutes(
         };
     }
 
-    // Unknown members are ignored: the worker may be newer.
-    private static async Task<T> ReadAsync<T>(HttpContext http, CancellationToken ct)
+    /// <summary>Reads the body. Unknown members are ignored: the worker may be newer.</summary>
+    public static async Task<T> ReadAsync<T>(HttpContext http, CancellationToken ct)
     {
         using var body = new MemoryStream();
         await http.Request.Body.CopyToAsync(body, ct);
         return JsonWithoutDefaults.Read<T>(body.GetBuffer().AsSpan(0, (int)body.Length));
     }
 
-    private static Task WriteJsonAsync<T>(HttpContext http, T response, CancellationToken ct)
+    public static Task WriteJsonAsync<T>(HttpContext http, T response, CancellationToken ct)
     {
         http.Response.ContentType = MediaTypeNames.Application.Json;
         return http.Response.Body.WriteAsync(JsonWithoutDefaults.WriteBytes(response), ct).AsTask();

@@ -15,7 +15,10 @@ internal static class RestoreComparison
     {
         if (state.Settings is not { IsRestoring: true, Restore: { } restore })
             return null;
-        var nodes = state.Nodes.OrderBy(node => node.Name, StringComparer.Ordinal).ToList();
+        var nodes = state
+            .Nodes.Where(node => !node.HasNoWorker)
+            .OrderBy(node => node.Name, StringComparer.Ordinal)
+            .ToList();
         return new RestoreItem(
             restore.BackupCreatedAt,
             restore.ConfirmedAt is not null,

@@ -21,12 +21,8 @@ internal static class RestoreTransitions
         var state = tx.State;
         tx.Put(state.Settings with { Restore = restore });
         foreach (var node in state.Nodes)
-            tx.Put(
-                (node.Id == ownNode ? node with { KeyHash = null, Authority = null } : node) with
-                {
-                    Inventory = null,
-                }
-            );
+            tx.Put(node with { Inventory = null });
+        tx.ResetToSingleManager(ownNode);
 
         // A scheduled time that the backup counts as missed has probably had its run.
         foreach (var service in state.Services)

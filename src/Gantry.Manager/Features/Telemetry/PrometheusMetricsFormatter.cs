@@ -47,6 +47,14 @@ internal static class PrometheusMetricsFormatter
             "Number of rejected task state changes; anything but 0 is a bug.",
             [("", store.IllegalMoves)]
         );
+        var saves = store.Saves;
+        AppendFamily(
+            text,
+            "gantry_store_commit_seconds",
+            "summary",
+            "Time to make a group of changes durable.",
+            [("_sum", saves.Duration.TotalSeconds), ("_count", saves.Count)]
+        );
         AppendFamily(text, "gantry_stacks", "gauge", "Number of deployed stacks.", [("", state.Stacks.Count())]);
         AppendFamily(text, "gantry_services", "gauge", "Services.", [("", state.Services.Count())]);
         AppendFamily(
@@ -227,7 +235,7 @@ internal static class PrometheusMetricsFormatter
             .OrderBy(g => g.Key, StringComparer.Ordinal)
             .Select(g => ($"{{state=\"{g.Key}\"}}", (double)g.Count()));
 
-    private static void AppendFamily(
+    public static void AppendFamily(
         StringBuilder text,
         string name,
         string type,

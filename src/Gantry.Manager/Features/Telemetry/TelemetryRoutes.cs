@@ -25,6 +25,23 @@ internal static class TelemetryRoutes
         Func<CancellationToken, Task<byte[]>> openApi
     )
     {
+        app.MapProcessTelemetry(runtimeStatus, () =>
+            PrometheusMetricsFormatter.Format(store, usages, runtimeStatus, time)
+        );
+        Get(app, "/openapi/v1.json", "The control API's OpenAPI document.", async http =>
+            await WriteBytesAsync(http, "application/json", await openApi(http.RequestAborted))
+        );
+        Get(app, "/swagger/{file?}", "Swagger UI.", ServeSwaggerAsync);
+        RouteMetadata.RequireOnAllRoutes(app);
+    }
+
+    /// <summary>Maps the routes that need no store. A follower serves only these.</summary>
+    public static void MapProcessTelemetry(
+        this WebApplication app,
+        ServerRuntimeStatus runtimeStatus,
+        Func<string> formatClusterMetrics
+    )
+    {
         var problems = new ProblemResponseMiddleware(
             app.Services.GetRequiredService<ILoggerFactory>().CreateLogger<ProblemResponseMiddleware>()
         );
@@ -36,18 +53,13 @@ internal static class TelemetryRoutes
         Get(app, "/ready", "Readiness: whether the store, the worker and the engine work.", http =>
             ServeReadinessAsync(http, runtimeStatus)
         );
-        Get(app, "/metrics", "Metrics in Prometheus text format.", http =>
-            WriteTextAsync(
+        Get(app, "/metrics", "Metrics in Prometheus text format.", async http =>
+            await WriteTextAsync(
                 http,
                 "text/plain; version=0.0.4; charset=utf-8",
-                PrometheusMetricsFormatter.Format(store, usages, runtimeStatus, time)
+                formatClusterMetrics() + await runtimeStatus.ReadReplicationMetrics(http.RequestAborted)
             )
         );
-        Get(app, "/openapi/v1.json", "The control API's OpenAPI document.", async http =>
-            await WriteBytesAsync(http, "application/json", await openApi(http.RequestAborted))
-        );
-        Get(app, "/swagger/{file?}", "Swagger UI.", ServeSwaggerAsync);
-        RouteMetadata.RequireOnAllRoutes(app);
     }
 
     private static void Get(WebApplication app, string pattern, string summary, RequestDelegate handler) =>

@@ -18,10 +18,13 @@ internal sealed class RequestAuthenticator(
 {
     private const string Scheme = "Bearer ";
 
+    public static bool IsLocalAdministrator(HttpContext http) =>
+        http.Connection.LocalIpAddress is null && http.Request.Headers.Authorization.Count == 0;
+
     /// <exception cref="ApiProblemException">The client's certificate is invalid; the message tells it why.</exception>
     public Caller? Authenticate(HttpContext http)
     {
-        if (http.Connection.LocalIpAddress is null && http.Request.Headers.Authorization.Count == 0)
+        if (IsLocalAdministrator(http))
             return new Caller("local", AccessLevel.Admin);
         return http.Request.Headers.Authorization.Count > 0 || http.Request.Cookies.ContainsKey(SessionCookie.Name)
             ? AuthenticateUser(http)

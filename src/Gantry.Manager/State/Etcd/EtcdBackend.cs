@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Etcdserverpb;
+using Gantry.Manager.State.Tables;
 using Gantry.Model.Events;
 using Gantry.Model.Faults;
 using Gantry.Model.Wire;
@@ -11,6 +12,9 @@ namespace Gantry.Manager.State.Etcd;
 /// <summary>Stores the cluster's state in etcd. Each commit is one etcd transaction. See decision 0041.</summary>
 internal sealed class EtcdBackend : IStateBackend
 {
+    /// <summary>The limits of the members that managers run themselves: the same as with SQLite.</summary>
+    public static readonly CommitSizeLimits OwnMemberLimits = new(Operations: 4_096, Bytes: 32L << 20);
+
     private const int PageSize = 512;
 
     /// <summary>How many revisions are read at once when events are read backward.</summary>
@@ -37,6 +41,12 @@ internal sealed class EtcdBackend : IStateBackend
     {
         var readAt = await ConnectAsync(ct);
         var (head, request) = (_fence.Head, Layout.SelectObjects());
+
+        // A store without objects would be opened as a new cluster, whose workers then remove their containers.
+        if (_settings.SocketPath is not null && head.Objects == 0)
+            throw new StoreOpenException(
+                $"There is no store in {_settings}. Use another manager, or restore a backup."
+            );
         request.Revision = readAt;
         var objects = await ReadAsync(request, ct).Select(EtcdLayout.ToObject).ToListAsync(ct);
         return objects.Count == head.Objects
@@ -44,6 +54,21 @@ internal sealed class EtcdBackend : IStateBackend
             : throw new StoreOpenException(
                 $"The store in {_settings} is damaged: it has {objects.Count} objects instead of {head.Objects}. Nothing was changed. Restore a backup."
             );
+    }
+
+    /// <summary>Reads one object, without loading the store.</summary>
+    /// <returns>Null if it does not exist.</returns>
+    /// <exception cref="StoreUnavailableException">etcd cannot be reached.</exception>
+    public async Task<T?> FindByNameAsync<T>(string name, CancellationToken ct)
+        where T : class
+    {
+        if (_fence.Head.Objects == 0)
+            await _fence.LoadAsync(ct);
+        var type = ObjectTypeRegistry.GetDescriptor<T>();
+        var request = new RangeRequest { Key = Layout.GetObjectKey(StoredObjectKey.FromName(type.Kind, name)) };
+        return (await _connection.SendAsync(request, ct)).Kvs is [var pair]
+            ? (T)type.Read(EtcdLayout.ToObject(pair).Bytes)
+            : null;
     }
 
     /// <summary>
@@ -76,6 +101,11 @@ internal sealed class EtcdBackend : IStateBackend
 
     public Task CommitAsync(WriteBatch batch)
     {
+        if (_settings.IsReadOnly)
+            throw new StoreUnavailableException(
+                StoreFailureReason.Io,
+                "This manager is read-only. The change was not saved."
+            );
         var (head, layout) = (_fence.Head, Layout);
         return _fence.WriteAsync(
             head with
@@ -122,7 +152,10 @@ internal sealed class EtcdBackend : IStateBackend
     {
         var range = Layout.SelectEvents(after: 0, until);
         var request = new DeleteRangeRequest { Key = range.Key, RangeEnd = range.RangeEnd };
-        return _connection.CallAsync((client, options) => client.DeleteRangeAsync(request, options), ct);
+        return _connection.CallAsync(
+            (channel, options) => new KV.KVClient(channel).DeleteRangeAsync(request, options),
+            ct
+        );
     }
 
     public ValueTask DisposeAsync()
@@ -135,7 +168,9 @@ internal sealed class EtcdBackend : IStateBackend
     private async Task<long> ConnectAsync(CancellationToken ct)
     {
         var readAt = await _fence.LoadAsync(ct);
-        Limits = await EtcdLimitProbe.RunAsync(_connection, _fence.Key, ct);
+        Limits = _settings.SocketPath is not null
+            ? OwnMemberLimits
+            : await EtcdLimitProbe.RunAsync(_connection, _fence.Key, ct);
         return readAt;
     }
 

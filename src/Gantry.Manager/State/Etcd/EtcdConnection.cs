@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using System.Security.Cryptography;
 using Etcdserverpb;
 using Grpc.Core;
@@ -18,15 +19,14 @@ internal sealed class EtcdConnection(EtcdSettings settings, TimeProvider time) :
     /// </summary>
     private const int AttemptsPerTimeout = 5;
 
-    private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
-
+    private readonly TimeSpan _retryDelay = TimeSpan.FromMilliseconds(settings.SocketPath is null ? 100 : 20);
     private readonly Lock _lock = new();
     private GrpcChannel? _channel;
     private int _member;
 
     /// <summary>Sends a request, which must be safe to repeat, also out of order.</summary>
     /// <exception cref="EtcdRequestException">etcd has refused it, or no member has answered in time.</exception>
-    public async Task<T> CallAsync<T>(Func<KV.KVClient, CallOptions, AsyncUnaryCall<T>> send, CancellationToken ct)
+    public async Task<T> CallAsync<T>(Func<GrpcChannel, CallOptions, AsyncUnaryCall<T>> send, CancellationToken ct)
     {
         var start = time.GetTimestamp();
         for (var isRetry = false; ; isRetry = true)
@@ -36,7 +36,7 @@ internal sealed class EtcdConnection(EtcdSettings settings, TimeProvider time) :
             {
                 var deadline = time.GetUtcNow().UtcDateTime + (settings.Timeout / AttemptsPerTimeout);
                 using var call = send(
-                    new KV.KVClient(channel = GetChannel()),
+                    channel = GetChannel(),
                     new CallOptions(deadline: deadline, cancellationToken: ct)
                 );
                 return await call;
@@ -52,7 +52,8 @@ internal sealed class EtcdConnection(EtcdSettings settings, TimeProvider time) :
             catch (Exception ex) when (IsConnectionFailure(ex))
             {
                 ct.ThrowIfCancellationRequested();
-                Discard(channel);
+                if (settings.SocketPath is null)
+                    Discard(channel);
                 if (time.GetElapsedTime(start) >= settings.Timeout)
                     throw new EtcdRequestException(
                         $"Cannot reach {settings}, or it has no quorum: {Describe(ex).TrimEnd('.')}.",
@@ -63,25 +64,53 @@ internal sealed class EtcdConnection(EtcdSettings settings, TimeProvider time) :
                     };
             }
 
-            await Task.Delay(RetryDelay, time, ct);
+            await Task.Delay(_retryDelay, time, ct);
         }
     }
 
     /// <inheritdoc cref="CallAsync"/>
     public Task<TxnResponse> SendAsync(TxnRequest request, CancellationToken ct) =>
-        CallAsync((client, options) => client.TxnAsync(request, options), ct);
+        CallAsync((channel, options) => new KV.KVClient(channel).TxnAsync(request, options), ct);
 
     /// <inheritdoc cref="CallAsync"/>
-    public Task<RangeResponse> SendAsync(RangeRequest request, CancellationToken ct) =>
-        CallAsync((client, options) => client.RangeAsync(request, options), ct);
+    public Task<RangeResponse> SendAsync(RangeRequest request, CancellationToken ct)
+    {
+        request.Serializable = settings.IsReadOnly;
+        return CallAsync((channel, options) => new KV.KVClient(channel).RangeAsync(request, options), ct);
+    }
+
+    public SocketsHttpHandler CreateHandler() =>
+        new()
+        {
+            UseProxy = false,
+            SslOptions = settings.CreateTlsOptions(),
+            ConnectCallback = settings.SocketPath is { } path ? (_, ct) => ConnectAsync(path, ct) : null,
+        };
 
     public void Dispose() => Discard(_channel);
+
+    private static async ValueTask<Stream> ConnectAsync(string path, CancellationToken ct)
+    {
+        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        try
+        {
+            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), ct);
+            return new NetworkStream(socket, ownsSocket: true);
+        }
+        catch
+        {
+            socket.Dispose();
+            throw;
+        }
+    }
 
     private static bool IsRefusal(StatusCode status) =>
         status
             is StatusCode.InvalidArgument
                 or StatusCode.ResourceExhausted
                 or StatusCode.OutOfRange
+                or StatusCode.FailedPrecondition
+                or StatusCode.NotFound
                 or StatusCode.PermissionDenied
                 or StatusCode.Unauthenticated;
 
@@ -101,7 +130,7 @@ internal sealed class EtcdConnection(EtcdSettings settings, TimeProvider time) :
                 settings.Endpoints[_member],
                 new GrpcChannelOptions
                 {
-                    HttpHandler = new SocketsHttpHandler { UseProxy = false, SslOptions = settings.CreateTlsOptions() },
+                    HttpHandler = CreateHandler(),
                     DisposeHttpClient = true,
                     MaxReceiveMessageSize = null,
                 }

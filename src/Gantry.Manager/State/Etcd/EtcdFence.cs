@@ -111,7 +111,9 @@ internal sealed class EtcdFence(EtcdConnection connection, EtcdSettings settings
             throw ex.Message.Contains("database space exceeded", StringComparison.Ordinal)
                 ? new StoreUnavailableException(
                     StoreFailureReason.Full,
-                    $"{ex.Message} The change was not saved. Compact and defragment etcd, or raise its quota, and then run 'etcdctl alarm disarm'.",
+                    settings.SocketPath is not null
+                        ? "The database of the managers is full, and the change was not saved. Gantry is freeing unused space: retry in a minute, and see 'gantry cluster status'."
+                        : $"{ex.Message} The change was not saved. Compact and defragment etcd, or raise its quota, and then run 'etcdctl alarm disarm'.",
                     ex
                 )
                 : new StoreUnavailableException(
@@ -127,7 +129,7 @@ internal sealed class EtcdFence(EtcdConnection connection, EtcdSettings settings
         var value = ByteString.CopyFrom(JsonSerializer.SerializeToUtf8Bytes(next, EtcdJsonContext.Default.EtcdHead));
         var request = new TxnRequest
         {
-            Compare = { CreateComparison() },
+            Compare = { CreateComparison(), EtcdElection.CreateTermComparison(settings, settings.Term) },
             Success =
             {
                 operations,

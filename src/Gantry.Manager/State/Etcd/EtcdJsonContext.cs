@@ -7,6 +7,7 @@ namespace Gantry.Manager.State.Etcd;
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
     RespectRequiredConstructorParameters = true
 )]
+[JsonSerializable(typeof(ElectedLeader))]
 [JsonSerializable(typeof(EtcdHead))]
 [JsonSerializable(typeof(EtcdStoreMarker))]
 internal sealed partial class EtcdJsonContext : JsonSerializerContext;

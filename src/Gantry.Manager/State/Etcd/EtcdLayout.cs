@@ -20,10 +20,12 @@ internal sealed class EtcdLayout(string prefix, string dataset)
     public RangeRequest SelectEvents(long after, long until) =>
         new() { Key = GetEventKey(after + 1), RangeEnd = GetEventKey(until + 1) };
 
+    public ByteString GetObjectKey(StoredObjectKey key) => GetKey($"objects/{(int)key.Kind}/{key.Text}");
+
     public RequestOp ToOperation(VersionedWrite versioned)
     {
         var (write, kind) = (versioned.Write, (int)versioned.Write.Key.Kind);
-        var key = GetKey($"objects/{kind}/{write.Key.Text}");
+        var key = GetObjectKey(write.Key);
         return write.Bytes is { } json
             ? CreatePut(key, kind, versioned.ModifiedAt, json)
             : new RequestOp { RequestDeleteRange = new DeleteRangeRequest { Key = key } };

@@ -13,6 +13,20 @@ internal sealed record EtcdSettings(IReadOnlyList<Uri> Endpoints, string Prefix)
     /// <summary>How long a request is retried, on one member after the other.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);
 
+    /// <summary>The socket of the member that this manager runs itself; null if somebody else runs etcd.</summary>
+    public string? SocketPath { get; private init; }
+
+    /// <summary>The term of <see cref="EtcdElection"/> during which writes succeed; 0 without an election.</summary>
+    public long Term { get; init; }
+
+    /// <summary>Reads the member's own copy, which needs no quorum and may be outdated, and refuses all writes.</summary>
+    public bool IsReadOnly { get; init; }
+
+    public static EtcdSettings FromSocket(string path, TimeSpan timeout) =>
+        new([new Uri("http://localhost")], "/gantry") { SocketPath = path, Timeout = timeout };
+
     public override string ToString() =>
-        $"etcd at {string.Join(", ", Endpoints.Select(endpoint => endpoint.Authority))} (prefix {Prefix})";
+        SocketPath is not null
+            ? "the etcd member of this manager"
+            : $"etcd at {string.Join(", ", Endpoints.Select(endpoint => endpoint.Authority))} (prefix {Prefix})";
 }

@@ -6,6 +6,7 @@ using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
+using Gantry.Model.Managers;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Registries;
@@ -203,6 +204,8 @@ internal static class ObjectTypeRegistry
         ),
         DescribeNamed<BackupSettings>(21, "backup settings", BackupJsonContext.Default, _ => BackupSettings.Name),
         DescribeNamed<BackupStatus>(22, "backup status", BackupJsonContext.Default, status => status.Name),
+        DescribeNamed<ManagerMember>(23, "manager", ModelJsonContext.Default, member => $"{member.NodeId}"),
+        DescribeNamed<SharedKeyFiles>(24, "shared keys", ModelJsonContext.Default, _ => SharedKeyFiles.Name),
         DescribeNamed<IdempotencyRecord>(26, "idempotency key", IdempotencyJsonContext.Default, key => key.Name),
     ];
 

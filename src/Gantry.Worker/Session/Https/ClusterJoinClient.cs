@@ -14,6 +14,9 @@ internal sealed class ClusterJoinClient(NodeCredentialsStore folder, TimeProvide
     private const int MaxCaBundleBytes = 64 * 1024;
     private const string AuthorityPath = "/v1/link/authority";
 
+    /// <summary>Must be the role of the token.</summary>
+    public NodeRole Role { get; init; } = NodeRole.Worker;
+
     /// <exception cref="WorkerConnectionException">
     /// The manager cannot be reached, does not match the token, or rejects the node.
     /// </exception>
@@ -31,14 +34,7 @@ internal sealed class ClusterJoinClient(NodeCredentialsStore folder, TimeProvide
             ManagerCertificateValidator.CreateOptions([authority], own: null),
             time
         );
-        var request = new JoinRequest(
-            token.Id,
-            token.Secret,
-            NodeRole.Worker,
-            folder.CreateSigningRequest(),
-            hostname,
-            address
-        );
+        var request = new JoinRequest(token.Id, token.Secret, Role, folder.CreateSigningRequest(), hostname, address);
         var response = await connection.CallAsync<JoinRequest, JoinResponse>(
             HttpMethod.Post,
             "/v1/link/join",

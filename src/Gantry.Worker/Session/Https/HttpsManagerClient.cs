@@ -11,8 +11,7 @@ namespace Gantry.Worker.Session.Https;
 
 /// <summary>
 /// The link to the manager over HTTPS: one connection for assignments, reports and heartbeats, and another for logs and
-/// commands, so that heavy output cannot delay the former. Each session connects anew, to the next manager if one does
-/// not answer.
+/// commands, so that heavy output cannot delay the former. Each session connects anew, to the current leader.
 /// </summary>
 internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCredentials credentials, TimeProvider time)
     : IManagerClient,
@@ -34,6 +33,7 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
     private HeartbeatStream? _heartbeats;
     private TaskCompletionSource _behind = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile string _address = credentials.Managers[0];
+    private volatile bool _hasMetFollower;
     private long _epoch = folder.ReadEpoch();
 
     /// <summary>
@@ -46,6 +46,7 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
 
     public async Task<WorkerHelloResponse> RegisterAsync(WorkerHello hello, CancellationToken ct)
     {
+        await SelectLeaderAsync(ct);
         var main = Dial();
         try
         {
@@ -62,8 +63,9 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
             SaveManagers(helloResponse);
             return helloResponse;
         }
-        catch (WorkerConnectionException)
+        catch (WorkerConnectionException ex)
         {
+            _hasMetFollower = ex.IsNotLeader;
             SelectNextAddress();
             throw;
         }
@@ -175,13 +177,26 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
     {
         var id = Credentials.Id;
         Volatile.Write(ref _behind, new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously));
-        using var connection = Connect();
+        using var connection = await ConnectToLeaderAsync(ct);
         var response = await connection.CallAsync<CertificateRenewalRequest, JoinResponse>(
             HttpMethod.Post,
             BuildPath(id, "renew"),
             new CertificateRenewalRequest(folder.CreateSigningRequest()),
             ct
         );
+        ReplaceCredentials(response);
+    }
+
+    /// <summary>Opens a connection beside those of the session. The caller disposes it.</summary>
+    public async Task<ManagerConnection> ConnectToLeaderAsync(CancellationToken ct)
+    {
+        await SelectLeaderAsync(ct);
+        return Connect();
+    }
+
+    /// <summary>Stores a certificate, and uses it for new requests.</summary>
+    public void ReplaceCredentials(JoinResponse response)
+    {
         lock (_lock)
         {
             Volatile.Write(ref _credentials, folder.Save(response));
@@ -268,14 +283,13 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
         _address = addresses[(addresses.IndexOf(_address) + 1) % addresses.Count];
     }
 
-    private ManagerConnection Connect()
+    private ManagerConnection Connect() => new(_address, Credentials, time);
+
+    private async Task SelectLeaderAsync(CancellationToken ct)
     {
         var known = Credentials;
-        return new ManagerConnection(
-            new Uri(_address),
-            ManagerCertificateValidator.CreateOptions(known.Authorities, known.Certificate),
-            time
-        );
+        if (known.Managers.Count > 1 || _hasMetFollower)
+            _address = await LeaderLocator.FindAsync(known.GetAddresses(FallbackAddress), known, time, ct) ?? _address;
     }
 
     // Managers and their CAs change: store the current ones for the time when the known ones are gone.

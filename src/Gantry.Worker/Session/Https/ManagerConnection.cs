@@ -3,6 +3,7 @@ using System.Net.Http.Headers;
 using System.Net.Security;
 using System.Security.Authentication;
 using System.Text.Json;
+using Gantry.Model.Managers;
 using Gantry.Model.Wire;
 
 namespace Gantry.Worker.Session.Https;
@@ -26,7 +27,24 @@ internal sealed class ManagerConnection : IDisposable
         Manager = manager;
         _time = time;
         Contact = new ManagerContactTracker(time);
-        var handler = new SocketsHttpHandler
+        _client = new HttpClient(CreateHandler(tls)) { BaseAddress = manager, Timeout = Timeout.InfiniteTimeSpan };
+    }
+
+    /// <summary>Connects as a node of the cluster.</summary>
+    public ManagerConnection(string address, NodeCredentials credentials, TimeProvider time)
+        : this(
+            new Uri(address),
+            ManagerCertificateValidator.CreateOptions(credentials.Authorities, credentials.Certificate),
+            time
+        ) { }
+
+    public Uri Manager { get; }
+
+    /// <summary>When data last arrived on this connection. Readers of endless streams must update it.</summary>
+    public ManagerContactTracker Contact { get; }
+
+    public static SocketsHttpHandler CreateHandler(SslClientAuthenticationOptions tls) =>
+        new()
         {
             UseProxy = false,
             UseCookies = false,
@@ -35,13 +53,6 @@ internal sealed class ManagerConnection : IDisposable
             ConnectTimeout = DialTimeout,
             SslOptions = tls,
         };
-        _client = new HttpClient(handler) { BaseAddress = manager, Timeout = Timeout.InfiniteTimeSpan };
-    }
-
-    public Uri Manager { get; }
-
-    /// <summary>When data last arrived on this connection. Readers of endless streams must update it.</summary>
-    public ManagerContactTracker Contact { get; }
 
     public async Task<TAnswer> CallAsync<TAsked, TAnswer>(
         HttpMethod method,
@@ -185,6 +196,7 @@ internal sealed class ManagerConnection : IDisposable
         )
         {
             IsRefused = isRefused,
+            IsNotLeader = response.Headers.Contains(ManagerLinkProtocol.NotLeaderHeader),
         };
     }
 

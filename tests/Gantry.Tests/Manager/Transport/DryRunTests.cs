@@ -88,6 +88,10 @@ public sealed partial class DryRunTests
         ["DELETE /v1/users/{user}"] = "",
         ["PUT /v1/groups/{group}"] = """{"roles":["viewer"]}""",
         ["DELETE /v1/groups/{group}"] = "",
+        ["POST /v1/cluster/promote"] = """{"nodes":["n1"]}""",
+        ["POST /v1/cluster/demote"] = """{"nodes":["n1"]}""",
+        ["POST /v1/cluster/transfer-leader"] = """{"nodes":["n2"]}""",
+        ["POST /v1/cluster/recover"] = "",
         ["POST /v1/first-user-code"] = "",
         ["POST /v1/me/password"] = """{"current":"old password","new":"new password"}""",
         ["POST /v1/credentials"] = """{"kind":"token","name":"ci","user":"ann"}""",
@@ -119,7 +123,7 @@ public sealed partial class DryRunTests
             Assert.True(
                 response.StatusCode
                     == (
-                        NeedsHistory(pattern) || NeedsTrouble(method, pattern)
+                        NeedsHistory(pattern) || NeedsTrouble(method, pattern) || NeedsManagers(pattern)
                             ? HttpStatusCode.UnprocessableEntity
                             : HttpStatusCode.OK
                     ),
@@ -281,6 +285,10 @@ public sealed partial class DryRunTests
     // There is no earlier version and no update in progress here: release-paused.txt and ReleaseTests have them.
     private static bool NeedsHistory(string pattern) =>
         pattern == "/v1/services/{service}/rollback" || pattern.Contains("{deployment}", StringComparison.Ordinal);
+
+    // There is only one manager here: MembershipTests has several.
+    private static bool NeedsManagers(string pattern) =>
+        pattern is "/v1/cluster/demote" or "/v1/cluster/transfer-leader" or "/v1/cluster/recover";
 
     private static async Task StopAsync(ApiRig rig)
     {

@@ -1,0 +1,194 @@
+using System.CommandLine;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Cluster;
+
+/// <summary><c>gantry node promote</c> and <c>demote</c>, <c>gantry cluster transfer-leader</c> and <c>recover</c>.</summary>
+internal static class ManagerCommands
+{
+    private static readonly TimeSpan TransferTimeout = TimeSpan.FromSeconds(30);
+
+    public static Command CreatePromote(SharedArguments shared) =>
+        CreateChange(
+            shared,
+            "promote",
+            "Turn workers into managers, without restarting containers. Three managers tolerate the loss of one",
+            WaitUntilPromotedAsync
+        );
+
+    public static Command CreateDemote(SharedArguments shared) =>
+        CreateChange(
+            shared,
+            "demote",
+            "Turn managers into workers, without restarting containers. Also works for a manager that is lost",
+            WaitUntilDemotedAsync
+        );
+
+    public static Command CreateTransferLeader(SharedArguments shared)
+    {
+        var node = shared.CreateNodeArgument();
+        return new Command("transfer-leader", "Make another manager the leader")
+            .With(node, shared.Common.DryRun)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var name = (await SendAsync(context, "transfer-leader", [context.Get(node)], ct))[0];
+                var start = context.Time.GetTimestamp();
+                if (
+                    !context.IsDryRun
+                    && (
+                        await ClusterStatusCommand.WaitAsync(
+                            context,
+                            s => IsLeader(s) || context.Time.GetElapsedTime(start) > TransferTimeout,
+                            ct
+                        )
+                            is var status
+                        && !IsLeader(status)
+                    )
+                )
+                    throw new CliException(
+                        ExitCode.Error,
+                        $"{name} did not become the leader.",
+                        "Check its log, and 'gantry cluster status'."
+                    );
+                context.Printer.WriteLine($"{name} {(context.IsDryRun ? "would be" : "is")} the leader.");
+                return ExitCode.Ok;
+
+                bool IsLeader(ClusterStatus current) => Find(current, name)?.Role == ManagerItem.Leader;
+            });
+    }
+
+    public static Command CreateRecover(SharedArguments shared) =>
+        new Command(
+            "recover",
+            "Make this manager the only one, after a majority of the managers is lost for good. Run it on the manager's machine"
+        )
+            .With(shared.Common.Yes)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var path = ApiPathBuilder.Build("cluster", "recover");
+                await context.Api.SendAsync(ApiRequest.Post(ApiPathBuilder.With(path, ("dryRun", "true"))), ct);
+                if (
+                    !context.Get(shared.Common.Yes)
+                    && !await ConfirmationPrompt.ConfirmAsync(
+                        context.Printer,
+                        "Changes that only the other managers have are lost. Are they off for good, and is this to be the only manager?",
+                        ct
+                    )
+                )
+                    return ExitCode.Error;
+                await context.Api.SendAsync(ApiRequest.Post(path), ct);
+                ClusterStatusCommand.Print(context, await ClusterStatusCommand.ReadAsync(context, ct));
+                return ExitCode.Ok;
+            });
+
+    private static Command CreateChange(
+        SharedArguments shared,
+        string verb,
+        string description,
+        Func<CommandContext, IReadOnlyList<string>, CancellationToken, Task<int>> wait
+    )
+    {
+        var nodes = SharedArguments.ToVariadic(shared.CreateNodeArgument());
+        return new Command(verb, description)
+            .With(nodes, shared.Common.DryRun)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var names = await SendAsync(context, verb, context.Get(nodes), ct);
+                if (!context.IsDryRun)
+                    return await wait(context, names, ct);
+                context.Printer.WriteLine($"Would {verb} {string.Join(", ", names)}.");
+                return ExitCode.Ok;
+            });
+    }
+
+    private static async Task<IReadOnlyList<string>> SendAsync(
+        CommandContext context,
+        string verb,
+        IEnumerable<string> names,
+        CancellationToken ct
+    )
+    {
+        List<string> nodes = [];
+        foreach (var name in names)
+            nodes.Add(await NodeNameResolver.ResolveAsync(context, name, ct));
+        var type = ManagerJsonContext.Default.ManagerSelection;
+        return (
+            await context.Api.CallAsync(
+                ApiRequest.Post(context.BuildChangePath("cluster", verb), new ManagerSelection(nodes), type),
+                type,
+                ct
+            )
+        ).Nodes;
+    }
+
+    private static async Task<int> WaitUntilPromotedAsync(
+        CommandContext context,
+        IReadOnlyList<string> names,
+        CancellationToken ct
+    )
+    {
+        context.Printer.WriteLine($"Copying the state to {string.Join(", ", names)}.");
+        context.Printer.Flush();
+        var status = await WaitAsync(context, names, manager => manager?.Role != ManagerItem.Joining, ct);
+        var failed = names
+            .Where(name => Find(status, name)?.Role is not (ManagerItem.Leader or ManagerItem.Follower))
+            .ToList();
+        foreach (var name in names.Except(failed))
+            context.Printer.WriteLine($"{name} is a manager.");
+        context.Printer.WriteLine(ManagerItem.DescribeTolerance(status.Managers));
+        return failed.Count == 0
+            ? ExitCode.Ok
+            : throw new CliException(
+                ExitCode.Error,
+                string.Join(
+                    ' ',
+                    failed.Select(name =>
+                        $"{name} stays a worker. {Find(status, name)?.Problem ?? "It was demoted meanwhile."}"
+                    )
+                )
+            );
+    }
+
+    private static async Task<int> WaitUntilDemotedAsync(
+        CommandContext context,
+        IReadOnlyList<string> names,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            var status = await WaitAsync(
+                context,
+                names,
+                manager => manager?.Role is not (ManagerItem.Leader or ManagerItem.Leaving),
+                ct
+            );
+            foreach (var name in names)
+                context.Printer.WriteLine($"{name} is a worker.");
+            context.Printer.WriteLine(ManagerItem.DescribeTolerance(status.Managers));
+        }
+        catch (CliException ex) when (ex.ExitCode == ExitCode.Unreachable)
+        {
+            context.Printer.WriteLine(
+                $"The demotion was accepted, and {context.Api.Target} no longer serves the API. Run 'gantry cluster status' on another manager."
+            );
+        }
+
+        context.Printer.WriteNote(
+            "A manager has all keys of the cluster. If its disk may be in the wrong hands, replace them: see docs/high-availability.md."
+        );
+        return ExitCode.Ok;
+    }
+
+    private static Task<ClusterStatus> WaitAsync(
+        CommandContext context,
+        IReadOnlyList<string> names,
+        Func<ManagerItem?, bool> isDone,
+        CancellationToken ct
+    ) => ClusterStatusCommand.WaitAsync(context, status => names.All(name => isDone(Find(status, name))), ct);
+
+    private static ManagerItem? Find(ClusterStatus status, string name) =>
+        status.Managers.FirstOrDefault(manager => manager.Node == name);
+}

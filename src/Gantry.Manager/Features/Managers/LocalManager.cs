@@ -1,0 +1,33 @@
+using Gantry.Manager.State.Etcd;
+using Gantry.Model.Managers;
+
+namespace Gantry.Manager.Features.Managers;
+
+/// <summary>What the host knows about the manager in this process. The defaults describe a single manager.</summary>
+internal sealed record LocalManager
+{
+    /// <summary>Its API, <c>https://host:port</c>.</summary>
+    public string Address { get; init; } = "";
+
+    /// <summary>The term that it leads; 0 for a single manager.</summary>
+    public long Term { get; init; }
+
+    /// <summary>True if it has no leader, and serves its own copy of the state.</summary>
+    public bool IsReadOnly { get; init; }
+
+    /// <summary>Null, like <see cref="Group"/>, for a single manager.</summary>
+    public EtcdAdminClient? Etcd { get; init; }
+
+    public ManagerGroup? Group { get; init; }
+
+    /// <summary>Asks the quorum whether this manager still leads. Returns false if it does not, or cannot tell.</summary>
+    public Func<Task<bool>> ConfirmLeadershipAsync { get; init; } = static () => Task.FromResult(true);
+
+    public Func<EtcdMemberStatus> GetEtcdStatus { get; init; } = static () => new();
+
+    /// <summary>Returns the path of etcd, for nodes that have none; null if this machine has none either.</summary>
+    public Func<string?> FindEtcdBinary { get; init; } = static () => null;
+
+    /// <summary>Returns why this manager cannot get further managers; null if it can.</summary>
+    public Func<string?> FindPromotionProblem { get; init; } = static () => null;
+}

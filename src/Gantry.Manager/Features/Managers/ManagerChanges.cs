@@ -1,0 +1,95 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Managers;
+using Gantry.Model.Nodes;
+
+namespace Gantry.Manager.Features.Managers;
+
+/// <summary>The changes of managers that users request. Pure: <see cref="MembershipLoop"/> carries them out.</summary>
+/// <remarks>Each method returns why it has changed nothing, or null on success. All are safe to repeat.</remarks>
+internal sealed class ManagerChanges(ChangeContext change, Func<NodeId, bool> isReachable)
+{
+    private readonly Snapshot _state = change.Tx.State;
+
+    public string? Promote(IReadOnlyList<Node> nodes)
+    {
+        if (nodes.FirstOrDefault(n => _state.FindMember(n.Id)?.Phase == ManagerPhase.Leaving) is { } leaving)
+            return $"Node {leaving.Name} is being demoted. Retry when 'gantry cluster status' no longer lists it.";
+        var added = nodes.Where(node => !IsMember(node)).ToList();
+        if (added.FirstOrDefault(node => node is { State: not NodeState.Ready, HasNoWorker: false }) is { } absent)
+            return $"Node {absent.Name} is not ready, so it cannot be promoted. See 'gantry node ls'.";
+        if (_state.Nodes.Count(IsMember) + added.Count > ManagerMember.MaxCount)
+            return $"A cluster can have at most {ManagerMember.MaxCount} managers. Demote one first.";
+        if (added.Count > 0 && _state.Nodes.FirstOrDefault(n => n.IsManager && !isReachable(n.Id)) is { } dead)
+            return $"Manager {dead.Name} is unreachable. Start it, or demote it before you add another: gantry node demote {dead.Name}";
+
+        foreach (var node in added)
+            Put(
+                ManagerMember.CreateJoining(node.Id, change.Ids, change.Now),
+                ManagerEventType.Promoted,
+                $"promoted node {node.Name} to a manager"
+            );
+        return null;
+    }
+
+    public string? Demote(IReadOnlyList<Node> nodes)
+    {
+        var remaining = _state
+            .Nodes.Where(n =>
+                n.IsManager
+                && _state.FindMember(n.Id)?.Phase != ManagerPhase.Leaving
+                && nodes.All(demoted => demoted.Id != n.Id)
+            )
+            .ToList();
+        if (remaining.Count == 0)
+            return "The cluster would have no manager. Promote another node first.";
+        var dead = remaining.Where(node => !isReachable(node.Id)).Select(node => node.Name).ToList();
+        if (dead.Count * 2 >= remaining.Count)
+            return $"The remaining managers would have no quorum, because these are unreachable: {string.Join(", ", dead)}. Start them, or demote them first.";
+
+        foreach (var node in nodes)
+        {
+            if (_state.FindMember(node.Id) is { Phase: not ManagerPhase.Leaving } member)
+                Put(
+                    member with
+                    {
+                        Phase = ManagerPhase.Leaving,
+                        Problem = null,
+                    },
+                    ManagerEventType.Demoted,
+                    $"demoted node {node.Name} to a worker"
+                );
+        }
+
+        return null;
+    }
+
+    public string? TransferLeadership(Node node, long term)
+    {
+        if (_state.FindMember(node.Id) is not { Phase: ManagerPhase.Active } member || !isReachable(node.Id))
+            return $"Node {node.Name} is not a reachable manager. See 'gantry cluster status'.";
+        Put(
+            member with
+            {
+                SuccessorOfTerm = term,
+            },
+            ManagerEventType.Transferring,
+            $"asked manager {node.Name} to become the leader"
+        );
+        return null;
+    }
+
+    private bool IsMember(Node node) => node.IsManager || _state.FindMember(node.Id) is not null;
+
+    private void Put(ManagerMember member, string eventType, string action)
+    {
+        change.Tx.Put(member);
+        change.Tx.AddEvent(
+            change.Actor.CreateEvent(change.Now, eventType, $"{change.Actor} {action}.") with
+            {
+                NodeId = member.NodeId,
+            }
+        );
+    }
+}

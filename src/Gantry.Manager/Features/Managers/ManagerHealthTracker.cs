@@ -1,0 +1,89 @@
+using System.Collections.Concurrent;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Managers;
+using Gantry.Model.Nodes;
+
+namespace Gantry.Manager.Features.Managers;
+
+/// <summary>Knows from their pings which managers are reachable. Kept in memory, for one term.</summary>
+internal sealed class ManagerHealthTracker(ControlApiDependencies api, LocalManager local)
+{
+    private const int SilentElectionTimeouts = 4;
+
+    private readonly ConcurrentDictionary<NodeId, (ManagerPing Ping, long At)> _pings = new();
+    private readonly long _startedAt = api.Time.GetTimestamp();
+
+    private TimeSpan MaxSilence => SilentElectionTimeouts * (local.Group?.ElectionTimeout ?? TimeSpan.Zero);
+
+    public void Record(NodeId node, ManagerPing ping) => _pings[node] = (ping, api.Time.GetTimestamp());
+
+    /// <returns>Null if the manager has not been in contact lately.</returns>
+    public ManagerPing? FindPing(NodeId node)
+    {
+        if (node == api.System.NodeId())
+            return new ManagerPing("", api.System.Version, local.GetEtcdStatus());
+        return _pings.TryGetValue(node, out var last) && api.Time.GetElapsedTime(last.At) < MaxSilence
+            ? last.Ping
+            : null;
+    }
+
+    /// <summary>Whether the manager is in contact, and its etcd member responds.</summary>
+    public bool IsReachable(NodeId node) => node == api.System.NodeId() || FindPing(node) is { Etcd.Id: not 0 };
+
+    /// <summary>At the start of a term, gives the followers time to find this leader.</summary>
+    public async Task WaitForFollowersAsync(CancellationToken ct)
+    {
+        while (
+            api.Time.GetElapsedTime(_startedAt) < MaxSilence
+            && api.Store.Current.GetMembers().Any(m => m.Phase == ManagerPhase.Active && !IsReachable(m.NodeId))
+        )
+            await Task.Delay(MaxSilence / 100, api.Time, ct);
+    }
+
+    /// <summary>Returns the followers that can take over, the one that a user has chosen first.</summary>
+    public List<ManagerMember> ListSuccessors(Snapshot state) =>
+        [
+            .. state
+                .GetMembers()
+                .Where(m => m.Phase == ManagerPhase.Active && m.NodeId != api.System.NodeId() && IsReachable(m.NodeId))
+                .OrderByDescending(m => m.SuccessorOfTerm == local.Term),
+        ];
+
+    public List<ManagerItem> ListManagers(Snapshot state) =>
+        [
+            .. (
+                from node in state.Nodes
+                let member = state.FindByName<ManagerMember>($"{node.Id}")
+                where member is not null || node.Id == api.System.NodeId()
+                select ToItem(node, member)
+            ).OrderBy(item => item.Node, StringComparer.Ordinal),
+        ];
+
+    private ManagerItem ToItem(Node node, ManagerMember? member)
+    {
+        var ping = FindPing(node.Id);
+        var etcd = ping is { Etcd.Id: not 0 } ? ping.Etcd : null;
+        var role = member switch
+        {
+            _ when node.Id == api.System.NodeId() && !local.IsReadOnly => ManagerItem.Leader,
+            { Phase: ManagerPhase.Joining } => ManagerItem.Joining,
+            { Phase: ManagerPhase.Leaving } => ManagerItem.Leaving,
+            { Phase: ManagerPhase.Failed } => ManagerItem.Failed,
+            _ => ManagerItem.Follower,
+        };
+        return new ManagerItem(
+            node.Name,
+            role,
+            IsReachable(node.Id),
+            ping?.Version,
+            etcd is null || local.IsReadOnly
+                ? null
+                : Math.Max(0, local.GetEtcdStatus().AppliedIndex - etcd.AppliedIndex),
+            etcd?.DatabaseBytes,
+            member?.Problem ?? ping?.Etcd.Problem
+        );
+    }
+}

@@ -1,0 +1,100 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Managers;
+
+/// <summary>The API routes that change the managers. <c>GET /v1/cluster/status</c> shows their progress.</summary>
+internal sealed class ManagerRoutes(
+    ControlApiDependencies api,
+    LocalManager local,
+    ManagerHealthTracker health,
+    IdGenerator ids
+) : IApiRoutes
+{
+    /// <summary>A manager without a leader answers this path itself; the leader refuses it.</summary>
+    public const string RecoverPath = "/v1/cluster/recover";
+
+    public void Map(ApiRouteTable routes)
+    {
+        MapChange(
+            routes,
+            "promote",
+            "Starts to turn workers into managers.",
+            (changes, nodes) => changes.Promote(nodes),
+            local.FindPromotionProblem
+        );
+        MapChange(routes, "demote", "Starts to turn managers into workers.", (changes, nodes) => changes.Demote(nodes));
+        MapChange(routes, "transfer-leader", "Asks the leader to hand over to another manager.", (changes, nodes) =>
+            nodes is not [var node] ? "Name exactly one node."
+            : node.Id == api.System.NodeId() ? null
+            : changes.TransferLeadership(node, local.Term)
+        );
+        routes.MapMutation(
+            HttpMethods.Post,
+            RecoverPath,
+            new RouteMetadata(
+                AccessLevel.Admin,
+                "Makes a manager that has lost its quorum the only manager. Works only on its Unix socket."
+            ),
+            request =>
+            {
+                request.RejectPrecondition("A recovery");
+                throw ApiProblemFactory.CreateRefused(
+                    "The cluster has a leader, so it needs no recovery. To remove a lost manager, run 'gantry node demote'."
+                );
+            }
+        );
+    }
+
+    private void MapChange(
+        ApiRouteTable routes,
+        string name,
+        string summary,
+        Func<ManagerChanges, List<Node>, string?> apply,
+        Func<string?>? findProblem = null
+    ) =>
+        routes.MapMutation(
+            HttpMethods.Post,
+            $"/v1/cluster/{name}",
+            new RouteMetadata(AccessLevel.Admin, summary)
+            {
+                Request = typeof(ManagerSelection),
+                Response = typeof(ManagerSelection),
+                NeedsCurrentState = true,
+            },
+            request => ChangeAsync(request, apply, findProblem)
+        );
+
+    private async Task<ApiResponse> ChangeAsync(
+        MutatingApiRequest request,
+        Func<ManagerChanges, List<Node>, string?> apply,
+        Func<string?>? findProblem
+    )
+    {
+        request.RejectPrecondition("The list of managers");
+        var names = request.Read(ManagerJsonContext.Default.ManagerSelection).Nodes;
+        if (findProblem?.Invoke() is { } obstacle)
+            throw ApiProblemFactory.CreateRefused(obstacle);
+        await health.WaitForFollowersAsync(request.Aborted);
+        var selection = await api.Store.UpdateAsync(
+            tx =>
+            {
+                var nodes = names.Select(name => tx.State.ResolveNode(name)).DistinctBy(node => node.Id).ToList();
+                var changes = new ManagerChanges(
+                    new ChangeContext(tx, request.Actor, api.Time.GetUtcNow(), ids),
+                    health.IsReachable
+                );
+                return apply(changes, nodes) is { } problem
+                    ? throw ApiProblemFactory.CreateRefused(problem)
+                    : new ManagerSelection([.. nodes.Select(node => node.Name)]);
+            },
+            request.IsDryRun,
+            request.Aborted
+        );
+        return ApiResponse.FromJson(selection, ManagerJsonContext.Default.ManagerSelection);
+    }
+}

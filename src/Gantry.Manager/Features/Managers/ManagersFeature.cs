@@ -1,0 +1,23 @@
+using Gantry.Manager.Leadership;
+using Gantry.Manager.Transport;
+using Gantry.Manager.Transport.OpenApi;
+using Gantry.Model.Api;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.DependencyInjection.Extensions;
+
+namespace Gantry.Manager.Features.Managers;
+
+/// <summary>Registers the routes and the loop of this folder.</summary>
+internal static class ManagersFeature
+{
+    public static IServiceCollection AddManagers(this IServiceCollection services)
+    {
+        services.TryAddSingleton(new LocalManager());
+        return services
+            .AddOpenApiSchemas(ManagerJsonContext.Default)
+            .AddSingleton<ManagerHealthTracker>()
+            .AddSingleton<LeaderLoop, MembershipLoop>()
+            .AddSingleton<IApiRoutes, ManagerLinkRoutes>()
+            .AddSingleton<IApiRoutes, ManagerRoutes>();
+    }
+}

@@ -1,0 +1,92 @@
+using Gantry.Manager.Leadership;
+using Gantry.Manager.State;
+using Gantry.Manager.State.Etcd;
+using Gantry.Manager.Transport;
+using Gantry.Model.Faults;
+using Gantry.Model.Managers;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Manager.Features.Managers;
+
+/// <summary>Makes the members of etcd match the managers in the store, one change at a time.</summary>
+internal sealed class MembershipLoop(
+    ControlApiDependencies api,
+    LocalManager local,
+    ManagerHealthTracker health,
+    ILogger<MembershipLoop> log
+) : LeaderLoop(api.Time, log)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
+
+    protected override async Task WatchAsync(CancellationToken leadership)
+    {
+        await health.WaitForFollowersAsync(leadership);
+        while (true)
+        {
+            var state = api.Store.Current;
+            if (state.GetAll<ManagerMember>().All(member => member.Phase == ManagerPhase.Active))
+                await api.Store.WaitForChangeAsync(state.Revision, leadership);
+            else
+                await AdvanceAsync(leadership);
+            await Task.Delay(PollInterval, api.Time, leadership);
+        }
+    }
+
+    private async Task AdvanceAsync(CancellationToken ct)
+    {
+        var peers = local.Etcd is null ? [] : await local.Etcd.ListPeersAsync(ct);
+        await api.Store.UpdateAsync(
+            tx =>
+                MembershipDecision.RecordProgress(
+                    tx,
+                    peers,
+                    node => health.FindPing(node)?.Etcd.Problem,
+                    api.Time.GetUtcNow()
+                ),
+            ct
+        );
+        if (
+            local.Etcd is not { } etcd
+            || MembershipDecision.FindNextStep(
+                api.Store.Current.GetMembers(),
+                peers,
+                api.System.NodeId(),
+                health.IsReachable
+            )
+                is not { } step
+        )
+            return;
+
+        // Changes of members cannot compare the term, and a former leader would remove those that it does not know.
+        if (!await local.ConfirmLeadershipAsync())
+            return;
+        string? problem = null;
+        try
+        {
+            await RunAsync(etcd, step, ct);
+            Failpoint.Hit("managers.after-step");
+        }
+        catch (EtcdRequestException ex)
+        {
+            // Usually for a few seconds: etcd waits until its members have been connected, or have caught up.
+            problem = ex.Message;
+        }
+
+        await api.Store.UpdateAsync(
+            tx =>
+            {
+                if (step.Member is { } member && tx.State.FindMember(member.NodeId) == member)
+                    tx.Put(member with { Problem = problem });
+            },
+            ct
+        );
+    }
+
+    private static Task RunAsync(EtcdAdminClient etcd, MembershipStep step, CancellationToken ct) =>
+        step switch
+        {
+            { Action: MembershipAction.AddLearner, Member.PeerUrl: { } url } => etcd.AddLearnerAsync(url, ct),
+            { Action: MembershipAction.Promote } => etcd.PromoteAsync(step.PeerId, ct),
+            _ => etcd.RemoveAsync(step.PeerId, ct),
+        };
+}

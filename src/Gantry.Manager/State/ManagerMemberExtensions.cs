@@ -1,0 +1,40 @@
+using Gantry.Model.Ids;
+using Gantry.Model.Managers;
+
+namespace Gantry.Manager.State;
+
+/// <summary>Reads and resets the records of a cluster with several managers.</summary>
+internal static class ManagerMemberExtensions
+{
+    extension(Snapshot state)
+    {
+        /// <summary>Returns the members whose promotion has not failed, oldest first.</summary>
+        public List<ManagerMember> GetMembers() =>
+            [.. state.GetAll<ManagerMember>().Where(m => m.Phase != ManagerPhase.Failed).OrderBy(m => m.RequestedAt)];
+
+        /// <returns>Null if the node is a worker, or the only manager.</returns>
+        public ManagerMember? FindMember(NodeId node) =>
+            state.FindByName<ManagerMember>($"{node}") is { Phase: not ManagerPhase.Failed } member ? member : null;
+
+        public SharedKeyFiles? FindSharedKeys() => state.FindByName<SharedKeyFiles>(SharedKeyFiles.Name);
+
+        /// <summary>Returns the addresses of the managers that can lead; none for a single manager.</summary>
+        public List<string> GetManagerAddresses() =>
+            [.. state.GetMembers().Where(m => m.Phase != ManagerPhase.Joining).Select(m => m.Address).OfType<string>()];
+    }
+
+    extension(Transaction tx)
+    {
+        /// <summary>Makes a node the only manager. Its worker then runs in its process, and needs no certificate.</summary>
+        public void ResetToSingleManager(NodeId manager)
+        {
+            var state = tx.State;
+            foreach (var member in state.GetMembers())
+                tx.Remove(member);
+            if (state.FindSharedKeys() is { } keys)
+                tx.Remove(keys);
+            if (state.Find(manager) is { } node)
+                tx.Put(node with { KeyHash = null, Authority = null });
+        }
+    }
+}

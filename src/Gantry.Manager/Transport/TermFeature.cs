@@ -1,0 +1,18 @@
+using Gantry.Manager.State;
+
+namespace Gantry.Manager.Transport;
+
+/// <summary>Tells the control API in which term of leadership it serves a request.</summary>
+/// <param name="IsReplicated">Whether another manager can take over.</param>
+/// <param name="Ended">Cancelled when the term's store closes.</param>
+internal sealed record TermFeature(bool IsReplicated, CancellationToken Ended)
+{
+    /// <summary>Whether the request has failed for a reason that the next leader does not have.</summary>
+    public bool IsCauseOf(Exception failure) =>
+        failure switch
+        {
+            StoreUnavailableException { Trouble: not StoreFailureReason.Full } when IsReplicated => true,
+            ApiProblemException => false,
+            _ => Ended.IsCancellationRequested,
+        };
+}

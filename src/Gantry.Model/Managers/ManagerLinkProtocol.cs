@@ -1,0 +1,14 @@
+namespace Gantry.Model.Managers;
+
+/// <summary>Paths and headers between the nodes of a cluster with several managers.</summary>
+public static class ManagerLinkProtocol
+{
+    /// <summary>Returns the leader's address; an empty text if the request has reached the leader directly.</summary>
+    public const string LeaderPath = "/v1/link/leader";
+
+    /// <summary>Marks a request that a follower forwards: the client's IP address, or <c>local</c> for its socket.</summary>
+    public const string ForwardedForHeader = "Gantry-Forwarded-For";
+
+    /// <summary>Marks a response of status 503: the request is for the leader, and was not processed.</summary>
+    public const string NotLeaderHeader = "Gantry-Not-Leader";
+}

@@ -1,0 +1,7 @@
+namespace Gantry.Model.Managers;
+
+/// <summary>Sent by a manager to find the leader, and then several times a second. Only a leader answers it.</summary>
+/// <param name="MemberId">The sender's <see cref="ManagerMember.Id"/>.</param>
+/// <param name="Version">The sender's version of Gantry.</param>
+/// <param name="UnlockKey">Opens secrets that have a passphrase; null if the sender cannot. Kept in memory only.</param>
+public sealed record ManagerPing(string MemberId, string Version, EtcdMemberStatus Etcd, byte[]? UnlockKey = null);

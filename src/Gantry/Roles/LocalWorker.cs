@@ -1,0 +1,118 @@
+using Gantry.Model.Ids;
+using Gantry.Model.Wire;
+using Gantry.Worker.Networking.Mesh;
+using Gantry.Worker.Session.Https;
+using Gantry.Worker.Tasks;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Roles;
+
+/// <summary>The worker in this process, and its link to the manager. The first role that connects it also starts it.</summary>
+internal sealed partial class LocalWorker(
+    ServerSettings settings,
+    TimeProvider time,
+    ILoggerFactory logs,
+    CancellationToken stopping
+) : IAsyncDisposable
+{
+    /// <summary>How long to wait after a restart for the previous worker on the same folder to exit.</summary>
+    private static readonly TimeSpan ExitTimeout = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan AnnounceTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly SwitchingManagerClient _link = new();
+    private readonly CancellationTokenSource _stopping = CancellationTokenSource.CreateLinkedTokenSource(stopping);
+    private IDisposable? _directoryLock;
+    private ComponentGroup? _renewal;
+    private Task _running = Task.CompletedTask;
+
+    /// <summary>Null until it is started, and with <c>--no-worker</c>.</summary>
+    public WorkerComponents? Components { get; private set; }
+
+    /// <summary>Null unless the node uses a certificate, as all but a single manager do.</summary>
+    public HttpsManagerClient? Remote => _link.Target as HttpsManagerClient;
+
+    public NodeCredentialsStore CredentialsStore { get; } = new(settings.DataDirectory);
+
+    /// <inheritdoc cref="SwitchingManagerClient.IsPromoted"/>
+    public bool IsPromoted => _link.IsPromoted;
+
+    /// <summary>Keeps other processes out of the data directory, until <see cref="DisconnectAsync"/>.</summary>
+    public async Task LockDirectoryAsync(CancellationToken ct) =>
+        _directoryLock ??= await WorkerSingleInstanceLock.AcquireAsync(settings.DataDirectory, ExitTimeout, time, ct);
+
+    public Task ConnectInProcessAsync(IManagerClient manager, NodeId node, ClusterId cluster, CancellationToken ct)
+    {
+        _link.Target = manager;
+        return StartAsync(new WorkerIdentity(node, settings.Name, settings.Advertise), $"{cluster}", ct);
+    }
+
+    public async Task<HttpsManagerClient> ConnectOverHttpsAsync(NodeCredentials credentials, CancellationToken ct)
+    {
+        var client = new HttpsManagerClient(CredentialsStore, credentials, time) { FallbackAddress = settings.Join };
+        _link.Target = client;
+        _renewal = new ComponentGroup(
+            [new NodeCertificateRenewalLoop(client, time, logs.CreateLogger<NodeCertificateRenewalLoop>())],
+            [],
+            time,
+            logs
+        );
+        var identity = new WorkerIdentity(credentials.Id, credentials.Name, settings.Advertise)
+        {
+            DetectAddress = settings.IsAdvertiseDetected ? AdvertiseAddressDetector.Detect : null,
+        };
+        await StartAsync(identity, credentials.ClusterId, ct);
+        return client;
+    }
+
+    /// <summary>Gives up the link. The worker keeps running, as it does without a manager.</summary>
+    public async Task DisconnectAsync()
+    {
+        var remote = Remote;
+        _link.Target = null;
+        if (_renewal is not null)
+            await _renewal.DisposeAsync();
+        remote?.Dispose();
+        _directoryLock?.Dispose();
+        (_renewal, _directoryLock) = (null, null);
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        await _stopping.CancelAsync();
+        await _running;
+        await DisconnectAsync();
+        Components?.Dispose();
+        _stopping.Dispose();
+    }
+
+    private async Task StartAsync(WorkerIdentity identity, string clusterId, CancellationToken ct)
+    {
+        if (Components is not null || !settings.HasWorker)
+            return;
+        var meshKey = await WireGuardKey.LoadAsync(settings.DataDirectory, settings.MeshPort, ct);
+        Components = new WorkerComponents(settings.Worker, identity, clusterId, _link, meshKey, time, logs);
+        _running = RunAsync(Components);
+    }
+
+    private async Task RunAsync(WorkerComponents worker)
+    {
+        await using (new ComponentGroup(worker.Parts, [], time, logs))
+            await Task.Delay(Timeout.InfiniteTimeSpan, time, _stopping.Token)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        using var timeout = new CancellationTokenSource(AnnounceTimeout);
+        try
+        {
+            if (Remote is { } remote)
+                await remote.AnnounceStopAsync(worker.Identity.Id, timeout.Token);
+        }
+        catch (Exception ex) when (ex is WorkerConnectionException or OperationCanceledException)
+        {
+            LogStopNotAnnounced(logs.CreateLogger<LocalWorker>(), ex.Message);
+        }
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Could not tell the manager that this worker stops: {Reason}")]
+    private static partial void LogStopNotAnnounced(ILogger log, string reason);
+}

@@ -1,0 +1,110 @@
+using Gantry.Manager.State;
+using Gantry.Manager.State.Etcd;
+using Gantry.Model.Nodes;
+using Gantry.Replication;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Roles;
+
+/// <summary>Runs one of several managers, until it is demoted, is the last one, or is asked to recover the cluster.</summary>
+internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHost host, EtcdStoreMarker marker)
+{
+    private readonly ILogger _log = node.Logs.CreateLogger<ReplicatedManagerRole>();
+
+    public async Task RunAsync(CancellationToken ct)
+    {
+        if (node.Settings.Etcd is not null)
+            throw new StoreOpenException(
+                "This node is one of several managers, which run etcd themselves. Remove --etcd-endpoints."
+            );
+        await node.Worker.LockDirectoryAsync(ct);
+        node.RoleFile.Write(NodeRole.Manager);
+        node.StoreOpener.SetDatabaseAside(marker);
+        var keys = new KeyReplicator(node.ManagerFolder, node.ManagerFolder.ReadMembership().Group, host.Keys);
+        keys.Apply(node.ManagerFolder.ReadKeys());
+        var client = node.Worker.Remote
+            ?? await node.Worker.ConnectOverHttpsAsync(
+                node.Worker.CredentialsStore.Read()
+                    ?? throw new StoreOpenException(
+                        $"The identity of this node is missing from {node.DataDirectory}. Demote the node, and join the machine with an empty data directory."
+                    ),
+                ct
+            );
+
+        var recovery = new QuorumRecovery(node, host, keys, client.Credentials.Id);
+        long? dismissedInEpoch;
+        await using (var etcd = node.StartEtcd(node.ManagerFolder))
+        {
+            using var tracker = new LeaderTracker(
+                client,
+                etcd,
+                host.Keys,
+                node.Settings.ManagerAddress,
+                marker.Epoch,
+                node.Time
+            );
+            await RunMemberAsync(new ManagerReplica(etcd, tracker, keys, client), recovery, ct);
+            dismissedInEpoch = tracker.Dismissed.IsCompleted ? await tracker.Dismissed : null;
+        }
+
+        if (dismissedInEpoch is { } epoch)
+            Retire(wasRestored: epoch > marker.Epoch);
+        else if (recovery.Requested.IsCompleted)
+            await recovery.RunAsync(ct);
+    }
+
+    private async Task RunMemberAsync(ManagerReplica replica, QuorumRecovery recovery, CancellationToken ct)
+    {
+        await using var follower = new FollowerApi(node, host, replica, recovery);
+        host.Router.Follower = follower;
+        await host.ListenAsync(ct);
+
+        // The cluster may have been recovered without this manager, which must then not help to elect a second leader.
+        using var following = new CancellationTokenSource();
+        await replica.Tracker.ScanAsync(following.Token);
+        var background = Task.WhenAll(
+            replica.Tracker.RunAsync(following.Token),
+            new FollowerLoop(node, host, replica).RunAsync(following.Token)
+        );
+        using var candidacy = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var leading = replica.Tracker.Dismissed.IsCompleted
+            ? Task.CompletedTask
+            : new LeadershipRunner(node, host, replica).RunAsync(candidacy.Token);
+        await Task.WhenAny(leading, replica.Tracker.Dismissed, recovery.Requested);
+        await candidacy.CancelAsync();
+        await leading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        // Requests that are on their way through this manager still reach the leader.
+        if (ct.IsCancellationRequested)
+            await host.Listeners.StopAsync();
+        host.Router.Follower = null;
+        await following.CancelAsync();
+        await background.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private void Retire(bool wasRestored)
+    {
+        // The restored cluster may lack changes that this manager has.
+        var kept = Path.Combine(node.DataDirectory, $"before-restore-{node.ManagerFolder.ReadMembership().MemberId}");
+        if (wasRestored)
+        {
+            var copy = new ManagerFolder(kept);
+            copy.Create(node.ManagerFolder.ReadMembership());
+            copy.SaveKeys(node.ManagerFolder.ReadKeys());
+            node.ManagerFolder.CopyEtcdDataTo(copy);
+            LogReplaced(kept);
+        }
+
+        node.RoleFile.Write(NodeRole.Worker);
+        LogDemoted();
+    }
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The cluster was recovered or restored without this manager. Its copy of the state is kept in {Folder}"
+    )]
+    private partial void LogReplaced(string folder);
+
+    [LoggerMessage(LogLevel.Information, "This node is no longer a manager, and continues as a worker")]
+    private partial void LogDemoted();
+}

@@ -1,0 +1,105 @@
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Managers;
+using Gantry.Manager.State;
+using Gantry.Manager.State.Etcd;
+using Gantry.Manager.State.Sqlite;
+using Gantry.Model.Managers;
+
+namespace Gantry.Roles;
+
+/// <summary>Runs the only manager of a cluster, until another node is ready to become one.</summary>
+internal sealed class SingleManagerRole(NodeContext node, ManagerHost host)
+{
+    private readonly ServerSettings _settings = node.Settings;
+
+    public async Task RunAsync(CancellationToken ct)
+    {
+        await node.Worker.DisconnectAsync();
+        await using var store = await OpenStoreAsync(ct);
+
+        // SQLite holds this lock itself. It keeps a second server, and a restore, out of the data directory.
+        using var directoryLock = _settings.Etcd is null ? null : DatabaseFile.Acquire(_settings.StorePath);
+        var id = LocalNodeIdResolver.Resolve(node.DataDirectory, store.Current);
+        var migration = new StoreMigration(node, host, id);
+        migration.DeleteLeftovers();
+
+        await using var term = new ManagerTerm(
+            node,
+            host,
+            store,
+            id,
+            new LocalManager { FindPromotionProblem = node.FindReplicationProblem }
+        );
+        SaveToken(term.Token);
+        await term.Components.Registration.AdmitOwnAsync(id, _settings.Name, _settings.Advertise, ct);
+        if (!_settings.HasWorker)
+            await store.UpdateAsync(tx => tx.Put(tx.State.Find(id)!.WithoutWorker()), ct);
+        await migration.RecordFailureAsync(store, ct);
+        await term.StartAsync(ct);
+        await host.ListenAsync(ct);
+        await node.Worker.ConnectInProcessAsync(term.CreateInProcessClient(), id, store.Current.Settings.ClusterId, ct);
+
+        var promotion = store.WaitUntilAsync(
+            state =>
+                !state.Settings.IsRestoring
+                && state.GetMembers().Any(m => m is { Phase: ManagerPhase.Joining, PeerUrl: not null }),
+            ct
+        );
+        if (await Task.WhenAny(promotion, store.Lost) != promotion)
+            throw new CliException(ExitCode.StoreRefused, await store.Lost);
+        await promotion;
+        await migration.MoveToEtcdAsync(term, ct);
+    }
+
+    private async Task<StateStore> OpenStoreAsync(CancellationToken ct)
+    {
+        var restorer = node.Restorer;
+        if (!StoreOpener.HasStore(node.DataDirectory) && node.ManagerFolder.Exists)
+            throw new StoreOpenException(
+                $"{node.DataDirectory} belongs to one of several managers, but {EtcdStoreMarker.FileName} is missing. Copy that file from another manager, or restore a backup."
+            );
+        if (!StoreOpener.HasStore(_settings.DataDirectory) && await restorer.FindRestoreHintAsync(ct) is { } hint)
+            throw new CliException(
+                ExitCode.StoreRefused,
+                $"The database '{_settings.StorePath}' is missing, but it has backups. To start an empty cluster, move the folder 'backups' away too.",
+                hint
+            );
+        try
+        {
+            return await node.StoreOpener.OpenAsync(host.Keys, ct);
+        }
+        catch (StoreUnavailableException ex)
+        {
+            throw new CliException(ExitCode.Error, ex.Message, cause: ex);
+        }
+        catch (StoreOpenException ex)
+        {
+            throw new CliException(
+                ExitCode.StoreRefused,
+                ex.Message,
+                ex.IsInUse ? null : await restorer.FindRestoreHintAsync(ct)
+            );
+        }
+    }
+
+    private void SaveToken(AdminToken token)
+    {
+        if (token.JustMade is not { } created)
+            return;
+        var file = CliContextFile.FromEnvironment(node.Environment.Variable);
+        file.Save(
+            file.Load()
+                .WithCluster(
+                    new CliContextFileEntry(
+                        _settings.Name,
+                        [_settings.ManagerAddress],
+                        created,
+                        host.Authority.CertificatePem
+                    )
+                )
+        );
+        token.Save();
+    }
+}
