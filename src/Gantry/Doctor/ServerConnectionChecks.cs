@@ -152,7 +152,7 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
                     fix: null
                 );
             await CheckNodesAsync(ct);
-            await CheckBackupsAsync(ct);
+            await CheckManagersAndBackupsAsync(ct);
         }
         catch (CliException ex)
         {
@@ -173,14 +173,14 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
             );
     }
 
-    private async Task CheckBackupsAsync(CancellationToken ct)
+    private async Task CheckManagersAndBackupsAsync(CancellationToken ct)
     {
         try
         {
-            var checks = BackupCheck.Evaluate(
-                await ClusterStatusCommand.ReadAsync(context, ct),
-                context.Time.GetUtcNow()
-            );
+            var status = await ClusterStatusCommand.ReadAsync(context, ct);
+            var checks = QuorumCheck
+                .Evaluate(status.Managers)
+                .Concat(BackupCheck.Evaluate(status, context.Time.GetUtcNow()));
             _checks.AddRange(checks.Select(check => check with { Part = DoctorCheckComponent.Server }));
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
