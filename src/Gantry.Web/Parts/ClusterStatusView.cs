@@ -3,7 +3,7 @@ using Gantry.Web.Client;
 
 namespace Gantry.Web.Parts;
 
-/// <summary>A component that shows the backups of the cluster, and reads them again every few seconds.</summary>
+/// <summary>A component that shows the managers or backups of the cluster, and reads them again every few seconds.</summary>
 public abstract class ClusterStatusView : LivePage
 {
     private static readonly TimeSpan RefreshInterval = TimeSpan.FromSeconds(5);

@@ -46,6 +46,7 @@ public sealed class PageTests
         "networks",
         "volumes",
         "backups",
+        "managers",
         "secrets",
         "secrets?tab=configs",
         "images",
