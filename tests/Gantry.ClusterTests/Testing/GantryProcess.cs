@@ -29,6 +29,8 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
 
     public bool HasExited => _process is null or { HasExited: true };
 
+    public int Id => Started.Id;
+
     /// <summary>Null: it was never started.</summary>
     public int? ExitCode => _process?.ExitCode;
 

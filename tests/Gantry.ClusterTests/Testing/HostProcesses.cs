@@ -74,6 +74,9 @@ internal static class HostProcesses
             _ = Send(pid, signal);
     }
 
+    /// <returns>Null if the process has ended.</returns>
+    public static string? FindWorkingDirectory(int id) => new FileInfo($"/proc/{id}/cwd").LinkTarget;
+
     private static IEnumerable<int> All() =>
         new DirectoryInfo("/proc")
             .EnumerateDirectories()
