@@ -29,6 +29,7 @@ Benchmark[] all =
     OpenPages.Benchmark,
     SessionScale.Benchmark,
     NodeLossSpeed.Benchmark,
+    FailoverSpeed.Benchmark,
     ClusterDeploySpeed.Benchmark,
     RollingUpdateSpeed.Benchmark,
     UpdateLossBesideSwarm.Benchmark,

@@ -1,0 +1,294 @@
+using System.Diagnostics;
+using System.Net.Http.Json;
+using System.Text.Json.Nodes;
+using Gantry.ClusterTests.Hosts;
+using Gantry.ClusterTests.Managers;
+using Gantry.ClusterTests.Testing;
+
+namespace Gantry.Benchmarks.Clusters;
+
+/// <summary>Three managers of Gantry, Docker Swarm and Nomad, one system after the other, each with its defaults.</summary>
+internal static class FailoverSpeed
+{
+    private const int Managers = 3;
+    private const int Failovers = 10;
+    private const int Replicas = 60;
+    private const int Callers = 16;
+    private const int Creations = 800;
+
+    private static readonly TimeSpan Settling = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan Idling = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan AttemptInterval = TimeSpan.FromMilliseconds(50);
+
+    public static Benchmark Benchmark { get; } =
+        new(
+            "failover",
+            "three managers: the loss of the leader beside Swarm and Nomad, and what replication costs",
+            RunAsync
+        );
+
+    private static TimeProvider Time => TimeProvider.System;
+
+    private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
+    {
+        var (figures, ours, ourRate) = await MeasureGantryAsync(ct);
+        await using var lab = await Lab.StartAsync(Managers, ct);
+        if (File.Exists(NomadServers.Program))
+        {
+            await using var nomad = new NomadServers(lab.Machines);
+            var seconds = await MeasureFailoverAsync(
+                "Nomad",
+                lab.Machines,
+                () => nomad.WaitForLeaderAsync(ct),
+                nomad.TryCreateJobAsync,
+                ct
+            );
+            var rate = await MeasureRateAsync(await nomad.WaitForLeaderAsync(ct), nomad.TryCreateJobAsync, ct);
+            figures.Add(
+                new Figure(
+                    $"leader lost until the next change ({ours:0.00} s), over Nomad ({seconds:0.00} s)",
+                    ours / seconds,
+                    Bound.AtMost,
+                    0.4,
+                    "×"
+                )
+            );
+            figures.Add(
+                new Figure(
+                    $"services created by 16 callers ({ourRate:0} /s), over Nomad's jobs ({rate:0} /s)",
+                    ourRate / rate,
+                    Bound.AtLeast,
+                    2,
+                    "×"
+                )
+            );
+        }
+
+        var swarm = await MeasureSwarmAsync(lab.Machines, ct);
+        return
+        [
+            .. figures,
+            new Figure(
+                $"leader lost until the next change ({ours:0.00} s), over Docker Swarm ({swarm:0.0} s)",
+                ours / swarm,
+                Bound.AtMost,
+                0.1,
+                "×"
+            ),
+        ];
+    }
+
+    private static async Task<(List<Figure> Figures, double Failover, double Rate)> MeasureGantryAsync(
+        CancellationToken ct
+    )
+    {
+        await using var cluster = await ManagerCluster.CreateInLabAsync(Managers, ct);
+        await cluster.StartAsync();
+        var nodes = cluster.Nodes.ToList();
+        var one = await MeasureDeployAndMemoryAsync(cluster, nodes[0], ct);
+        await cluster.RunAsync(nodes[0], "gantry node promote m2 m3");
+        var three = await MeasureDeployAndMemoryAsync(cluster, nodes[await FindLeaderAsync()], ct);
+        var failover = await MeasureFailoverAsync(
+            "Gantry",
+            [.. nodes.Select(node => node.Machine)],
+            FindLeaderAsync,
+            TryCreateAsync,
+            ct
+        );
+
+        var failed = 0;
+        for (var i = 0; i < Failovers; i++)
+        {
+            var leader = nodes[await FindLeaderAsync()];
+            await using var clients = new RegisterClients(nodes.Except([leader]));
+            await clients.WaitForWriteAsync(cluster, "before the stop");
+            await leader.Process.TerminateAsync(ct);
+            await clients.WaitForWriteAsync(cluster, "after the stop");
+            await clients.StopAsync();
+            failed += clients.Failures.Count;
+            leader.Start();
+        }
+
+        List<Figure> figures =
+        [
+            new("failed during ten orderly stops of the leader", failed, Bound.AtMost, 0, "requests"),
+            new(
+                $"60 replicas deployed with three managers ({three.Seconds:0.0} s), over one",
+                three.Seconds / one.Seconds,
+                Bound.AtMost,
+                1.1,
+                "×"
+            ),
+            new(
+                $"VmRSS of the idle leader with its etcd ({three.Megabytes:0} MB), over one manager",
+                three.Megabytes / one.Megabytes,
+                Bound.AtMost,
+                1.8,
+                "×"
+            ),
+        ];
+        return (figures, failover, await MeasureRateAsync(await FindLeaderAsync(), TryCreateAsync, ct));
+
+        async Task<int> FindLeaderAsync() => nodes.IndexOf(await cluster.WaitForManagersAsync(nodes[0], Managers));
+
+        async Task<bool> TryCreateAsync(int manager, string name, CancellationToken token) =>
+            (
+                await nodes[manager]
+                    .Api.TryDeployAsync(
+                        name,
+                        Composes.Shell("true", "network_mode: none", "pull_policy: never", "deploy: {replicas: 0}"),
+                        token
+                    )
+            ).IsAccepted;
+    }
+
+    private static async Task<(double Seconds, double Megabytes)> MeasureDeployAndMemoryAsync(
+        ManagerCluster cluster,
+        ManagerNode leader,
+        CancellationToken ct
+    )
+    {
+        List<double> seconds = [];
+        for (var i = 0; i < 3; i++)
+        {
+            await Task.Delay(Settling, Time, ct);
+            var start = Time.GetTimestamp();
+            await leader.Api.DeployAsync("many", Composes.Sleeper(Replicas), ct);
+            await cluster.WaitUntilAsync(
+                async () => await leader.Api.GetServicesAsync("many", ct) is [{ Running: Replicas }],
+                "all replicas run"
+            );
+            seconds.Add(Time.GetElapsedTime(start).TotalSeconds);
+            await leader.Api.TryRemoveAsync("many", ct);
+            await cluster.WaitUntilAsync(
+                async () => (await leader.Api.GetStacksAsync(ct)).Items.Count == 0,
+                "the stack is removed"
+            );
+        }
+
+        await Task.Delay(Idling, Time, ct);
+        return (
+            Samples.Median(seconds),
+            leader.ListProcesses().Sum(id => Process.GetProcessById(id).WorkingSet64) / 1e6
+        );
+    }
+
+    private static async Task<double> MeasureSwarmAsync(IReadOnlyList<LabMachine> machines, CancellationToken ct)
+    {
+        using var swarm = await Swarm.FormAsync(machines, Time, ct);
+        var engine = machines[0].Engine;
+        await engine.RunDockerAsync(
+            ct,
+            [
+                "node",
+                "promote",
+                .. (await engine.RunDockerAsync(ct, "node", "ls", "-q")).Split(
+                    '\n',
+                    StringSplitOptions.RemoveEmptyEntries
+                ),
+            ]
+        );
+        return await MeasureFailoverAsync("Swarm", machines, FindLeaderAsync, TryCreateAsync, ct);
+
+        HttpClient Connect(int manager) =>
+            new(UnixSocketHttp.CreateHandler(machines[manager].Engine.SocketPath))
+            {
+                BaseAddress = new Uri("http://docker/v1.41/"),
+            };
+
+        async Task<int> FindLeaderAsync()
+        {
+            var (address, _) = await Eventually.FindAsync(
+                FindLeaderAddressAsync,
+                3 * Eventually.WaitTimeout,
+                () => Task.FromResult("Swarm has three managers"),
+                ct
+            );
+            return machines.ToList().FindIndex(machine => address == $"{machine.Address}:2377");
+        }
+
+        async Task<string?> FindLeaderAddressAsync(CancellationToken token)
+        {
+            using var http = Connect(0);
+            using var response = await http.GetAsync(new Uri("nodes", UriKind.Relative), token);
+            var managers = (await response.Content.ReadFromJsonAsync<JsonNode>(token) as JsonArray ?? [])
+                .Select(node => node?["ManagerStatus"])
+                .Where(status => $"{status?["Reachability"]}" == "reachable")
+                .ToList();
+            return managers.Count == Managers
+                ? managers.Find(status => status?["Leader"] is not null)?["Addr"]?.ToString()
+                : null;
+        }
+
+        async Task<bool> TryCreateAsync(int manager, string name, CancellationToken token)
+        {
+            using var http = Connect(manager);
+            using var response = await http.PostAsJsonAsync(
+                "configs/create",
+                new JsonObject { ["Name"] = name, ["Data"] = "MQ==" },
+                token
+            );
+            return response.IsSuccessStatusCode;
+        }
+    }
+
+    /// <returns>The median time, in seconds, from cutting the leader's cable until another manager accepts a change.</returns>
+    private static async Task<double> MeasureFailoverAsync(
+        string system,
+        IReadOnlyList<LabMachine> machines,
+        Func<Task<int>> findLeader,
+        Func<int, string, CancellationToken, Task<bool>> tryCreate,
+        CancellationToken ct
+    )
+    {
+        List<double> seconds = [];
+        for (var round = 0; round < Failovers; round++)
+        {
+            await findLeader();
+            await Task.Delay(Settling, Time, ct);
+            var leader = await findLeader();
+            await machines[leader].CutAsync(ct);
+            var (start, accepted) = (Time.GetTimestamp(), new TaskCompletionSource<TimeSpan>());
+
+            // Attempts overlap, so that a request that hangs on the old leader is not what is measured.
+            using var attempting = new CancellationTokenSource(2 * Eventually.WaitTimeout);
+            List<Task> attempts = [];
+            for (; !accepted.Task.IsCompleted; await Task.Delay(AttemptInterval, Time, attempting.Token))
+                attempts.Add(AttemptAsync($"r{round}-{attempts.Count}"));
+            seconds.Add((await accepted.Task).TotalSeconds);
+            await attempting.CancelAsync();
+            await Task.WhenAll(attempts).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await machines[leader].HealAsync(ct);
+
+            async Task AttemptAsync(string name)
+            {
+                if (await tryCreate((leader + 1) % Managers, name, attempting.Token))
+                    accepted.TrySetResult(Time.GetElapsedTime(start));
+            }
+        }
+
+        Console.WriteLine($"   {system}: {string.Join(' ', seconds.Order().Select(s => $"{s:0.00}"))} s");
+        return Samples.Median(seconds);
+    }
+
+    private static async Task<double> MeasureRateAsync(
+        int leader,
+        Func<int, string, CancellationToken, Task<bool>> tryCreate,
+        CancellationToken ct
+    )
+    {
+        await Task.Delay(Settling, Time, ct);
+        var start = Time.GetTimestamp();
+        await Parallel.ForAsync(
+            0,
+            Creations,
+            new ParallelOptions { MaxDegreeOfParallelism = Callers, CancellationToken = ct },
+            async (i, token) =>
+            {
+                if (!await tryCreate(leader, $"s{i}", token))
+                    throw new InvalidOperationException($"Service {i} was refused.");
+            }
+        );
+        return Creations / Time.GetElapsedTime(start).TotalSeconds;
+    }
+}
