@@ -49,7 +49,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
     public ManagerTerm(NodeContext node, ManagerHost host, StateStore store, NodeId id, LocalManager local)
     {
         (_node, _router, _local, _log) = (node, host.Router, local, node.Logs.CreateLogger<ManagerTerm>());
-        _feature = new TermFeature(local.Group is not null, _ended.Token);
+        _feature = new TermFeature(local.Group is not null, local.ConfirmLeadershipAsync, _ended.Token);
         _cipher = host.OpenCipher(store.Current, local.IsReadOnly);
         Token = AdminToken.Open(host.Keys);
         var clock = MonotonicClock.FromSnapshot(store.Current, node.Time);

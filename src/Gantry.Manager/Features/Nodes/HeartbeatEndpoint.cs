@@ -78,6 +78,10 @@ internal sealed class HeartbeatEndpoint(
                 JsonWithoutDefaults.Read<Heartbeat>(line.ToArray()),
                 ct
             );
+
+            // A worker counts stop_after from its last response, and a successor may already be counting its silence.
+            if (http.Features.Get<TermFeature>() is { } term && !await term.ConfirmAsync())
+                return new HeartbeatResponse(Problem: "The manager is no longer the leader.");
             return response with { Authorities = authority.Fingerprints };
         }
         catch (ApiProblemException ex)
