@@ -109,6 +109,7 @@ internal sealed partial class EtcdSupervisor : IAsyncDisposable
             if (failure != _failure && !_stopping.IsCancellationRequested)
                 LogFailed(failure);
             _failure = failure;
+            _status = new EtcdMemberStatus(Problem: failure);
         } while (!_stopping.Token.WaitHandle.WaitOne(RestartDelay));
     }
 

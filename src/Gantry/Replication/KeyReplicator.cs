@@ -19,6 +19,14 @@ internal sealed class KeyReplicator(ManagerFolder folder, ManagerGroup group, En
     /// <summary>Encrypts this manager's key folder, as the first version.</summary>
     public SharedKeyFiles Export() => Seal(keys.ReadAll(), version: 1);
 
+    /// <summary>Repairs the key folder at a start. An intact one needs no write, so this works on a full disk.</summary>
+    public void Load()
+    {
+        var saved = folder.ReadKeys();
+        WriteFolder(saved);
+        _version = saved.Version;
+    }
+
     /// <summary>Writes the files into the key folder, unless it has this version or a newer one.</summary>
     /// <returns>Whether they were written.</returns>
     public bool Apply(SharedKeyFiles shared)
@@ -28,7 +36,7 @@ internal sealed class KeyReplicator(ManagerFolder folder, ManagerGroup group, En
             if (shared.Version <= _version)
                 return false;
 
-            // Saved first, and applied at each start: a crash can leave a mix of two versions in the key folder.
+            // Saved first: a crash can leave a mix of two versions in the key folder.
             folder.SaveKeys(shared);
             WriteFolder(shared);
             _version = shared.Version;

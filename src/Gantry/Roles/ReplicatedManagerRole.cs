@@ -18,10 +18,11 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
                 "This node is one of several managers, which run etcd themselves. Remove --etcd-endpoints."
             );
         await node.Worker.LockDirectoryAsync(ct);
-        node.RoleFile.Write(NodeRole.Manager);
+        if (node.RoleFile.Read() is null)
+            node.RoleFile.Write(NodeRole.Manager);
         node.StoreOpener.SetDatabaseAside(marker);
         var keys = new KeyReplicator(node.ManagerFolder, node.ManagerFolder.ReadMembership().Group, host.Keys);
-        keys.Apply(node.ManagerFolder.ReadKeys());
+        keys.Load();
         var client = node.Worker.Remote
             ?? await node.Worker.ConnectOverHttpsAsync(
                 node.Worker.CredentialsStore.Read()
