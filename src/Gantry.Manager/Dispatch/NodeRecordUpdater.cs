@@ -72,6 +72,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
             Address = hello.Address,
             Mesh = hello.Mesh,
             HasNoWorker = false,
+            Version = hello.Version,
         };
         if (node.State is NodeState.Unknown or NodeState.Incompatible)
         {

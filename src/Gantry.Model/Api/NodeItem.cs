@@ -35,4 +35,7 @@ public sealed record NodeItem(
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>The version of Gantry that it runs. Null if it is too old to report it.</summary>
+    public string? Version { get; init; }
 }

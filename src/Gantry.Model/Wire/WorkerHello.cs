@@ -26,4 +26,7 @@ public sealed record WorkerHello(
 
     /// <inheritdoc cref="WireGuardIdentity"/>
     public WireGuardIdentity? Mesh { get; init; }
+
+    /// <inheritdoc cref="Node.Version"/>
+    public string? Version { get; init; }
 }

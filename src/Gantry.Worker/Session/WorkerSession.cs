@@ -78,6 +78,7 @@ internal sealed partial class WorkerSession(
                     Process = identity.Process,
                     ForeignRanges = await statusCollector.GetForeignRangesAsync(stoppingToken),
                     Mesh = identity.Mesh,
+                    Version = identity.Version,
                 };
                 var helloResponse = await managerClient.RegisterAsync(hello, stoppingToken);
                 (_term, _earlierVersions, _version) = (helloResponse.Term, _earlierVersions + _version, 0);

@@ -20,4 +20,7 @@ internal sealed record WorkerIdentity(NodeId Id, string Name, string Address)
     /// Detects the address again for each session, since it may have changed. Null if the address was configured.
     /// </summary>
     public Func<string>? DetectAddress { get; init; }
+
+    /// <inheritdoc cref="Node.Version"/>
+    public string? Version { get; init; }
 }

@@ -1,3 +1,4 @@
+using Gantry.Cli.Client;
 using Gantry.Model.Ids;
 using Gantry.Model.Ingress;
 using Gantry.Model.Wire;
@@ -49,6 +50,7 @@ internal sealed class WorkerComponents : IDisposable
         {
             Process = IdGenerator.CreateSecure().CreateTaskId().ToString(),
             Mesh = meshKey?.Identity,
+            Version = ProductVersion.Text,
         };
         _engine = new DockerEngine(settings.Engine, time);
         var stateFiles = new WorkerStateFiles(settings.DataDirectory, time, logs.CreateLogger<WorkerStateFiles>());

@@ -25,6 +25,7 @@ internal static class NodeTableDefinition
                 ),
                 new("ENGINE", (node, _) => node.Facts.EngineVersion),
                 new("PROBLEM", (node, cell) => cell.Truncate(node.Problem ?? "", 60)),
+                new("VERSION", (node, _) => node.Version ?? "", IsWide: true),
                 new("ADDRESS", (node, _) => node.Address, IsWide: true),
                 new("PLATFORM", (node, _) => $"{node.Facts.Os}/{node.Facts.Architecture}", IsWide: true),
                 new(

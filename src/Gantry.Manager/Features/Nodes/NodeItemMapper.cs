@@ -30,5 +30,6 @@ internal static class NodeItemMapper
         {
             IngressProblem = node.IngressProblem,
             CpuLastHour = usages.History.GetCpuLastHour(node.Id),
+            Version = node.Version,
         };
 }
