@@ -1,6 +1,7 @@
 using System.Runtime.InteropServices;
 using Gantry.Cli;
 using Gantry.Cli.Output;
+using Gantry.Roles;
 
 namespace Gantry;
 
@@ -11,16 +12,21 @@ internal static class Program
     {
         var environment = CliEnvironment.FromProcess();
 
-        using var stopping = new CancellationTokenSource();
+        ProcessLifetime.ReapInheritedChildren();
+        var isSignalled = false;
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
-        return await CommandLineRunner.RunAsync(args, environment, MachineCommands.AddTo, stopping.Token);
+        var exitCode = args is [UpgradeWatchdog.Argument, var timeout, .. var arguments]
+            ? await UpgradeWatchdog.RunAsync(timeout, arguments, ProcessLifetime.Stopping)
+            : await CommandLineRunner.RunAsync(args, environment, MachineCommands.AddTo, ProcessLifetime.Stopping);
+        return ProcessLifetime.Finish(exitCode);
 
         void Stop(PosixSignalContext signal)
         {
             // The first signal ends the command properly; a second one kills the process as usual.
-            signal.Cancel = !stopping.IsCancellationRequested;
-            stopping.Cancel();
+            signal.Cancel = !isSignalled;
+            isSignalled = true;
+            ProcessLifetime.Stop();
         }
     }
 }

@@ -1,3 +1,5 @@
+using Gantry.Model.Upgrades;
+
 namespace Gantry.Backup.Archive;
 
 /// <summary>The part of a cluster backup that can be read without the recovery key.</summary>
@@ -16,8 +18,5 @@ public sealed record BackupManifest(
 )
 {
     /// <summary>Whether the backup is of a later release. Builds between two releases count as the earlier one.</summary>
-    public bool IsNewerThan(string version) => ParseRelease(Version) > ParseRelease(version);
-
-    private static Version ParseRelease(string version) =>
-        System.Version.TryParse(version.Split('-', '+')[0], out var release) ? release : new Version();
+    public bool IsNewerThan(string version) => ReleaseVersion.IsNewer(Version, version);
 }

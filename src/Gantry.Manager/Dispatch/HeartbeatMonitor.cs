@@ -1,6 +1,7 @@
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Model.Upgrades;
 
 namespace Gantry.Manager.Dispatch;
 
@@ -16,9 +17,13 @@ internal sealed class HeartbeatMonitor(NodeHeartbeatTracker heartbeats)
         var decision = Plan(node => heartbeats.GetHeartbeatAge(node, liveness));
         if (IsOver(decision))
             decision = Plan(GetHeartbeatAgeAfterRestart);
+
+        // Its containers keep running while it tries a new binary. The upgrade limits how long that takes.
+        var upgrading = state.FindByName<ClusterUpgrade>(ClusterUpgrade.Name)?.Current;
+        var changes = decision.Turns.Where(t => t.Node != upgrading || t.To != NodeState.Down);
         return decision with
         {
-            Turns = [.. decision.Turns.Select(t => t with { IsWorkerStopped = heartbeats.IsStopped(t.Node) })],
+            Turns = [.. changes.Select(t => t with { IsWorkerStopped = heartbeats.IsStopped(t.Node) })],
         };
 
         NodeLivenessDecision Plan(Func<NodeId, TimeSpan?> getHeartbeatAge) =>

@@ -15,6 +15,7 @@ using Gantry.Manager.Features.Services;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Features.Tasks;
 using Gantry.Manager.Features.Telemetry;
+using Gantry.Manager.Features.Upgrades;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.Operations;
@@ -45,6 +46,7 @@ internal static class FeatureRegistration
             .AddStacks()
             .AddTasks()
             .AddTelemetry()
+            .AddUpgrades()
             .AddUsers()
             .AddVolumes();
 }

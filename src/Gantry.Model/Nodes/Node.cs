@@ -25,6 +25,7 @@ public sealed record Node(
 
     /// <summary>It was started with <c>--no-worker</c>, so its state stays unknown and it has no containers.</summary>
     public bool HasNoWorker { get; init; }
+
     /// <summary>The version of Gantry that it runs. Null if it is too old to report it.</summary>
     public string? Version { get; init; }
 

@@ -71,6 +71,7 @@ namespace Gantry.Model.Wire;
 [JsonSerializable(typeof(ImageOfferResponse))]
 [JsonSerializable(typeof(ImageTransferResult))]
 [JsonSerializable(typeof(VolumeOperationResult))]
+[JsonSerializable(typeof(NodeUpgradeResult))]
 [JsonSerializable(typeof(VolumeCopy))]
 [JsonSerializable(typeof(VolumeCopyPass))]
 [JsonSerializable(typeof(IReadOnlyList<VolumeDiskUsage>))]

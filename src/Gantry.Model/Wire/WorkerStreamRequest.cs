@@ -18,6 +18,8 @@ public sealed record WorkerStreamRequest(string Id, WorkerStreamType Kind, TaskI
 
     public string? Image { get; init; }
 
+    public NodeUpgradeRequest? Upgrade { get; init; }
+
     /// <summary>Only lists the images that a prune would remove.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsDryRun { get; init; }

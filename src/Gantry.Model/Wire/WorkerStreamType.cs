@@ -82,4 +82,16 @@ public enum WorkerStreamType
     /// Gets the image of <see cref="WorkerStreamRequest.Task"/>, and ends with a <see cref="VolumeOperationResult"/>.
     /// </summary>
     PrepareImage,
+
+    /// <summary>Receives a Gantry binary in chunks, and ends with a <see cref="NodeUpgradeResult"/>.</summary>
+    ReceiveBinary,
+
+    /// <summary>Tests that the received binary runs, and sends a <see cref="NodeUpgradeResult"/>.</summary>
+    CheckBinary,
+
+    /// <summary>
+    /// Takes the next step towards running the received binary, and sends a <see cref="NodeUpgradeResult"/>. The leader
+    /// repeats it while the node is ready.
+    /// </summary>
+    RunBinary,
 }

@@ -99,6 +99,10 @@ internal sealed partial class IngressProcessSupervisor(
         };
     }
 
+    /// <returns>False while the ingress runs another binary than this worker.</returns>
+    public async Task<bool> IsCurrentAsync(CancellationToken ct) =>
+        await _control.TryStatusAsync(ct) is not { } status || status.Program == Program;
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         while (!stoppingToken.IsCancellationRequested)
@@ -212,16 +216,22 @@ internal sealed partial class IngressProcessSupervisor(
         if (status.Config != (_sentHash = IngressStatus.ComputeHash(desired)))
             status = await _control.TryApplyAsync(desired, ct) ?? status;
         Traffic = status.Traffic;
+        UpdateProgram(status);
+        return status.Config == _sentHash;
+    }
+
+    private void UpdateProgram(IngressStatus status)
+    {
+        // After a failed upgrade, the link leads to a deleted binary, even if the ingress never ran it.
+        if (new FileInfo(folder.Program).LinkTarget != Environment.ProcessPath)
+            IngressRuntimeFolder.ReplaceLink(folder.Program, Environment.ProcessPath ?? "");
         if (status.Program != Program && folder.Keeper is { } supervisorPid && _reported != supervisorPid)
         {
             // Try only once for each supervisor process. If the new binary fails to start, the old one keeps running.
             _reported = supervisorPid;
             LogReplaced();
-            IngressRuntimeFolder.ReplaceLink(folder.Program, Environment.ProcessPath ?? "");
             _ = Signal(supervisorPid, Hangup);
         }
-
-        return status.Config == _sentHash;
     }
 
     /// <summary>Finds the supervisor process, which a previous worker may have started.</summary>

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Tasks;
+using Gantry.Worker.Upgrades;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Worker.Session;
@@ -15,6 +16,7 @@ internal sealed partial class ManagerStreamRequestHandler(
     NodeNetworkStatusReader network,
     TaskUsageSampler usage,
     ImageGarbageCollector images,
+    NodeUpgrader upgrader,
     TimeProvider time,
     ILogger<ManagerStreamRequestHandler> log
 )
@@ -53,6 +55,9 @@ internal sealed partial class ManagerStreamRequestHandler(
                     break;
                 case WorkerStreamType.ReceiveImage:
                     await context.Images.ReceiveAsync(request.Image, stream, ct);
+                    break;
+                case var kind when request.Upgrade is { } upgrade:
+                    await upgrader.RunAsync(kind, upgrade, stream, ct);
                     break;
                 default:
                     await _volumes.RunAsync(request, stream, ct);

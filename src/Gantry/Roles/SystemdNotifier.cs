@@ -8,7 +8,8 @@ internal static class SystemdNotifier
 {
     public static async Task NotifyAsync(string state, Func<string, string?> getVariable)
     {
-        if (getVariable("NOTIFY_SOCKET") is not { Length: > 0 } path)
+        // After STOPPING=1, systemd would kill a process that restarts in place instead of exiting.
+        if (ProcessLifetime.IsRestarting || getVariable("NOTIFY_SOCKET") is not { Length: > 0 } path)
             return;
 
         // A leading @ means the abstract namespace, whose names start with a zero byte.

@@ -175,6 +175,7 @@ internal sealed class WorkerComponents : IDisposable
             new NodeNetworkStatusReader(Routes, ports, mesh, dns, Ingress, Tasks),
             usage,
             imageCollector,
+            UpgradeWatchdog.CreateUpgrader(Ingress.IsCurrentAsync, time),
             time,
             logs.CreateLogger<ManagerStreamRequestHandler>()
         );

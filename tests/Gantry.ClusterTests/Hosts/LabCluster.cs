@@ -36,16 +36,23 @@ internal sealed class LabCluster : IAsyncDisposable
     /// The number of extra machines, listed last, that have an engine but do not join the cluster.
     /// </param>
     /// <param name="variables">The environment of the server.</param>
+    /// <param name="hasOwnBinaries">Gives each machine a copy of the binary, which it may replace.</param>
     public static async Task<LabCluster> StartAsync(
         int workers,
         CancellationToken ct,
         int spares = 0,
-        IReadOnlyDictionary<string, string>? variables = null
+        IReadOnlyDictionary<string, string>? variables = null,
+        bool hasOwnBinaries = false
     )
     {
         var cluster = new LabCluster(await Lab.StartAsync(workers + 1 + spares, ct), workers + 1);
         try
         {
+            foreach (var machine in hasOwnBinaries ? cluster.Lab.Machines : [])
+                machine.Network.Binary = await GantryBinary.CopyAsync(
+                    cluster._home.CreateSubdirectory(machine.Name).FullName,
+                    ct
+                );
             await cluster.StartServerAsync(variables ?? new Dictionary<string, string>(), ct);
             if (workers > 0)
                 await cluster.JoinAsync(ct);

@@ -1,3 +1,5 @@
+using Gantry.DockerTests.Testing;
+
 namespace Gantry.ClusterTests.Testing;
 
 /// <summary>
@@ -20,4 +22,14 @@ internal static class GantryBinary
     /// </summary>
     public static string Worker { get; } =
         Environment.GetEnvironmentVariable("GANTRY_WORKER_BINARY") is { Length: > 0 } named ? named : Path;
+
+    /// <returns>The path of a working copy in this folder.</returns>
+    public static async Task<string> CopyAsync(string folder, CancellationToken ct)
+    {
+        // A file that this process writes stays busy while another test forks.
+        await HostTool.RunAsync(ct, "cp", Path, $"{folder}/gantry");
+        if (IsDebugBuild)
+            File.CreateSymbolicLink($"{folder}/gantry.dll", $"{Path}.dll");
+        return $"{folder}/gantry";
+    }
 }

@@ -59,7 +59,7 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
         [
             .. host?.Enter ?? [],
             .. Tracer,
-            args[0] == "worker" ? GantryBinary.Worker : GantryBinary.Path,
+            host?.Binary ?? (args[0] == "worker" ? GantryBinary.Worker : GantryBinary.Path),
             .. args,
         ];
         var start = new ProcessStartInfo(program[0], program.Skip(1))

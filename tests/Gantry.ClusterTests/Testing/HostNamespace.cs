@@ -28,6 +28,9 @@ internal sealed class HostNamespace : IAsyncDisposable
     /// </summary>
     public IReadOnlyList<int> Processes => HostProcesses.InNamespace("net", _network);
 
+    /// <summary>The binary that servers and workers run here, or null for the one that all tests share.</summary>
+    public string? Binary { get; set; }
+
     public static async Task<HostNamespace> CreateAsync(CancellationToken ct)
     {
         var host = new HostNamespace();

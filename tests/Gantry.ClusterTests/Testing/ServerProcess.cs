@@ -180,7 +180,7 @@ internal sealed class ServerProcess : IAsyncDisposable
         Dictionary<string, string> environment = new(_place.Variables)
         {
             ["GANTRY_CONFIG"] = ConfigPath,
-            ["NOTIFY_SOCKET"] = _place.NotifySocket ?? "",
+            ["NOTIFY_SOCKET"] = _place.NotifySocket ?? _place.Variables.GetValueOrDefault("NOTIFY_SOCKET", ""),
         };
         if (PassphraseFile is not null)
             environment["GANTRY_SECRETS_PASSPHRASE_FILE"] = PassphraseFile;

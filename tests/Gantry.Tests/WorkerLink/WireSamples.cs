@@ -71,6 +71,7 @@ internal static class WireSamples
         );
         yield return ("NodeReport", Report(node, task, properties), m => m["facts"]!["mood"] = "good");
         yield return ("CertificateRenewalRequest", new CertificateRenewalRequest("PEM"), Nothing);
+        yield return ("NodeUpgradeResult", new NodeUpgradeResult("the disk is full", "1.1.0", true), Nothing);
         yield return ("ResolvedImage", new ResolvedImage("sha256:aa", "it is slow"), Nothing);
         yield return ("SecretValue", new SecretValue([1, 2]), Nothing);
         yield return ("TaskStatusReport", Status(node, task, ids.CreateTaskId()), AddStates);

@@ -18,6 +18,7 @@ internal static class ClusterCommands
             ManagerCommands.CreateRecover(shared),
             CreateInspect(shared),
             CreateUpdate(shared),
+            ClusterUpgradeCommand.Create(shared),
             ClusterBackupCommands.Create(shared),
             ConfirmRestoreCommand.Create(shared)
         );

@@ -7,6 +7,7 @@ using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
+using Gantry.Model.Upgrades;
 using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.Restore;
@@ -29,6 +30,8 @@ internal static class RestoreTransitions
             tx.Put(service with { CronStart = null });
         foreach (var status in state.GetAll<BackupStatus>())
             tx.Put(status with { IsRunning = false, StartedRequests = status.Requests });
+        foreach (var upgrade in state.GetAll<ClusterUpgrade>())
+            tx.Remove(upgrade);
         CancelVolumeChanges(tx, now);
         tx.AddEvent(
             new ClusterEvent(

@@ -15,6 +15,7 @@ using Gantry.Model.Services;
 using Gantry.Model.Settings;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
+using Gantry.Model.Upgrades;
 using Gantry.Model.Users;
 using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
@@ -206,6 +207,7 @@ internal static class ObjectTypeRegistry
         DescribeNamed<BackupStatus>(22, "backup status", BackupJsonContext.Default, status => status.Name),
         DescribeNamed<ManagerMember>(23, "manager", ModelJsonContext.Default, member => $"{member.NodeId}"),
         DescribeNamed<SharedKeyFiles>(24, "shared keys", ModelJsonContext.Default, _ => SharedKeyFiles.Name),
+        DescribeNamed<ClusterUpgrade>(25, "upgrade", UpgradeJsonContext.Default, _ => ClusterUpgrade.Name),
         DescribeNamed<IdempotencyRecord>(26, "idempotency key", IdempotencyJsonContext.Default, key => key.Name),
     ];
 

@@ -39,6 +39,7 @@ public sealed class AttackTests
         "POST /v1/cluster/recover",
         "POST /v1/cluster/restore/confirm",
         "POST /v1/cluster/transfer-leader",
+        "POST /v1/cluster/upgrade",
         "POST /v1/deployments/{deployment}/abort",
         "POST /v1/deployments/{deployment}/pause",
         "POST /v1/deployments/{deployment}/promote",

@@ -50,6 +50,7 @@ public sealed partial class DryRunTests
         ["POST /v1/nodes/{node}/update"] = """{"availability":"drain","labelAdd":{"zone":"eu"}}""",
         ["POST /v1/nodes/{node}/declare-lost"] = "",
         ["DELETE /v1/nodes/{node}"] = "",
+        ["POST /v1/cluster/upgrade"] = """{"checksum":"00"}""",
         ["POST /v1/cluster/update"] = """{"strategy":"epvm"}""",
         ["POST /v1/cluster/restore/confirm"] = "{}",
         ["POST /v1/backups/recovery-key"] = "",
@@ -198,10 +199,11 @@ public sealed partial class DryRunTests
         Assert.Equal(0, tries);
     }
 
-    // No volume here has lost its data, or is moving, and the cluster is not being restored.
+    // No volume here has lost its data, or is moving, no binary was uploaded, and the cluster is not being restored.
     private static bool NeedsTrouble(HttpMethod method, string pattern) =>
         $"{method} {pattern}"
             is "POST /v1/volumes/{volume}/reset"
+                or "POST /v1/cluster/upgrade"
                 or "DELETE /v1/volumes/{volume}/move"
                 or "POST /v1/cluster/restore/confirm";
 

@@ -14,6 +14,7 @@ using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;
 using Gantry.Worker.Session;
 using Gantry.Worker.Tasks;
+using Gantry.Worker.Upgrades;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Worker.Session;
@@ -112,6 +113,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
                 new NodeNetworkStatusReader(_discovery, ports, _mesh, _dns, _ingress, _worker.Tasks),
                 _usage,
                 _images,
+                new NodeUpgrader(new BinaryPaths("/none"), _ingress.IsCurrentAsync, _ => { }, () => { }, _worker.Time),
                 _worker.Time,
                 NullLogger<ManagerStreamRequestHandler>.Instance
             ),

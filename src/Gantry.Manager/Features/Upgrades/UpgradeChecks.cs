@@ -1,0 +1,43 @@
+using Gantry.Manager.State;
+using Gantry.Model.Nodes;
+using Gantry.Model.Upgrades;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Upgrades;
+
+/// <summary>Finds the reasons to refuse an upgrade. Each method returns null if there is none. Pure.</summary>
+internal static class UpgradeChecks
+{
+    public static string? CheckCluster(Snapshot state) =>
+        state.Settings.IsRestoring
+            ? "The cluster is being restored. Finish the restore first: see 'gantry cluster status'."
+        : UpgradeTransitions.FindRunning(state) is { } running
+            ? $"An upgrade to {running.Version} is running. Follow it with 'gantry cluster upgrade'."
+        : Join(state.Nodes.Select(node => (node, CheckNode(node))));
+
+    /// <param name="results">One for each node; null if it did not respond.</param>
+    public static string? CheckResults(IEnumerable<Node> nodes, IEnumerable<NodeUpgradeResult?> results) =>
+        Join(nodes.Zip(results, (node, result) => (node, CheckResult(node, result))));
+
+    private static string? CheckNode(Node node) =>
+        node.State != NodeState.Ready ? "It is not ready. Repair it, or remove it with 'gantry node rm'."
+        : node.Version is null ? "Its version of Gantry is too old for this command. Upgrade it by hand once."
+        : null;
+
+    private static string? CheckResult(Node node, NodeUpgradeResult? result) =>
+        result is null ? "It does not respond. Check it with 'gantry node ls'."
+        : result.Version is { } version && ReleaseVersion.IsNewer(node.Version ?? "", version)
+            ? $"It runs {node.Version}, and cannot be downgraded to {version}. Use a newer binary."
+        : result.Problem;
+
+    private static string? Join(IEnumerable<(Node Node, string? Problem)> findings)
+    {
+        var sentences = findings
+            .Where(finding => finding.Problem is not null)
+            .GroupBy(finding => finding.Problem, finding => finding.Node.Name)
+            .Select(names =>
+                $"Cannot upgrade node {string.Join(", ", names.Order(StringComparer.Ordinal))}. {names.Key}"
+            );
+        return string.Join(' ', sentences) is { Length: > 0 } text ? text : null;
+    }
+}

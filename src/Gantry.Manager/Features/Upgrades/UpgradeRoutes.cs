@@ -1,0 +1,135 @@
+using System.Net.WebSockets;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Nodes;
+using Gantry.Model.Upgrades;
+using Gantry.Model.Wire;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Upgrades;
+
+/// <summary>The API routes that upload a binary, start an upgrade to it, and show its progress.</summary>
+internal sealed class UpgradeRoutes(ControlApiDependencies api, NodeUpgradeClient client) : IApiRoutes
+{
+    private const int MinTimeoutSeconds = 5;
+    private const int MaxTimeoutSeconds = 3600;
+
+    public void Map(ApiRouteTable routes)
+    {
+        routes.MapItem(
+            "/v1/cluster/upgrade",
+            "Returns the running upgrade, or the last one.",
+            (_, state) => (ToStatus(state, state.FindByName<ClusterUpgrade>(ClusterUpgrade.Name)), null),
+            UpgradeJsonContext.Default.UpgradeStatus
+        );
+        routes.MapStream(
+            "/v1/cluster/upgrade/binary",
+            new RouteMetadata(
+                AccessLevel.Admin,
+                $"Copies a Gantry binary to all nodes. Send it over a WebSocket with sub-protocol {NodeUpgradeResult.Protocol}."
+            )
+            {
+                ContentType = "application/octet-stream",
+                Problems = [422],
+            },
+            UploadAsync
+        );
+        routes.MapMutation(
+            HttpMethods.Post,
+            "/v1/cluster/upgrade",
+            new RouteMetadata(
+                AccessLevel.Admin,
+                "Checks the uploaded binary on all nodes, and starts an upgrade to it."
+            )
+            {
+                Request = typeof(StartUpgradeRequest),
+                Response = typeof(UpgradeStatus),
+            },
+            StartAsync
+        );
+    }
+
+    private async Task UploadAsync(HttpContext http, CancellationToken ct)
+    {
+        if (
+            !http.WebSockets.IsWebSocketRequest
+            || !http.WebSockets.WebSocketRequestedProtocols.Contains(NodeUpgradeResult.Protocol)
+        )
+            throw ApiProblemFactory.CreateInvalidRequest(
+                $"Binaries are uploaded over a WebSocket with sub-protocol {NodeUpgradeResult.Protocol}: use 'gantry cluster upgrade'."
+            );
+        var (nodes, actor) = (GetNodesOrRefuse(), http.Caller.Actor);
+        var uploaded = actor.CreateEvent(
+            api.Time.GetUtcNow(),
+            UpgradeEventType.Uploaded,
+            $"{actor} uploaded a binary for an upgrade."
+        );
+        await api.Store.UpdateAsync(tx => tx.AddEvent(uploaded), ct);
+        using var socket = await http.WebSockets.AcceptWebSocketAsync(NodeUpgradeResult.Protocol);
+        await using var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
+        var results = await client.SendAsync(nodes, new ChunkedStreamReader(stream), ct);
+        await stream.WriteMessageAsync(new NodeUpgradeResult(UpgradeChecks.CheckResults(nodes, results)), ct);
+        await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
+    }
+
+    private async Task<ApiResponse> StartAsync(MutatingApiRequest request)
+    {
+        request.RejectPrecondition("An upgrade");
+        var (checksum, seconds) = request.Read(UpgradeJsonContext.Default.StartUpgradeRequest);
+        if (seconds is < MinTimeoutSeconds or > MaxTimeoutSeconds)
+            throw ApiProblemFactory.CreateRefused(
+                $"The node timeout must be between {MinTimeoutSeconds} and {MaxTimeoutSeconds} seconds."
+            );
+        var nodes = GetNodesOrRefuse();
+        var results = await Task.WhenAll(
+            nodes.Select(node =>
+                client.TryCallAsync(
+                    node,
+                    WorkerStreamType.CheckBinary,
+                    new NodeUpgradeRequest(checksum),
+                    request.Aborted
+                )
+            )
+        );
+        if (UpgradeChecks.CheckResults(nodes, results) is { } problem)
+            throw ApiProblemFactory.CreateRefused(problem);
+        var upgrade = new ClusterUpgrade(results[0]?.Version ?? "", checksum, TimeSpan.FromSeconds(seconds))
+        {
+            Pending = [.. nodes.Select(node => node.Id)],
+        };
+        var outcome = await api.Store.UpdateAsync(
+            tx => UpgradeTransitions.Start(tx, upgrade, request.Actor, api.Time.GetUtcNow()),
+            request.IsDryRun,
+            request.Aborted
+        );
+        return ApiResponse.FromJson(
+            ToStatus(api.Store.Current, ChangeResponseMapper.GetResultOrThrow(outcome)),
+            UpgradeJsonContext.Default.UpgradeStatus
+        );
+    }
+
+    private List<Node> GetNodesOrRefuse()
+    {
+        var state = api.Store.Current;
+        return UpgradeChecks.CheckCluster(state) is { } problem
+            ? throw ApiProblemFactory.CreateRefused(problem)
+            : [.. state.Nodes];
+    }
+
+    private static UpgradeStatus ToStatus(Snapshot state, ClusterUpgrade? upgrade) =>
+        new(
+            upgrade is null
+                ? null
+                : new UpgradeItem(
+                    upgrade.Version,
+                    upgrade.Checksum,
+                    upgrade.Backup,
+                    upgrade.Upgraded,
+                    upgrade.Current is { } id ? state.Find(id)?.Name : null,
+                    upgrade.FinishedAt,
+                    upgrade.Problem
+                )
+        );
+}

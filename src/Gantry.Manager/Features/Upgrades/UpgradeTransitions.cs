@@ -1,0 +1,111 @@
+using Gantry.Manager.Features.Backups;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Model.Backups;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+using Gantry.Model.Upgrades;
+
+namespace Gantry.Manager.Features.Upgrades;
+
+/// <summary>The steps of an upgrade in the store. Pure. See decision 0043.</summary>
+internal static class UpgradeTransitions
+{
+    public static ClusterUpgrade? FindRunning(Snapshot state) =>
+        state.FindByName<ClusterUpgrade>(ClusterUpgrade.Name) is { FinishedAt: null } upgrade ? upgrade : null;
+
+    /// <summary>Stores the upgrade, and requests its backup.</summary>
+    public static ObjectChangeOutcome<ClusterUpgrade> Start(
+        Transaction tx,
+        ClusterUpgrade upgrade,
+        Actor actor,
+        DateTimeOffset now
+    )
+    {
+        if (UpgradeChecks.CheckCluster(tx.State) is { } problem)
+            return new ObjectChangeOutcome<ClusterUpgrade>.Rejected(problem);
+        var backup = tx.State.GetBackupStatus(BackupStatus.Cluster);
+        tx.Put(backup with { Requests = backup.Requests + 1 });
+        tx.Put(upgrade);
+        tx.AddEvent(
+            actor.CreateEvent(
+                now,
+                UpgradeEventType.Started,
+                $"{actor} started an upgrade to {upgrade.Version} (SHA-256 {upgrade.Checksum})."
+            )
+        );
+        return new ObjectChangeOutcome<ClusterUpgrade>.Succeeded(upgrade);
+    }
+
+    /// <summary>While no node is being upgraded: records the backup, chooses the next node, or completes.</summary>
+    public static void Advance(Transaction tx, ClusterUpgrade upgrade, NodeId? leader, DateTimeOffset now)
+    {
+        var next = tx
+            .State.Nodes.Where(node => upgrade.Pending.Contains(node.Id))
+            .OrderBy(node => !node.IsManager)
+            .ThenBy(node => node.Id == leader)
+            .ThenBy(node => node.Name, StringComparer.Ordinal)
+            .FirstOrDefault();
+        if (upgrade.Backup is null)
+        {
+            RecordBackup(tx, upgrade, now);
+        }
+        else if (next is null)
+        {
+            tx.Put(upgrade with { Current = null, FinishedAt = now });
+            tx.AddEvent(
+                new ClusterEvent(now, UpgradeEventType.Completed, $"Upgraded the cluster to {upgrade.Version}.")
+            );
+        }
+        else if (tx.State.Nodes.FirstOrDefault(node => node.State != NodeState.Ready) is { } failed)
+        {
+            // The new binary may be the cause, and one more restart could cost the managers their quorum.
+            Fail(tx, upgrade, $"Node {failed.Name} is no longer ready.", now);
+        }
+        else
+        {
+            tx.Put(upgrade with { Current = next.Id });
+        }
+    }
+
+    public static void CompleteNode(Transaction tx, ClusterUpgrade upgrade, Node node, DateTimeOffset now)
+    {
+        tx.Put(
+            upgrade with
+            {
+                Current = null,
+                Pending = [.. upgrade.Pending.Where(id => id != node.Id)],
+                Upgraded = [.. upgrade.Upgraded, node.Name],
+            }
+        );
+        tx.AddEvent(
+            new ClusterEvent(now, UpgradeEventType.NodeUpgraded, $"Upgraded node {node.Name} to {upgrade.Version}.")
+            {
+                NodeId = node.Id,
+            }
+        );
+    }
+
+    public static void Fail(Transaction tx, ClusterUpgrade upgrade, string problem, DateTimeOffset now)
+    {
+        tx.Put(upgrade with { Current = null, FinishedAt = now, Problem = problem });
+        tx.AddEvent(
+            new ClusterEvent(now, UpgradeEventType.Failed, $"The upgrade to {upgrade.Version} stopped. {problem}")
+            {
+                NodeId = upgrade.Current,
+            }
+        );
+    }
+
+    private static void RecordBackup(Transaction tx, ClusterUpgrade upgrade, DateTimeOffset now)
+    {
+        var backup = BackupPlan.CreateForCluster(tx.State).ToItem(now);
+        if (backup.IsInProgress)
+            return;
+        if (backup.Problem is null)
+            tx.Put(upgrade with { Backup = string.Join(", ", backup.Locations) });
+        else
+            Fail(tx, upgrade, $"The backup failed, so no node was changed. {backup.Problem}", now);
+    }
+}

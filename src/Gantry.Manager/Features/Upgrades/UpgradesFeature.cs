@@ -1,0 +1,18 @@
+using Gantry.Manager.Leadership;
+using Gantry.Manager.Transport;
+using Gantry.Manager.Transport.OpenApi;
+using Gantry.Model.Api;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gantry.Manager.Features.Upgrades;
+
+/// <summary>Registers the routes and the loop of this folder.</summary>
+internal static class UpgradesFeature
+{
+    public static IServiceCollection AddUpgrades(this IServiceCollection services) =>
+        services
+            .AddOpenApiSchemas(UpgradeJsonContext.Default)
+            .AddSingleton<NodeUpgradeClient>()
+            .AddSingleton<LeaderLoop, UpgradeLoop>()
+            .AddSingleton<IApiRoutes, UpgradeRoutes>();
+}
