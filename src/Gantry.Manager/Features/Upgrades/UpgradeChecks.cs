@@ -1,23 +1,41 @@
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Upgrades;
 using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Upgrades;
 
-/// <summary>Finds the reasons to refuse an upgrade. Each method returns null if there is none. Pure.</summary>
+/// <summary>Finds the reasons to refuse an upgrade. Each check returns null if there is none. Pure.</summary>
 internal static class UpgradeChecks
 {
+    /// <summary>The steps of an upgrade run in a node's worker.</summary>
+    public static IEnumerable<Node> GetUpgradableNodes(Snapshot state) => state.Nodes.Where(node => !node.HasNoWorker);
+
+    /// <summary>Restarting one manager while another is away could cost the quorum.</summary>
+    public static string? CheckManagers(Snapshot state, IEnumerable<ManagerItem> managers, string version) =>
+        Join(
+            from manager in managers
+            where manager.Role != ManagerItem.Failed
+            join node in state.Nodes on manager.Node equals node.Name
+            select (node, CheckManager(node, manager, version))
+        );
+
     public static string? CheckCluster(Snapshot state) =>
         state.Settings.IsRestoring
             ? "The cluster is being restored. Finish the restore first: see 'gantry cluster status'."
         : UpgradeTransitions.FindRunning(state) is { } running
             ? $"An upgrade to {running.Version} is running. Follow it with 'gantry cluster upgrade'."
-        : Join(state.Nodes.Select(node => (node, CheckNode(node))));
+        : Join(GetUpgradableNodes(state).Select(node => (node, CheckNode(node))));
 
     /// <param name="results">One for each node; null if it did not respond.</param>
     public static string? CheckResults(IEnumerable<Node> nodes, IEnumerable<NodeUpgradeResult?> results) =>
         Join(nodes.Zip(results, (node, result) => (node, CheckResult(node, result))));
+
+    private static string? CheckManager(Node node, ManagerItem manager, string version) =>
+        !manager.IsReachable ? "Its manager is unreachable. See 'gantry cluster status'."
+        : node.HasNoWorker && manager.Version != version ? "It runs with --no-worker. Upgrade it by hand first."
+        : null;
 
     private static string? CheckNode(Node node) =>
         node.State != NodeState.Ready ? "It is not ready. Repair it, or remove it with 'gantry node rm'."

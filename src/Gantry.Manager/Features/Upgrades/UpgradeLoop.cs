@@ -1,3 +1,4 @@
+using Gantry.Manager.Features.Managers;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
 using Gantry.Model.Nodes;
@@ -8,8 +9,12 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Manager.Features.Upgrades;
 
 /// <summary>Upgrades one node at a time. All progress is stored, because the leader restarts too.</summary>
-internal sealed class UpgradeLoop(ControlApiDependencies api, NodeUpgradeClient client, ILogger<UpgradeLoop> log)
-    : LeaderLoop(api.Time, log)
+internal sealed class UpgradeLoop(
+    ControlApiDependencies api,
+    NodeUpgradeClient client,
+    ManagerHealthTracker managers,
+    ILogger<UpgradeLoop> log
+) : LeaderLoop(api.Time, log)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
@@ -63,6 +68,7 @@ internal sealed class UpgradeLoop(ControlApiDependencies api, NodeUpgradeClient 
             // A node on trial takes these calls as proof that the leader finds it ready.
             if (
                 api.Store.Current.Find(node.Id) is { State: NodeState.Ready }
+                && (!node.IsManager || managers.IsReachable(node.Id))
                 && await client.TryCallAsync(node, WorkerStreamType.RunBinary, request, ct) is { } result
                 && (result.IsUpgraded || result.Problem is not null)
             )

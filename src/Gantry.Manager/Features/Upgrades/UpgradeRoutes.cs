@@ -1,4 +1,5 @@
 using System.Net.WebSockets;
+using Gantry.Manager.Features.Managers;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -11,7 +12,8 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Upgrades;
 
 /// <summary>The API routes that upload a binary, start an upgrade to it, and show its progress.</summary>
-internal sealed class UpgradeRoutes(ControlApiDependencies api, NodeUpgradeClient client) : IApiRoutes
+internal sealed class UpgradeRoutes(ControlApiDependencies api, NodeUpgradeClient client, ManagerHealthTracker managers)
+    : IApiRoutes
 {
     private const int MinTimeoutSeconds = 5;
     private const int MaxTimeoutSeconds = 3600;
@@ -93,9 +95,17 @@ internal sealed class UpgradeRoutes(ControlApiDependencies api, NodeUpgradeClien
                 )
             )
         );
-        if (UpgradeChecks.CheckResults(nodes, results) is { } problem)
+        await managers.WaitForFollowersAsync(request.Aborted);
+        var (state, version) = (api.Store.Current, results.FirstOrDefault()?.Version ?? "");
+        if (
+            (
+                UpgradeChecks.CheckResults(nodes, results)
+                ?? UpgradeChecks.CheckManagers(state, managers.ListManagers(state), version)
+            ) is
+            { } problem
+        )
             throw ApiProblemFactory.CreateRefused(problem);
-        var upgrade = new ClusterUpgrade(results[0]?.Version ?? "", checksum, TimeSpan.FromSeconds(seconds))
+        var upgrade = new ClusterUpgrade(version, checksum, TimeSpan.FromSeconds(seconds))
         {
             Pending = [.. nodes.Select(node => node.Id)],
         };
@@ -115,7 +125,7 @@ internal sealed class UpgradeRoutes(ControlApiDependencies api, NodeUpgradeClien
         var state = api.Store.Current;
         return UpgradeChecks.CheckCluster(state) is { } problem
             ? throw ApiProblemFactory.CreateRefused(problem)
-            : [.. state.Nodes];
+            : [.. UpgradeChecks.GetUpgradableNodes(state)];
     }
 
     private static UpgradeStatus ToStatus(Snapshot state, ClusterUpgrade? upgrade) =>

@@ -58,7 +58,10 @@ internal static class UpgradeTransitions
                 new ClusterEvent(now, UpgradeEventType.Completed, $"Upgraded the cluster to {upgrade.Version}.")
             );
         }
-        else if (tx.State.Nodes.FirstOrDefault(node => node.State != NodeState.Ready) is { } failed)
+        else if (
+            UpgradeChecks.GetUpgradableNodes(tx.State).FirstOrDefault(node => node.State != NodeState.Ready) is
+            { } failed
+        )
         {
             // The new binary may be the cause, and one more restart could cost the managers their quorum.
             Fail(tx, upgrade, $"Node {failed.Name} is no longer ready.", now);
