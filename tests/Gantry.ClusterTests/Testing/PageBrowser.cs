@@ -16,7 +16,7 @@ internal sealed class PageBrowser : IAsyncDisposable
     /// <summary>The first visit compiles and loads everything, on a machine that is busy with other tests.</summary>
     private const float WaitTimeout = 60_000;
     private const int PhoneWidth = 390;
-    private const string Password = "correct horse battery";
+    public const string Password = "correct horse battery";
     private const int Width = 1280;
     private const int Height = 800;
 
@@ -159,7 +159,7 @@ internal sealed class PageBrowser : IAsyncDisposable
     /// Navigates with retries. Chromium aborts all requests when a network interface, such as a container's, is added
     /// or removed. Real users get an error page that reloads itself.
     /// </summary>
-    private async Task GotoAsync(string address)
+    public async Task GotoAsync(string address)
     {
         while (true)
         {
