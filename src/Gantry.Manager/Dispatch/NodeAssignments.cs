@@ -86,6 +86,10 @@ internal sealed record NodeAssignments(
             GrantedAccess = stack?.GrantedAccess,
             PlainVolumes = stack?.PlainVolumes,
             PlainNetworks = stack?.PlainNetworks,
+            LocalRestartPolicy =
+                task.Run is null && service is not null ? FindLocalRestartPolicy(state, service) : null,
+            RestartCount = task.RestartCount,
+            LocalRestarts = task.Observed.LocalRestarts,
             KeepsAnonymousVolumes = task.Run is null,
             NeedsExclusiveStorage = service is not null && StorageSharing.NeedsHandover(service),
             DrainFor = assigned.DrainFor is not null && IsLosingVolume(state, task) ? null : assigned.DrainFor,
@@ -294,10 +298,20 @@ internal sealed record NodeAssignments(
                 ],
             };
 
+    // A service that others wait for is a job: its replacement on another node may have completed it.
+    private static RestartPolicy? FindLocalRestartPolicy(Snapshot state, Service service) =>
+        service.Spec.Restart switch
+        {
+            { Condition: RestartCondition.Any } policy => policy,
+            { Condition: RestartCondition.OnFailure } policy when !state.IsAwaited(service) => policy,
+            _ => null,
+        };
+
     private static bool IsNews(AssignedTask task, AssignedTask reported) =>
         reported.Desired != task.Desired
         || reported.Image != task.Image
         || reported.StopAfter != task.StopAfter
+        || reported.LocalRestartPolicy != task.LocalRestartPolicy
         || reported.DrainFor != task.DrainFor
         || reported.IsAnnounced != task.IsAnnounced;
 

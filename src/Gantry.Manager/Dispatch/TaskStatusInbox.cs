@@ -131,6 +131,8 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
             var next = ApplyStatus(task, report.Observed, now);
             tx.Put(next);
             Pin(tx, task, report.Observed);
+            if (CreateRestartEvent(task, next, now) is { } restarted)
+                tx.AddEvent(restarted);
             if (CreateTransitionEvent(task, next, now) is { } clusterEvent)
                 tx.AddEvent(clusterEvent);
             foreach (var warning in warnings.GetNewWarnings(next))
@@ -225,6 +227,17 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
         var type = GetEventType(before, after);
         return type is null ? null : CreateEvent(after, type, after.Observed.Reason, now);
     }
+
+    private static ClusterEvent? CreateRestartEvent(ServiceTask before, ServiceTask after, DateTimeOffset now) =>
+        after.Observed.LocalRestarts is { } restarts
+        && restarts.Count - (before.Observed.LocalRestarts?.Count ?? 0) is > 0 and var count
+            ? CreateEvent(
+                after,
+                EventType.TaskRestarted,
+                $"Its node restarted the container {(count == 1 ? "once" : $"{count} times")} while no manager was reachable. Last exit: {restarts.LastExit}",
+                now
+            )
+            : null;
 
     private static ClusterEvent CreateEvent(ServiceTask task, string type, string message, DateTimeOffset now) =>
         new(now, type, $"{task.Name}: {message}")

@@ -19,6 +19,17 @@ internal static class DeclaredServiceQueries
             where matches(spec)
             select $"{stack.Name}_{spec.Name}";
 
+        /// <summary>Whether another service waits for this one to complete successfully.</summary>
+        public bool IsAwaited(Service job) =>
+            state
+                .GetServices(job.Stack)
+                .Any(s =>
+                    !s.IsRemoved
+                    && s.Spec.DependsOn.Any(d =>
+                        d.Service == job.Name && d.Condition == DependencyCondition.CompletedSuccessfully
+                    )
+                );
+
         /// <summary>Returns the full names of the matching services that exist or are about to, in order.</summary>
         public List<string> FindDeclaredServices(Func<ServiceSpec, bool> matches) =>
             [

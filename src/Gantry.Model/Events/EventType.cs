@@ -88,6 +88,7 @@ public static class EventType
     public const string TaskLost = "task.lost";
     public const string TaskMoved = "task.moved";
     public const string TaskMoving = "task.moving";
+    public const string TaskRestarted = "task.restarted";
     public const string TaskStays = "task.stays";
     public const string TaskUnhealthy = "task.unhealthy";
 

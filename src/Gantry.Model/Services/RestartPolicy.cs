@@ -15,6 +15,12 @@ public sealed record RestartPolicy(
 {
     public static readonly RestartPolicy Default = new();
 
+    /// <summary>A task that ran this long was not in a crash loop: the count of consecutive restarts is reset.</summary>
+    public static readonly TimeSpan BackoffResetUptime = TimeSpan.FromMinutes(1);
+
+    /// <summary>A task that ran this long is restarted without back-off the first time.</summary>
+    private static readonly TimeSpan ImmediateRestartUptime = TimeSpan.FromSeconds(10);
+
     private static readonly TimeSpan InitialBackoff = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(60);
 
@@ -33,6 +39,10 @@ public sealed record RestartPolicy(
         };
         return backOff > Delay ? backOff : Delay;
     }
+
+    /// <summary>Like <see cref="GetDelay(int)"/>, for a task that has run for a known time.</summary>
+    public TimeSpan GetDelay(int restartCount, TimeSpan uptime) =>
+        restartCount == 1 && uptime >= ImmediateRestartUptime ? Delay : GetDelay(restartCount);
 
     /// <summary>Returns how long a task that always fails at once takes to be restarted this often.</summary>
     public TimeSpan GetTotalDelay(int count)

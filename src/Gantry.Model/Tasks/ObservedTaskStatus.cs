@@ -27,6 +27,10 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
 
     public bool OomKilled { get; init; }
 
+    /// <summary>Null if the worker has never restarted the container.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public LocalRestartStatus? LocalRestarts { get; init; }
+
     public IReadOnlyList<TaskAddress> Addresses
     {
         get;

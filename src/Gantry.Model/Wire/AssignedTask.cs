@@ -51,6 +51,15 @@ public sealed record AssignedTask(
     /// </summary>
     public TimeSpan? StopAfter { get; init; }
 
+    /// <summary>How the worker restarts the container while no manager is reachable. Null: it never does.</summary>
+    public RestartPolicy? LocalRestartPolicy { get; init; }
+
+    /// <inheritdoc cref="ServiceTask.RestartCount"/>
+    public int RestartCount { get; init; }
+
+    /// <summary>The restarts that the manager has stored, so that a new worker process continues the count.</summary>
+    public LocalRestartStatus? LocalRestarts { get; init; }
+
     /// <summary>
     /// The only access to the node that its container may get. Null: any, from a manager that does not record it.
     /// </summary>

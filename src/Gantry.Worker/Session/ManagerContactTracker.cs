@@ -1,3 +1,5 @@
+using Gantry.Model.Wire;
+
 namespace Gantry.Worker.Session;
 
 /// <summary>Tracks the last contact with a manager. The worker's start counts as a contact.</summary>
@@ -7,6 +9,7 @@ internal sealed class ManagerContactTracker(TimeProvider time)
 
     private long _lastContactAt = time.GetTimestamp();
     private long _intervalTicks = DefaultHeartbeatInterval.Ticks;
+    private volatile bool _isRefused;
 
     /// <summary>
     /// The heartbeat interval that the manager requests. Without other traffic, this is the time between contacts.
@@ -24,5 +27,14 @@ internal sealed class ManagerContactTracker(TimeProvider time)
     /// </summary>
     public bool IsCutOff => Silence > 2 * HeartbeatEvery;
 
-    public void RecordContact() => Volatile.Write(ref _lastContactAt, time.GetTimestamp());
+    /// <summary>Whether a manager has refused this node since the last contact, for example after its removal.</summary>
+    public bool IsRefused => _isRefused;
+
+    public void RecordContact()
+    {
+        Volatile.Write(ref _lastContactAt, time.GetTimestamp());
+        _isRefused = false;
+    }
+
+    public void RecordFailure(WorkerConnectionException failure) => _isRefused |= failure.IsRefused;
 }

@@ -4,7 +4,8 @@ using Microsoft.Extensions.Hosting;
 namespace Gantry.Worker.Session;
 
 /// <summary>
-/// Notifies the node's tasks how long the manager has been unreachable: some must stop after a timeout.
+/// Notifies the node's tasks how long the manager has been unreachable: some must stop after a timeout, and
+/// crashed containers are restarted.
 /// </summary>
 internal sealed class ManagerDisconnectMonitor(
     ManagerContactTracker contact,
@@ -20,7 +21,10 @@ internal sealed class ManagerDisconnectMonitor(
         while (await timer.WaitForNextTickAsync(stoppingToken))
         {
             if (contact.IsCutOff)
-                await tasks.PostAsync(new NodeTaskReconcilerMessage.ManagerUnreachable(contact.Silence), stoppingToken);
+                await tasks.PostAsync(
+                    new NodeTaskReconcilerMessage.ManagerUnreachable(contact.Silence, contact.IsRefused),
+                    stoppingToken
+                );
         }
     }
 }

@@ -93,6 +93,7 @@ internal sealed partial class WorkerSession(
             catch (WorkerConnectionException ex)
             {
                 LogLost(ex.Message);
+                contact.RecordFailure(ex);
                 delay = ex.IsRefused ? RefusedDelay : ReconnectDelay;
             }
             catch (OperationCanceledException) when (!stoppingToken.IsCancellationRequested)

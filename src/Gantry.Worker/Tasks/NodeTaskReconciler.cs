@@ -122,8 +122,9 @@ internal sealed partial class NodeTaskReconciler(
             case NodeTaskReconcilerMessage.Resync:
                 await CompareAsync(ct);
                 break;
-            case NodeTaskReconcilerMessage.ManagerUnreachable(var since):
+            case NodeTaskReconcilerMessage.ManagerUnreachable(var since, var isRefused):
                 StopCutOff(since);
+                AllowLocalRestarts(isRefused);
                 break;
             case NodeTaskReconcilerMessage.RunnerCompleted(var task)
                 when _runners.TryGetValue(task, out var ended) && ended.Runner.IsFinished:
@@ -261,6 +262,16 @@ internal sealed partial class NodeTaskReconciler(
             LogCutOff(runner.Id, since.TotalSeconds);
             runner.SetDesired(runner.Wanted with { Desired = DesiredTaskState.Shutdown });
         }
+    }
+
+    // A sidecar would stay in the namespaces of its host's old process. Only the manager can replace both.
+    private void AllowLocalRestarts(bool isRefused)
+    {
+        if (isRefused)
+            return;
+        var hosts = _current.Select(r => r.Wanted.HostContainer).ToHashSet();
+        foreach (var runner in _current.Where(r => !hosts.Contains(r.Wanted.ContainerName)))
+            runner.AllowLocalRestart();
     }
 
     // The manager has deleted the task: remove its container, then its runner.

@@ -20,7 +20,8 @@ internal abstract record NodeTaskReconcilerMessage
     public sealed record RunnerCompleted(TaskId Task) : NodeTaskReconcilerMessage;
 
     /// <summary>The manager has been unreachable for this long.</summary>
-    public sealed record ManagerUnreachable(TimeSpan Since) : NodeTaskReconcilerMessage;
+    /// <param name="IsRefused">A manager has answered, but does not accept this node.</param>
+    public sealed record ManagerUnreachable(TimeSpan Since, bool IsRefused) : NodeTaskReconcilerMessage;
 
     /// <summary>Reconcile everything, because the interval has passed or the engine was down.</summary>
     public sealed record Resync : NodeTaskReconcilerMessage;

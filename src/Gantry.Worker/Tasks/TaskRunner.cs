@@ -30,7 +30,8 @@ internal sealed partial class TaskRunner(
     private readonly LifecycleHookRunner _hooks = new(context, time);
     private readonly InitContainerRunner _init = new(context, () => onStarted(task.Id), time, log);
     private readonly InterruptibleStep _longStep = new();
-    private readonly TaskHealthMonitor _probes = new(
+    private readonly LocalRestarter _restarter = new(context.Engine, time);
+    private TaskHealthMonitor _probes = new(
         context.Probes,
         time,
         isAdopted: container is { Phase: ContainerPhase.Running }
@@ -41,13 +42,16 @@ internal sealed partial class TaskRunner(
     private volatile bool _isProcessUnsure;
     private volatile bool _isMissed;
     private ObservedTaskContainer? _container = container;
-    private ObservedTaskStatus _observed = new(task.Observed, time.GetUtcNow());
+    private ObservedTaskStatus _observed = new(task.Observed, time.GetUtcNow()) { LocalRestarts = task.LocalRestarts };
     private string? _lastOutput;
     private bool _hadProcess;
     private int _watchedPid;
     private volatile int _endedPid;
     private bool _isReported;
     private bool _isStarted;
+    private bool _needsPostStart;
+    private bool _mayRestart;
+    private volatile bool _isExitReported;
 
     public TaskId Id => _desired.Id;
 
@@ -82,6 +86,15 @@ internal sealed partial class TaskRunner(
     public void MarkStale()
     {
         _isStale = true;
+        _wake.Signal();
+    }
+
+    /// <summary>Tells the runner that no manager is reachable right now.</summary>
+    public void AllowLocalRestart()
+    {
+        if (!_isExitReported)
+            return;
+        Volatile.Write(ref _mayRestart, true);
         _wake.Signal();
     }
 
@@ -182,17 +195,79 @@ internal sealed partial class TaskRunner(
                 await RemoveAsync(ct);
                 return true;
             case TaskRunnerStep.ReportState report:
-                return await ApplyStateAsync(report, ct);
+                return await HoldExitAsync(report, ct) ?? await ApplyStateAsync(report, ct);
             default:
                 throw new InvalidOperationException("Unexpected task step.");
         }
+    }
+
+    /// <summary>
+    /// A final state cannot be taken back. So a container's exit ends its task only once a manager, which can replace
+    /// the task, has stored that it has no addresses any more. Until then the worker may restart the container.
+    /// </summary>
+    /// <returns>Null if the state is to be reported; otherwise whether a step was done.</returns>
+    private async Task<bool?> HoldExitAsync(TaskRunnerStep.ReportState exit, CancellationToken ct)
+    {
+        var (desired, mayRestart) = (_desired, Interlocked.Exchange(ref _mayRestart, false));
+        if (_observed.State != TaskState.Running || _container is not { } exited || !_restarter.Covers(desired, exited))
+            return null;
+        if (_restarter.IsDue(desired, exited) is not { } isDue)
+        {
+            if (_observed.LocalRestarts is { } restarts)
+                _observed = _observed with { LocalRestarts = restarts with { IsExhausted = true } };
+            return null;
+        }
+
+        if (!_isExitReported)
+            ReportExit();
+        if (context.Outbox.IsStored(Id, _wake.Signal))
+            return null;
+        return isDue && mayRestart ? await RestartAsync(desired, exited, exit.Message, ct) : false;
+    }
+
+    /// <inheritdoc cref="HoldExitAsync" path="/returns"/>
+    private async Task<bool?> RestartAsync(
+        AssignedTask desired,
+        ObservedTaskContainer exited,
+        string reason,
+        CancellationToken ct
+    )
+    {
+        using var turn = await context.Turns.AcquireAsync(ct);
+        try
+        {
+            if (await _restarter.HasSharedStorageAsync(desired, exited.Id, ct))
+                return null;
+            if (await context.Handover.FindBlockerAsync(desired, ct) is not null)
+                return false;
+            await _restarter.PrepareAsync(desired, exited, ct);
+            LogRestarting(desired.ContainerName, reason);
+
+            // Set before the start, which can succeed although its request fails.
+            _observed = _observed with { LocalRestarts = new((_observed.LocalRestarts?.Count ?? 0) + 1, reason) };
+            _probes = new TaskHealthMonitor(context.Probes, time, isAdopted: false);
+            (_isStarted, _isExitReported, _needsPostStart, _lastOutput, _isStale) = (false, false, true, null, true);
+            await StartContainerAsync(ct);
+            return true;
+        }
+        catch (EngineException ex) when (ex.Failure == EngineFailureReason.Refused)
+        {
+            LogNotRestarted(desired.ContainerName, ex.Message);
+            return null;
+        }
+    }
+
+    private void ReportExit()
+    {
+        _isExitReported = true;
+        Report(_observed with { Addresses = [], At = time.GetUtcNow() }, isUrgent: true);
     }
 
     private async Task<bool> ApplyStateAsync(TaskRunnerStep.ReportState report, CancellationToken ct)
     {
         if (
             report.State == TaskState.Running
-            && _observed.State < TaskState.Running
+            && (_observed.State < TaskState.Running || _needsPostStart)
             && await RunPostStartAsync(ct) is { } problem
         )
         {
@@ -200,6 +275,7 @@ internal sealed partial class TaskRunner(
             return true;
         }
 
+        _needsPostStart = false;
         await ReadOutputAsync(report, ct);
         return ApplyState(report);
     }
@@ -256,7 +332,7 @@ internal sealed partial class TaskRunner(
             return;
         (_hadProcess, _isMissed) = (false, true);
         _container = observed with { Addresses = [] };
-        Report(_observed with { Addresses = [], At = time.GetUtcNow() }, isUrgent: true);
+        ReportExit();
     }
 
     private async Task InspectAsync(CancellationToken ct)
@@ -266,6 +342,8 @@ internal sealed partial class TaskRunner(
         {
             var found = ObservedTaskContainer.From(await context.Engine.Containers.InspectAsync(ContainerKey, ct));
             _hadProcess = found.Phase == ContainerPhase.Running && HasProcess(found);
+            if (found.Phase == ContainerPhase.Running)
+                _restarter.RecordRunning(found);
             if (_hadProcess)
                 WatchProcess(found.Pid);
 
@@ -361,8 +439,7 @@ internal sealed partial class TaskRunner(
         try
         {
             Failpoint.Hit("worker.before-start");
-            Task StartAsync() => context.Engine.Containers.StartAsync(ContainerKey, ct);
-            await (_desired.Container.Networks.Count > 1 ? context.StartOnSeveralNetworks(StartAsync) : StartAsync());
+            await StartContainerAsync(ct);
             Failpoint.Hit("worker.after-start");
             _isStale = true;
         }
@@ -370,6 +447,12 @@ internal sealed partial class TaskRunner(
         {
             End(TaskState.Failed, ex.Message);
         }
+    }
+
+    private Task StartContainerAsync(CancellationToken ct)
+    {
+        Task StartAsync() => context.Engine.Containers.StartAsync(ContainerKey, ct);
+        return _desired.Container.Networks.Count > 1 ? context.StartOnSeveralNetworks(StartAsync) : StartAsync();
     }
 
     private async Task RemoveAsync(CancellationToken ct)
@@ -476,6 +559,12 @@ internal sealed partial class TaskRunner(
             context.Files.Remove(Id);
         context.Outbox.Put(new ReportedTaskStatus(Id, observed), isUrgent);
     }
+
+    [LoggerMessage(LogLevel.Warning, "Restarting container {Container} because no manager is reachable: {Reason}")]
+    private partial void LogRestarting(string container, string reason);
+
+    [LoggerMessage(LogLevel.Error, "Could not restart container {Container}; a manager has to replace it: {Reason}")]
+    private partial void LogNotRestarted(string container, string reason);
 
     [LoggerMessage(LogLevel.Warning, "Handling container {Container} failed; retrying")]
     private partial void LogFailed(string container, Exception failure);

@@ -29,7 +29,7 @@ internal static class TaskItemMapper
                 : task.Desired,
             task.StateWord,
             task.IsInService,
-            task.RestartCount,
+            CountRestarts(task),
             service is null || task.IsOver ? [] : PublishedPortFormatter.Format(service, service.Spec),
             task.CreatedAt,
             GetStatus(task)
@@ -58,4 +58,6 @@ internal static class TaskItemMapper
 
     private static bool IsRestarting(ServiceTask task) =>
         task is { NodeId: null, NotBefore: not null } && task.Observed.Message == TaskStatusMessages.NoNodeYet;
+
+    private static int CountRestarts(ServiceTask task) => task.RestartCount + (task.Observed.LocalRestarts?.Count ?? 0);
 }

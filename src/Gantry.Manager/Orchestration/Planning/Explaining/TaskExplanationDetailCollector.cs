@@ -47,6 +47,8 @@ internal static class TaskExplanationDetailCollector
 
         if (task is { IsInService: true, InServiceSince: { } since })
             yield return ("ready", $"for {FormatDuration(now - since)}");
+        if (task.Observed.LocalRestarts is { } local)
+            yield return ("restarts without a manager", $"{local.Count}");
         if (task.RestartCount > 0)
             yield return ("restarts in a row", $"{task.RestartCount}");
         if (task.NotBefore is { } due && due > now)

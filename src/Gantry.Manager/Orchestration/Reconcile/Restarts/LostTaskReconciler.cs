@@ -200,20 +200,11 @@ internal sealed record LostTaskRetentionReason(string Why)
             );
         if (service.Spec.Mode.IsGlobal)
             return new LostTaskRetentionReason("its service is global and has its own task on each node");
-        return service.Spec.Restart.Condition == RestartCondition.None && !IsAwaited(state, service)
+
+        // As for a Kubernetes job, `restart: "no"` only makes a failure final. Dependent services still need one
+        // completed run before they can start.
+        return service.Spec.Restart.Condition == RestartCondition.None && !state.IsAwaited(service)
             ? new LostTaskRetentionReason("it must run at most once (restart: \"no\"), and may have finished there")
             : null;
     }
-
-    // As for a Kubernetes job, `restart: "no"` only makes a failure final. Dependent services still need one completed
-    // run before they can start.
-    private static bool IsAwaited(Snapshot state, Service job) =>
-        state
-            .GetServices(job.Stack)
-            .Any(s =>
-                !s.IsRemoved
-                && s.Spec.DependsOn.Any(d =>
-                    d.Service == job.Name && d.Condition == DependencyCondition.CompletedSuccessfully
-                )
-            );
 }

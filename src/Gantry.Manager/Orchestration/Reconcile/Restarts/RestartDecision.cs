@@ -10,16 +10,8 @@ namespace Gantry.Manager.Orchestration.Reconcile.Restarts;
 /// </summary>
 internal abstract record RestartDecision
 {
-    /// <summary>
-    /// A task that was in service this long was not in a crash loop: the slot's restart count is reset.
-    /// </summary>
-    private static readonly TimeSpan BackoffResetUptime = TimeSpan.FromMinutes(1);
-
     /// <summary>This many restarts in a row are a crash loop.</summary>
     private const int CrashLoopRestarts = 3;
-
-    /// <summary>A task that was in service this long is restarted without delay the first time.</summary>
-    private static readonly TimeSpan ImmediateRestartUptime = TimeSpan.FromSeconds(10);
 
     private RestartDecision() { }
 
@@ -42,7 +34,7 @@ internal abstract record RestartDecision
     /// When a task of a crash loop will have run long enough to end it. Null if the task is not in service.
     /// </summary>
     public static DateTimeOffset? GetCrashLoopEnd(ServiceTask task) =>
-        task.IsInService ? task.InServiceSince + BackoffResetUptime : null;
+        task.IsInService ? task.InServiceSince + RestartPolicy.BackoffResetUptime : null;
 
     /// <returns>
     /// The task whose failure is final, if a slot of the service stays without a task of the current revision for that
@@ -113,8 +105,7 @@ internal abstract record RestartDecision
     private static Restart ScheduleRestart(ServiceTask ended, RestartPolicy policy, DateTimeOffset now)
     {
         var count = CountConsecutiveRestarts(ended) + 1;
-        var delay =
-            count == 1 && GetTimeInService(ended) >= ImmediateRestartUptime ? policy.Delay : policy.GetDelay(count);
+        var delay = policy.GetDelay(count, GetTimeInService(ended));
         return new Restart(delay == TimeSpan.Zero ? null : GetDueTime(ended.EndedAt ?? now, delay, now), count);
     }
 
@@ -155,13 +146,15 @@ internal abstract record RestartDecision
     {
         if (policy.MaxAttempts is not { } max)
             return false;
+        if (ended.Observed.LocalRestarts is { IsExhausted: true })
+            return true;
         return policy.Window > TimeSpan.Zero
             ? history.Count(t => IsInWindow(t, policy, ended.EndedAt ?? now)) >= max
             : CountConsecutiveRestarts(ended) >= max;
     }
 
     private static int CountConsecutiveRestarts(ServiceTask ended) =>
-        GetTimeInService(ended) >= BackoffResetUptime ? 0 : ended.RestartCount;
+        GetTimeInService(ended) >= RestartPolicy.BackoffResetUptime ? 0 : ended.RestartCount;
 
     private static TimeSpan GetTimeInService(ServiceTask ended) =>
         ended is { InServiceSince: { } since, EndedAt: { } end } ? end - since : TimeSpan.Zero;

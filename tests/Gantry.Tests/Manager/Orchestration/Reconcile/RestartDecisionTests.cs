@@ -34,6 +34,15 @@ public sealed class RestartDecisionTests
         Assert.Equal(expected, Describe(decision));
     }
 
+    [Fact]
+    public void Attempts_that_the_worker_has_used_up_are_not_made_again()
+    {
+        var ended = Ended(restarts: 0, served: 600);
+        ended = ended with { Observed = ended.Observed with { LocalRestarts = new(2, "Exited.", IsExhausted: true) } };
+
+        Assert.IsType<RestartDecision.GiveUp>(Decide(ended, new RestartPolicy(MaxAttempts: 2)));
+    }
+
     [Theory]
     [InlineData(RestartCondition.Any)]
     [InlineData(RestartCondition.OnFailure)]
