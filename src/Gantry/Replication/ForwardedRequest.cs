@@ -39,6 +39,7 @@ internal static class ForwardedRequest
             }
         );
         http.Features.Set<ITlsConnectionFeature>(new TlsConnectionFeature());
+        http.Features.Set(new ForwardedByFeature(node));
         return true;
     }
 

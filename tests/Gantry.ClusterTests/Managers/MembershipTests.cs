@@ -61,7 +61,11 @@ public sealed class MembershipTests
         Assert.Contains($"127.0.0.1:{port}", status.Managers[1].Problem, StringComparison.Ordinal);
         Assert.False(File.Exists(Path.Combine(m1.DataDirectory, Marker)));
         other.Stop();
-        await cluster.RunAsync(m1, "gantry node promote m2");
+        Assert.Contains(
+            "manager.promoted",
+            await cluster.RunAsync(m1, "gantry node promote m2; gantry events -o json"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -141,7 +145,9 @@ public sealed class MembershipTests
         await using var cluster = new ManagerCluster(lab: null, size: 3, Ct);
         await cluster.StartAsync();
         var (m1, m2, m3) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[2]);
-        await cluster.RunAsync(m1, "gantry node demote m3; gantry cluster transfer-leader m1");
+        await cluster.RunAsync(m3, "gantry node demote self");
+        await cluster.WaitForStatusAsync(m2, status => status.Managers is [{ Node: "m1" }, { Node: "m2" }]);
+        await cluster.RunAsync(m1, "gantry cluster transfer-leader m1");
         var (manager, worker) = (
             new NodeCredentialsStore(m2.DataDirectory).Read()!,
             new NodeCredentialsStore(m3.DataDirectory).Read()!

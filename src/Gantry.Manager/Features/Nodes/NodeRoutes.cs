@@ -18,11 +18,13 @@ internal sealed class NodeRoutes(
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.MapList("/v1/nodes", "Returns all nodes.", _ => NodeLists.Create(api.System.NodeId, api.Usages));
+        routes.MapList("/v1/nodes", "Returns all nodes.", http =>
+            NodeLists.Create(() => FindCurrentNode(http), api.Usages)
+        );
         routes.MapItem(
             "/v1/nodes/{node}",
             "Returns a node. The ETag changes when the availability or labels of the node change.",
-            (http, state) => ToItemWithETag(state, state.ResolveNode(http.GetRouteText("node"))),
+            (http, state) => ToItemWithETag(http, state, state.ResolveNode(http.GetRouteText("node"))),
             ApiJsonContext.Default.NodeItem
         );
         routes.MapList(
@@ -53,6 +55,7 @@ internal sealed class NodeRoutes(
             },
             async request =>
                 ToResponse(
+                    request,
                     ChangeResponseMapper.GetResultOrThrow(
                         await declareNodeLost.RunAsync(
                             ResolveNodeId(request),
@@ -83,6 +86,7 @@ internal sealed class NodeRoutes(
             },
             async request =>
                 ToResponse(
+                    request,
                     ChangeResponseMapper.GetResultOrThrow(
                         await removeNode.RunAsync(
                             ResolveNodeId(request),
@@ -97,14 +101,15 @@ internal sealed class NodeRoutes(
         );
     }
 
-    private (NodeItem, string?) ToItemWithETag(Snapshot state, Node node) =>
+    private (NodeItem, string?) ToItemWithETag(HttpContext http, Snapshot state, Node node) =>
         (
-            NodeItemMapper.ToItem(state, node, api.System.NodeId(), api.Usages),
+            NodeItemMapper.ToItem(state, node, FindCurrentNode(http), api.Usages),
             $"\"{NodeEtagPrecondition.GetETag(node)}\""
         );
 
     private async Task<ApiResponse> UpdateAsync(MutatingApiRequest request) =>
         ToResponse(
+            request,
             ChangeResponseMapper.GetResultOrThrow(
                 await updateNode.RunAsync(
                     ResolveNodeId(request),
@@ -117,12 +122,15 @@ internal sealed class NodeRoutes(
             )
         );
 
+    private NodeId? FindCurrentNode(HttpContext http) =>
+        http.Features.Get<ForwardedByFeature>()?.Node ?? api.System.NodeId();
+
     private NodeId ResolveNodeId(MutatingApiRequest request) =>
         api.Store.Current.ResolveNode(request.Http.GetRouteText("node")).Id;
 
-    private ApiResponse ToResponse(Node node) =>
+    private ApiResponse ToResponse(MutatingApiRequest request, Node node) =>
         ApiResponse.FromJson(
-            NodeItemMapper.ToItem(api.Store.Current, node, api.System.NodeId(), api.Usages),
+            NodeItemMapper.ToItem(api.Store.Current, node, FindCurrentNode(request.Http), api.Usages),
             ApiJsonContext.Default.NodeItem
         );
 
