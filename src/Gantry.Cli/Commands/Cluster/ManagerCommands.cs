@@ -114,13 +114,20 @@ internal static class ManagerCommands
         foreach (var name in names)
             nodes.Add(await NodeNameResolver.ResolveAsync(context, name, ct));
         var type = ManagerJsonContext.Default.ManagerSelection;
-        return (
-            await context.Api.CallAsync(
-                ApiRequest.Post(context.BuildChangePath("cluster", verb), new ManagerSelection(nodes), type),
-                type,
-                ct
-            )
-        ).Nodes;
+        var request = ApiRequest.Post(ApiPathBuilder.Build("cluster", verb), new ManagerSelection(nodes), type);
+
+        // The names come from a dry run, because the change may end the term before its response is saved.
+        var selection = await context.Api.CallAsync(
+            request with
+            {
+                Path = ApiPathBuilder.With(request.Path, ("dryRun", "true")),
+            },
+            type,
+            ct
+        );
+        if (!context.IsDryRun)
+            await context.Api.SendAsync(request, ct);
+        return selection.Nodes;
     }
 
     private static async Task<int> WaitUntilPromotedAsync(
