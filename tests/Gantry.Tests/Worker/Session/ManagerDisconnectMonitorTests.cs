@@ -1,3 +1,4 @@
+using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 using Gantry.Worker.Session;
@@ -53,6 +54,27 @@ public sealed class ManagerDisconnectMonitorTests : IAsyncDisposable
         await _worker.AdvanceUntilAsync(() => GetState(task) == TaskState.Shutdown);
     }
 
+    [Fact]
+    public async Task A_crashed_container_is_restarted_after_the_delay_of_its_policy()
+    {
+        var task = await CrashAsync(new RestartPolicy(Delay: TimeSpan.FromSeconds(30)));
+
+        await _worker.AdvanceAsync(TimeSpan.FromSeconds(25));
+        Assert.Null(_worker.FindStatus(task.Id)!.LocalRestarts);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)!.LocalRestarts is { Count: 1 });
+    }
+
+    [Fact]
+    public async Task A_node_that_a_manager_refuses_restarts_nothing()
+    {
+        var task = await CrashAsync(RestartPolicy.Default);
+
+        _contact.RecordFailure(new WorkerConnectionException("Removed.") { IsRefused = true });
+        await _worker.AdvanceAsync(TimeSpan.FromSeconds(25));
+
+        Assert.Null(_worker.FindStatus(task.Id)!.LocalRestarts);
+    }
+
     public async ValueTask DisposeAsync()
     {
         await _watch.StopAsync(CancellationToken.None);
@@ -65,6 +87,16 @@ public sealed class ManagerDisconnectMonitorTests : IAsyncDisposable
         {
             StopAfter = TimeSpan.FromSeconds(stopAfterSeconds),
         };
+
+    private async Task<AssignedTask> CrashAsync(RestartPolicy policy)
+    {
+        var task = _worker.NewTask() with { LocalRestartPolicy = policy };
+        await RunAsync(task);
+        var stopping = _worker.Engine.Containers.StopAsync(task.ContainerName, TimeSpan.Zero, Ct);
+        await _worker.AdvanceUntilAsync(() => stopping.IsCompleted);
+        await _worker.Tasks.PostAsync(new NodeTaskReconcilerMessage.ContainerChanged(task.Id), Ct);
+        return task;
+    }
 
     private TaskState? GetState(AssignedTask task) => _worker.FindStatus(task.Id)?.State;
 
