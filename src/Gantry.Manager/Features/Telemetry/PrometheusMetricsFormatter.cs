@@ -53,7 +53,7 @@ internal static class PrometheusMetricsFormatter
             "gantry_store_commit_seconds",
             "summary",
             "Time to make a group of changes durable.",
-            [("_sum", saves.Duration.TotalSeconds), ("_count", saves.Count)]
+            [("_sum", Math.Round(saves.Duration.TotalSeconds, 3)), ("_count", saves.Count)]
         );
         AppendFamily(text, "gantry_stacks", "gauge", "Number of deployed stacks.", [("", state.Stacks.Count())]);
         AppendFamily(text, "gantry_services", "gauge", "Services.", [("", state.Services.Count())]);

@@ -36,6 +36,7 @@ public sealed class AttackTests
         "DELETE /v1/volumes/{volume}",
         "DELETE /v1/volumes/{volume}/move",
         "POST /v1/cluster/demote",
+        "POST /v1/cluster/promote",
         "POST /v1/cluster/recover",
         "POST /v1/cluster/restore/confirm",
         "POST /v1/cluster/transfer-leader",

@@ -8,6 +8,7 @@ using Gantry.Manager.State.Memory;
 using Gantry.Manager.State.Tables;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
+using Gantry.Model.Managers;
 using Gantry.Model.Registries;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
@@ -121,7 +122,13 @@ public sealed class RotateDataKeyOperationTests : IDisposable
     [Fact]
     public void Bytes_in_stored_objects_are_hashes_or_take_part_in_a_rotation()
     {
-        foreach (var type in ObjectTypeRegistry.FindAll<object>().Select(kind => kind.Type).Except([typeof(EventSeal)]))
+        // These two have keys of their own. The shared files contain the data key.
+        foreach (
+            var type in ObjectTypeRegistry
+                .FindAll<object>()
+                .Select(kind => kind.Type)
+                .Except([typeof(EventSeal), typeof(SharedKeyFiles)])
+        )
         {
             var members = type.GetProperties()
                 .Count(member =>
