@@ -96,6 +96,8 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
         var own = stack
             .Services.SelectMany(s => GetPorts(s).Select(p => new PortClaim($"{stack.Name}_{s.Name}", p)))
             .ToList();
+        if (own.Count == 0)
+            yield break;
         var others = GetOtherClaims(state, stack.Name).Concat(own).ToList();
         foreach (var claim in own.Where(c => c.Port.Published != 0))
         {
@@ -178,12 +180,11 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
 
     private static IEnumerable<string> ValidateNetworks(Snapshot state, StackSpec stack)
     {
-        // Other stacks get their subnets only with their first task.
+        // Other stacks get their subnets only with their first task. Evaluated only for a network with a fixed subnet.
         var declared = state
             .Stacks.Where(other => other.Name != stack.Name && !other.IsRemoved)
             .SelectMany(other => state.FindStackRevision(other.Name, other.Revision)?.Networks ?? [])
-            .Where(n => !n.External)
-            .ToList();
+            .Where(n => !n.External);
         foreach (var network in stack.Networks.Where(n => !n.External))
         {
             if (state.FindNetwork(network.Name) is { Stack: { } owner, IsRemoved: false } && owner != stack.Name)
