@@ -85,6 +85,7 @@ internal static class FailoverSpeed
         await using var cluster = await ManagerCluster.CreateInLabAsync(Managers, ct);
         await cluster.StartAsync();
         var nodes = cluster.Nodes.ToList();
+        nodes.ForEach(node => node.Api.PreferMinimalResponses());
         var one = await MeasureDeployAndMemoryAsync(cluster, nodes[0], ct);
         await cluster.RunAsync(nodes[0], "gantry node promote m2 m3");
         var three = await MeasureDeployAndMemoryAsync(cluster, nodes[await FindLeaderAsync()], ct);

@@ -24,6 +24,9 @@ internal sealed class ServerApi(string socketPath) : IDisposable
         Timeout = Eventually.WaitTimeout,
     };
 
+    /// <summary>Asks for responses without a plan from now on, as <c>gantry deploy</c> does.</summary>
+    public void PreferMinimalResponses() => _http.DefaultRequestHeaders.Add("Prefer", "return=minimal");
+
     /// <summary>Opens a streaming response.</summary>
     public Task<HttpResponseMessage> OpenAsync(string path, CancellationToken ct) =>
         _http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, ct);
