@@ -44,8 +44,10 @@ internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, S
             return new NodeAuthenticationResult.AuthenticationFailed(
                 $"Node {id} was removed from the cluster, or joined after the backup that it was restored from. To add the machine again, join with a new token (gantry node token create)."
             );
-        return node.KeyHash == known.KeyHash
-            ? new NodeAuthenticationResult.AuthenticatedNode(id, issuer)
+
+        // A restored backup has no key for the node that was its only manager, and has got a certificate since.
+        return node.KeyHash == known.KeyHash || node is { KeyHash: null, IsManager: false }
+            ? new NodeAuthenticationResult.AuthenticatedNode(id, issuer, known.KeyHash)
             : new NodeAuthenticationResult.AuthenticationFailed(
                 $"This certificate does not match the current key of node {node.Name}."
             );
@@ -82,7 +84,7 @@ internal abstract record NodeAuthenticationResult
     private NodeAuthenticationResult() { }
 
     /// <param name="Authority">Fingerprint of the CA that issued the certificate.</param>
-    public sealed record AuthenticatedNode(NodeId Node, string Authority) : NodeAuthenticationResult;
+    public sealed record AuthenticatedNode(NodeId Node, string Authority, string KeyHash) : NodeAuthenticationResult;
 
     /// <param name="Reason">The message shown to the operator of the node.</param>
     public sealed record AuthenticationFailed(string Reason) : NodeAuthenticationResult;

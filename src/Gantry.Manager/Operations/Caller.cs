@@ -43,6 +43,9 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// <summary>Fingerprint of the CA that issued the node's certificate, if the caller is a node.</summary>
     public string? Authority { get; init; }
 
+    /// <summary>Identifies the key in the node's certificate, if the caller is a node.</summary>
+    public string? KeyHash { get; init; }
+
     /// <param name="stack">The stack, or null for the whole cluster.</param>
     public AccessLevel GetAccessLevel(string? stack) =>
         Stack is not null && stack != Stack ? AccessLevel.Self

@@ -22,7 +22,8 @@ internal static class ForwardedRequest
     {
         if (
             http.Connection.ClientCertificate is not { } certificate
-            || authenticator.Authenticate(certificate) is not NodeAuthenticationResult.AuthenticatedNode(var node, _)
+            || authenticator.Authenticate(certificate)
+                is not NodeAuthenticationResult.AuthenticatedNode { Node: var node }
             || state.FindMember(node) is null
         )
             return false;

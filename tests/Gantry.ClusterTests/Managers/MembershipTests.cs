@@ -186,6 +186,28 @@ public sealed class MembershipTests
         }
     }
 
+    [Fact]
+    public async Task A_restore_on_a_follower_dismisses_the_other_managers_which_can_then_be_promoted_again()
+    {
+        await using var cluster = new ManagerCluster(lab: null, size: 2, Ct);
+        await cluster.StartAsync();
+        var (m1, m2) = (cluster.Nodes[0], cluster.Nodes[1]);
+        await cluster.RunAsync(m1, "gantry cluster backup key > key; gantry cluster backup two; gantry node demote m2");
+        await cluster.WaitForStatusAsync(m1, status => status.Managers is [{ DatabaseBytes: null }]);
+        await cluster.RunAsync(m1, "gantry cluster backup one; gantry node promote m2");
+
+        // One backup has no key of m1, and the other has the key from before m1 was the only manager.
+        foreach (var backup in (string[])["one", "two"])
+        {
+            await m2.Process.KillAsync(Ct);
+            m2.Command = ["server", "--restore", $"{m1.Folder}/{backup}", "--recovery-key-file", $"{m1.Folder}/key"];
+            m2.Start();
+            await cluster.WaitUntilAsync(() => !File.Exists(Path.Combine(m1.DataDirectory, Marker)), "m1 is a worker");
+            await cluster.WaitForStatusAsync(m2, status => status.Restore is null);
+            await cluster.RunAsync(m2, "gantry node promote m1");
+        }
+    }
+
     /// <summary>Each time the node dies at a failpoint, starts it with the next.</summary>
     private static async Task RestartAfterEachAsync(
         ManagerCluster cluster,

@@ -123,6 +123,10 @@ internal sealed class ManagerLinkRoutes(
     private async Task<ManagerPingResponse> PingAsync(Caller caller, ManagerPing ping, CancellationToken ct)
     {
         var state = api.Store.Current;
+
+        // Until a user confirms the restore, the managers from before it may be the ones to keep.
+        if (state.Settings.Restore is { ConfirmedAt: null })
+            throw ApiProblemFactory.CreateConflict("This manager is restoring a backup. See 'gantry cluster status'.");
         var response = new ManagerPingResponse(
             state.Revision.Epoch,
             local.Term,
@@ -138,7 +142,7 @@ internal sealed class ManagerLinkRoutes(
             return response;
 
         health.Record(node, ping);
-        await nodes.RecordIssuerAsync(node, issuer, ct);
+        await nodes.RecordIssuerAsync(node, issuer, caller.KeyHash, ct);
         if (cipher.IsLocked && keys.FindCipherByUnlockKey(ping.UnlockKey) is { } opened)
             cipher.Unlock(opened);
         return response with { IsMember = true, UnlockKey = keys.UnlockKey };

@@ -66,7 +66,8 @@ internal sealed class JoinNodeOperation(
     /// Records which CA issued the node's certificate. Never goes back from the current CA to the previous one, because
     /// of two concurrent requests the one with the older certificate may arrive last.
     /// </summary>
-    public async Task RecordIssuerAsync(NodeId id, string issuer, CancellationToken ct)
+    /// <param name="keyHash">The key of the certificate. Recorded for a node that has none.</param>
+    public async Task RecordIssuerAsync(NodeId id, string issuer, string? keyHash, CancellationToken ct)
     {
         if (!IsNews(store.Current))
             return;
@@ -76,7 +77,7 @@ internal sealed class JoinNodeOperation(
                 tx =>
                 {
                     if (IsNews(tx.State) && tx.State.Find(id) is { } node)
-                        tx.Put(node with { Authority = issuer });
+                        tx.Put(node with { Authority = issuer, KeyHash = node.KeyHash ?? keyHash });
                 },
                 ct
             );

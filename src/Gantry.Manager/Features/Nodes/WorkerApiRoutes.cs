@@ -165,7 +165,7 @@ internal sealed class WorkerApiRoutes(
             }
 
             if (caller.Authority is { } authority)
-                await joinOperation.RecordIssuerAsync(node, authority, ct);
+                await joinOperation.RecordIssuerAsync(node, authority, caller.KeyHash, ct);
             try
             {
                 await answer(http, node, ct);

@@ -56,13 +56,14 @@ internal sealed class RequestAuthenticator(
         http.Connection.ClientCertificate is { } certificate
             ? nodeAuthenticator.Authenticate(certificate) switch
             {
-                NodeAuthenticationResult.AuthenticatedNode(var node, var authority) => new Caller(
+                NodeAuthenticationResult.AuthenticatedNode(var node, var authority, var key) => new Caller(
                     $"node {node}",
                     AccessLevel.Node
                 )
                 {
                     Node = node,
                     Authority = authority,
+                    KeyHash = key,
                 },
                 NodeAuthenticationResult.AuthenticationFailed(var reason) => throw ApiProblemFactory.CreateForbidden(
                     reason

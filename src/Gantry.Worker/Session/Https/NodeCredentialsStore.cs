@@ -22,8 +22,10 @@ internal sealed class NodeCredentialsStore(string path)
     private const string EpochFile = "epoch";
     private const string FirstIdFile = "first-node.id";
 
-    /// <summary>The files that make a data directory that of a worker.</summary>
-    public static IReadOnlyList<string> Files { get; } = [JoinResponseFile, KeyFile, AuthoritiesFile, EpochFile];
+    /// <summary>
+    /// The files that make a data directory that of a worker. The key is not among them: backups know the node by it.
+    /// </summary>
+    public static IReadOnlyList<string> Files { get; } = [JoinResponseFile, AuthoritiesFile, EpochFile];
 
     public string Path { get; } = path;
 
