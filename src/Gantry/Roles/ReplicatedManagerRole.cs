@@ -85,18 +85,19 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
 
     private void Retire(bool wasRestored)
     {
+        node.RoleFile.Write(NodeRole.Worker);
+
         // The restored cluster may lack changes that this manager has.
-        var kept = Path.Combine(node.DataDirectory, $"before-restore-{node.ManagerFolder.ReadMembership().MemberId}");
         if (wasRestored)
         {
-            var copy = new ManagerFolder(kept);
-            copy.Create(node.ManagerFolder.ReadMembership());
-            copy.SaveKeys(node.ManagerFolder.ReadKeys());
-            node.ManagerFolder.CopyEtcdDataTo(copy);
+            var kept = Path.Combine(
+                node.DataDirectory,
+                $"before-restore-{node.ManagerFolder.ReadMembership().MemberId}"
+            );
+            node.ManagerFolder.MoveInto(kept);
             LogReplaced(kept);
         }
 
-        node.RoleFile.Write(NodeRole.Worker);
         LogDemoted();
     }
 
