@@ -9,6 +9,7 @@ namespace Gantry.Cli.Commands.Cluster;
 internal static class ManagerCommands
 {
     private static readonly TimeSpan TransferTimeout = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ReconnectTimeout = TimeSpan.FromSeconds(15);
 
     public static Command CreatePromote(SharedArguments shared) =>
         CreateChange(
@@ -79,7 +80,21 @@ internal static class ManagerCommands
                 )
                     return ExitCode.Error;
                 await context.Api.SendAsync(ApiRequest.Post(path), ct);
-                ClusterStatusCommand.Print(context, await ClusterStatusCommand.ReadAsync(context, ct));
+
+                // The next step is a confirmation with --force, which must not overlook nodes that are still reconnecting.
+                context.Printer.WriteLine("This is now the only manager. Waiting for the nodes to report.");
+                context.Printer.Flush();
+                var start = context.Time.GetTimestamp();
+                ClusterStatusCommand.Print(
+                    context,
+                    await ClusterStatusCommand.WaitAsync(
+                        context,
+                        s =>
+                            s.Restore is null or { SilentNodes: [] }
+                            || context.Time.GetElapsedTime(start) > ReconnectTimeout,
+                        ct
+                    )
+                );
                 return ExitCode.Ok;
             });
 

@@ -13,6 +13,9 @@ internal sealed class ClusterArchiveBuilder(
     RecoveryKeyFile recoveryKey
 )
 {
+    /// <summary>Dates the backup by its last event: the store is a copy that may have stopped long ago.</summary>
+    public bool IsStoreOutdated { get; init; }
+
     /// <returns>A backup that has been decrypted and loaded once.</returns>
     /// <exception cref="BackupException">The recovery key is damaged.</exception>
     public async Task<ClusterArchive> BuildAsync(CancellationToken ct)
@@ -33,7 +36,7 @@ internal sealed class ClusterArchiveBuilder(
                 api.System.Version,
                 state.Revision.Epoch,
                 state.Revision.Number,
-                api.Time.GetUtcNow(),
+                IsStoreOutdated && events is [.., var last] ? last.At : api.Time.GetUtcNow(),
                 key.Id,
                 hasPassphrase
             );
