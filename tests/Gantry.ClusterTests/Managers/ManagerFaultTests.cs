@@ -73,6 +73,7 @@ public sealed class ManagerFaultTests
             await fault.End(victim, other);
             await clients.WaitForWriteAsync(cluster, $"after the {fault.Name} of {victim.Name} in round {round}");
             await submitted;
+            await cluster.WaitForManagersAsync(victim, 3);
         }
 
         await clients.StopAsync();
