@@ -72,7 +72,7 @@ internal sealed class VolumeMoveLoop(
             ?? (
                 isRunning ? run.Task.Exception?.InnerException?.Message
                 : move.Phase == VolumeMovePhase.Queued ? null
-                : "The manager was restarted"
+                : "The manager was restarted or replaced"
             );
         if (problem is not null)
         {

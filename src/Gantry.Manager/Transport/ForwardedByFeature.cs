@@ -1,5 +1,4 @@
 using Gantry.Model.Ids;
-using Gantry.Model.Nodes;
 
 namespace Gantry.Manager.Transport;
 
