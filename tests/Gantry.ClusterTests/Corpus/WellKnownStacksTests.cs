@@ -4,6 +4,8 @@ using Gantry.ClusterTests.Testing;
 using Gantry.Compose;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Sqlite;
+using Gantry.Manager.State.Tables;
+using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Tests.Compose;
@@ -209,13 +211,17 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         using var database = DatabaseConnection.Open(Path.Combine(host.Server.DataDirectory, "state.db"));
         using var rows = database.Prepare("SELECT kind, count(*) FROM objects GROUP BY kind ORDER BY kind");
         var counts = new List<string>();
+
+        // An idempotency key must outlive the removal that it records. IdempotencyStoreTests checks that it expires.
+        StoredObjectKind[] history =
+        [
+            StoredObjectKind.Deployment,
+            StoredObjectKind.EventSeal,
+            ObjectTypeRegistry.GetDescriptor<IdempotencyRecord>().Kind,
+        ];
         while (rows.Step())
         {
-            if (
-                (StoredObjectKind)rows.GetInt64(0)
-                is not (StoredObjectKind.Deployment or StoredObjectKind.EventSeal)
-                    and var kind
-            )
+            if ((StoredObjectKind)rows.GetInt64(0) is var kind && !history.Contains(kind))
                 counts.Add($"{rows.GetInt64(1)} {kind}");
         }
 
