@@ -27,10 +27,12 @@ public sealed class AcrossLeadersTests
             m1,
             $"echo '{PageBrowser.Password}' | gantry user create ana --role admin --password-stdin"
         );
-        await browser.GotoAsync($"{m2.Address}/managers");
+        await browser.GotoAsync(m2.Address);
         await browser.Page.GetByLabel("User name").FillAsync("ana");
         await browser.Page.GetByLabel("Password").FillAsync(PageBrowser.Password);
         await browser.Page.GetByLabel("Password").PressAsync("Enter");
+        await browser.Page.GetByRole(AriaRole.Heading, new() { Name = "Overview" }).WaitForAsync();
+        await browser.OpenAsync("managers");
 
         await ClickAsync("Promote m3");
         await ClickAsync("Promote");
