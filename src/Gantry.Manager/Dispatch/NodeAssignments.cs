@@ -88,6 +88,7 @@ internal sealed record NodeAssignments(
             PlainNetworks = stack?.PlainNetworks,
             LocalRestartPolicy =
                 task.Run is null && service is not null ? FindLocalRestartPolicy(state, service) : null,
+            AwaitsStartApproval = AwaitsStartApproval(state, task, service),
             RestartCount = task.RestartCount,
             LocalRestarts = task.Observed.LocalRestarts,
             KeepsAnonymousVolumes = task.Run is null,
@@ -307,11 +308,17 @@ internal sealed record NodeAssignments(
             _ => null,
         };
 
+    // The manager replaces or stops a job that it does not know to have started, so that job must really not start.
+    private static bool AwaitsStartApproval(Snapshot state, ServiceTask task, Service? service) =>
+        (task.State < TaskState.Starting || task.IsLost)
+        && (task.Run is not null || (service is not null && state.IsAwaited(service)));
+
     private static bool IsNews(AssignedTask task, AssignedTask reported) =>
         reported.Desired != task.Desired
         || reported.Image != task.Image
         || reported.StopAfter != task.StopAfter
         || reported.LocalRestartPolicy != task.LocalRestartPolicy
+        || reported.AwaitsStartApproval != task.AwaitsStartApproval
         || reported.DrainFor != task.DrainFor
         || reported.IsAnnounced != task.IsAnnounced;
 

@@ -43,6 +43,12 @@ public sealed record AssignedTask(
     /// <inheritdoc cref="Service.AwaitsClient"/>
     public bool AwaitsClient { get; init; }
 
+    /// <summary>
+    /// The task runs to completion, and must not start yet. The worker reports <see cref="TaskState.Starting"/>, and
+    /// the manager clears this once it has stored that, unless the task is being replaced.
+    /// </summary>
+    public bool AwaitsStartApproval { get; init; }
+
     /// <summary>For a sidecar: name of the container whose namespaces or volumes it uses. Null for others.</summary>
     public string? HostContainer { get; init; }
 

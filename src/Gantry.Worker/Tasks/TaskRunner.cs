@@ -71,9 +71,9 @@ internal sealed partial class TaskRunner(
 
     public void SetDesired(AssignedTask desired)
     {
-        var before = _desired.Desired;
+        var before = _desired;
         _desired = desired;
-        if (desired.Desired == before)
+        if (desired.Desired == before.Desired && desired.AwaitsStartApproval == before.AwaitsStartApproval)
             return;
         _longStep.SetStopping(desired.Desired >= DesiredTaskState.Shutdown);
         _wake.Signal();
@@ -172,11 +172,15 @@ internal sealed partial class TaskRunner(
             await InspectAsync(ct);
         await _probes.FollowAsync(_desired, _container, _wake.Signal, ct);
 
-        switch (TaskRunnerStep.Decide(_client.GetDesiredState(_desired, _container), _observed.State, _container))
+        var desired = _desired;
+        switch (TaskRunnerStep.Decide(_client.GetDesiredState(desired, _container), _observed.State, _container))
         {
             case TaskRunnerStep.Prepare:
                 using (var created = await PrepareAsync(ct))
                     return created is null || await AdvanceAsync(created, ct);
+            case TaskRunnerStep.Start when desired.AwaitsStartApproval:
+                RequestStartApproval();
+                return false;
             case TaskRunnerStep.Start:
                 await StartAsync(lease, ct);
                 return true;
@@ -416,6 +420,20 @@ internal sealed partial class TaskRunner(
             End(TaskState.Rejected, ex.Message);
             return null;
         }
+    }
+
+    private void RequestStartApproval()
+    {
+        if (_observed.State < TaskState.Starting)
+            Report(
+                _observed with
+                {
+                    State = TaskState.Starting,
+                    Message = "Starting the container.",
+                    At = time.GetUtcNow(),
+                },
+                isUrgent: true
+            );
     }
 
     private async Task StartAsync(IDisposable? lease, CancellationToken ct)
