@@ -33,6 +33,10 @@ internal sealed class WorkerSessions(
     TimeProvider time
 ) : IManagerClient
 {
+    private const int PausePerBuildTime = 20;
+
+    private static readonly TimeSpan MaxBuildPause = TimeSpan.FromMilliseconds(50);
+
     private static readonly TimeSpan StreamOpenTimeout = TimeSpan.FromSeconds(10);
 
     /// <summary>
@@ -379,10 +383,13 @@ internal sealed class WorkerSessions(
     {
         try
         {
+            AssignmentInputs? seenInputs = null;
             for (var seenRevision = ClusterRevision.None; ; )
             {
                 await store.WaitForChangeAsync(seenRevision, CancellationToken.None);
+                var start = TimeProvider.System.GetTimestamp();
                 var shared = GetSharedAssignments();
+                var buildTime = TimeProvider.System.GetElapsedTime(start);
                 if (shared.State.Revision == seenRevision)
                     return;
                 seenRevision = shared.State.Revision;
@@ -391,6 +398,16 @@ internal sealed class WorkerSessions(
                     if (!connection.Feed.IsUpToDate(shared))
                         connection.Wake();
                 }
+
+                // A change of one service rebuilds the tables of all. The pause lets a burst of deploys share a rebuild.
+                // It depends on processor time, so it uses the real clock.
+                if (shared.Inputs != seenInputs)
+                    await Task.Delay(
+                        TimeSpan.FromTicks(Math.Min(PausePerBuildTime * buildTime.Ticks, MaxBuildPause.Ticks)),
+                        TimeProvider.System,
+                        CancellationToken.None
+                    );
+                seenInputs = shared.Inputs;
             }
         }
         finally

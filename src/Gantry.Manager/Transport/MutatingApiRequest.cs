@@ -118,7 +118,7 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
         )
             limit.MaxRequestBodySize = MaxDrainedBytes;
         using var body = new MemoryStream((int)Math.Min(length ?? 0, RequestParser.MaxBodyBytes));
-        var buffer = new byte[BufferBytes];
+        var buffer = new byte[Math.Clamp(length ?? BufferBytes, 1, BufferBytes)];
         long total = 0;
         while (await http.Request.Body.ReadAsync(buffer, http.RequestAborted) is > 0 and var count)
         {
