@@ -116,17 +116,37 @@ public sealed class HighAvailabilityTests
         Assert.Equal(FailoverProtocol.NoLeader, (await survivor.Api.TryRemoveAsync("app", Ct)).Problem?.Code);
 
         await survivor.Process.TerminateAsync(Ct);
+        var stoppedAt = TimeProvider.System.GetUtcNow();
         survivor.Start();
         await cluster.WaitUntilAsync(() => File.Exists(survivor.SocketPath), "the survivor listens");
         var steps = Guide.ReadBlocks("lost-quorum.md", "Recover from a surviving manager", "sh");
         await cluster.RunAsync(survivor, steps[0]);
-        await cluster.WaitForStatusAsync(survivor, status => status.Restore?.SilentNodes is ["m1", "m2"]);
+        var recovery = await cluster.WaitForStatusAsync(survivor, status =>
+            status.Restore?.SilentNodes is ["m1", "m2"]
+        );
+        Assert.True(recovery.Restore?.BackupCreatedAt < stoppedAt, "The state is dated by its last change.");
+
+        // Until the confirmation, the user may still prefer the old managers.
+        lost[0].Start();
+        await cluster.WaitForStatusAsync(survivor, status => status.Restore?.SilentNodes is ["m2"]);
+        Assert.True(File.Exists(Path.Combine(lost[0].DataDirectory, "etcd.json")));
         await cluster.RunAsync(survivor, steps[1]);
 
-        lost.ForEach(node => node.Start());
+        lost[1].Start();
         await cluster.WaitUntilAsync(
             () => lost.All(node => !File.Exists(Path.Combine(node.DataDirectory, "etcd.json"))),
             "the old managers retire"
+        );
+        Assert.All(lost, node =>
+            Assert.True(
+                Directory.Exists(
+                    Path.Combine(
+                        Assert.Single(Directory.GetDirectories(node.DataDirectory, "before-restore-*")),
+                        "manager",
+                        "etcd"
+                    )
+                )
+            )
         );
         await cluster.WaitForWorkersAsync(survivor);
         await cluster.RunAsync(

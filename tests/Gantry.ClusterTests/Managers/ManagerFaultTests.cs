@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
@@ -112,6 +113,32 @@ public sealed class ManagerFaultTests
         await clients.StopAsync();
 
         Assert.True(clients.Failures.IsEmpty, cluster.Describe(string.Join('\n', clients.Failures)));
+    }
+
+    // The clients of the other test cannot see this: theirs is a read that began before the new leader's write.
+    [Fact]
+    public async Task A_leader_that_was_replaced_while_frozen_answers_no_read_from_its_old_state()
+    {
+        await using var cluster = new ManagerCluster(lab: null, size: 3, Ct);
+        await cluster.StartAsync();
+        var former = await cluster.WaitForManagersAsync(cluster.Nodes[0], 3);
+        var other = cluster.Nodes.First(node => node != former);
+        await cluster.RunAsync(former, "gantry node update --label-add value=old m1");
+        using var client = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        await client.ConnectAsync(new UnixDomainSocketEndPoint(former.SocketPath), Ct);
+        await former.Api.GetTextAsync("/v1/nodes/m1", Ct);
+
+        await former.Process.FreezeAsync(Ct);
+        await cluster.WaitUntilAsync(
+            async () =>
+                (await other.Admin.RunAsync(Ct, "node", "update", "--label-add", "value=new", "m1")).ExitCode == 0,
+            "another manager accepts a change"
+        );
+        await client.SendAsync("GET /v1/nodes/m1 HTTP/1.0\r\nHost: gantry\r\n\r\n"u8.ToArray(), Ct);
+        await former.Process.ThawAsync(Ct);
+
+        using var response = new StreamReader(new NetworkStream(client));
+        Assert.Contains("\"value\":\"new\"", await response.ReadToEndAsync(Ct), StringComparison.Ordinal);
     }
 
     private static Task<string> SignalAllAsync(ManagerNode node, string signal) =>
