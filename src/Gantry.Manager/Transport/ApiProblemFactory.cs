@@ -136,12 +136,14 @@ internal static class ApiProblemFactory
             "The leading manager failed or changed during this request. A change may or may not have been saved: check before you retry, or retry with the same Idempotency-Key."
         );
 
-    public static ApiProblemException CreateNoLeader() =>
+    public static ApiProblemException CreateNoLeader(bool hasExternalEtcd = false) =>
         Create(
             503,
             "No leader",
             FailoverProtocol.NoLeader,
-            "This manager cannot reach a leader or a majority of the managers. Containers keep running. Start or reconnect the other managers. If they are lost for good, run 'gantry cluster recover' on this machine."
+            hasExternalEtcd
+                ? "This manager cannot reach a leader, and cannot take over. Containers keep running. Check that etcd has a quorum, and see the log of this manager."
+                : "This manager cannot reach a leader or a majority of the managers. Containers keep running. Start or reconnect the other managers. If they are lost for good, run 'gantry cluster recover' on this machine."
         );
 
     public static ApiProblemException CreateStoreFull(string detail) => Create(507, "Store full", "store_full", detail);

@@ -25,4 +25,30 @@ public sealed record ClusterStatus(
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>Whether the store is in an etcd that the user runs. Any one manager can then lead.</summary>
+    public bool HasExternalEtcd { get; init; }
+
+    /// <summary>Says in one or two sentences how many managers the cluster can lose.</summary>
+    public string DescribeTolerance()
+    {
+        if (Managers.All(m => m.Role != ManagerItem.Leader))
+            return HasExternalEtcd
+                ? "This manager has no leader, so it is read-only. Check that etcd has a quorum. Containers keep running."
+                : "This manager cannot reach a majority of the managers, so it is read-only. Containers keep running.";
+        var voters = Managers.Where(m => m.Role is ManagerItem.Leader or ManagerItem.Follower).ToList();
+        var spare = voters.Count(m => m.IsReachable) - (HasExternalEtcd ? 1 : (voters.Count / 2) + 1);
+        return DescribeTolerance(voters.Count, spare);
+    }
+
+    private string DescribeTolerance(int count, int spare) =>
+        (count, spare) switch
+        {
+            (1, _) =>
+                "The cluster has one manager. To tolerate its loss, promote two nodes: gantry node promote NODE NODE",
+            (2, _) when !HasExternalEtcd =>
+                "The cluster has 2 managers and stops accepting changes if either fails. Promote a third node, or demote one.",
+            (_, <= 0) => $"The cluster has {count} managers and stops accepting changes if another one fails.",
+            _ => $"The cluster has {count} managers and tolerates the loss of {spare}.",
+        };
 }

@@ -11,4 +11,8 @@ public sealed record EtcdMemberStatus(
     long AppliedIndex = 0,
     long DatabaseBytes = 0,
     string? Problem = null
-);
+)
+{
+    /// <summary>The <see cref="Id"/> of a manager that reaches an etcd which the user runs.</summary>
+    public const ulong ExternalId = 1;
+}

@@ -6,5 +6,6 @@ public sealed record ManagerJoinRequest(
     string Address,
     string PeerUrl,
     string? Problem = null,
-    bool HasNoWorker = false
+    bool HasNoWorker = false,
+    bool HasExternalEtcd = false
 );

@@ -9,7 +9,7 @@ using Gantry.Model.Certificates;
 
 namespace Gantry.Commands;
 
-/// <summary>The options of <c>gantry server</c> for a store in etcd.</summary>
+/// <summary>The options of a manager for a store in an etcd that the user runs.</summary>
 internal sealed class EtcdOptions
 {
     private readonly Option<string?> _endpoints = TextOption.Create(

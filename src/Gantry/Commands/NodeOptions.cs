@@ -11,8 +11,7 @@ namespace Gantry.Commands;
 /// <summary>
 /// The options of <c>gantry server</c> and <c>gantry worker</c>. A worker uses those of a manager once it is promoted.
 /// </summary>
-/// <param name="more">Further settings of the command.</param>
-internal sealed class NodeOptions(NodeRole role, IReadOnlyList<Option<string?>> more)
+internal sealed class NodeOptions(NodeRole role)
 {
     private const int ApiPort = 4000;
     private const int UiPort = 4001;
@@ -105,6 +104,8 @@ internal sealed class NodeOptions(NodeRole role, IReadOnlyList<Option<string?>> 
         "DURATION"
     );
 
+    private readonly EtcdOptions _etcd = new();
+
     private Option<string?>[] ManagerOptions =>
         [
             _socket,
@@ -119,12 +120,13 @@ internal sealed class NodeOptions(NodeRole role, IReadOnlyList<Option<string?>> 
             _peer,
             _etcdBinary,
             _electionTimeout,
+            .. _etcd.All,
         ];
 
     public void AddTo(Command command)
     {
         _machine.AddTo(command.With(_config, _join, _token));
-        foreach (var option in ManagerOptions.Concat(more))
+        foreach (var option in ManagerOptions)
         {
             if (role == NodeRole.Worker)
                 option.Description += ". Used after 'gantry node promote'";
@@ -134,7 +136,7 @@ internal sealed class NodeOptions(NodeRole role, IReadOnlyList<Option<string?>> 
 
     public LayeredConfiguration ReadConfiguration(ParseResult parseResult, CliEnvironment environment)
     {
-        var names = ManagerOptions.Concat([_join, _token, .. more]).Select(ServerAndWorkerOptions.GetSettingName);
+        var names = ManagerOptions.Concat([_join, _token]).Select(ServerAndWorkerOptions.GetSettingName);
         return new LayeredConfiguration(
             parseResult,
             environment,
@@ -170,6 +172,7 @@ internal sealed class NodeOptions(NodeRole role, IReadOnlyList<Option<string?>> 
             ),
             IsAdvertiseDetected = worker.IsAdvertiseDetected,
             Replication = ReadReplication(configuration),
+            Etcd = _etcd.Read(configuration),
             Join = join,
 
             // GANTRY_TOKEN is also the API token of the command line, which a server may inherit.

@@ -15,8 +15,7 @@ internal static class RunServerCommand
 {
     public static Command Create(CliEnvironment environment)
     {
-        var etcd = new EtcdOptions();
-        var options = new NodeOptions(NodeRole.Manager, [.. etcd.All]);
+        var options = new NodeOptions(NodeRole.Manager);
         var noWorker = new Option<bool>("--no-worker")
         {
             Description = "Run only the manager. The node runs no tasks, DNS or ingress, and needs no Docker Engine",
@@ -44,7 +43,6 @@ internal static class RunServerCommand
                     var configuration = options.ReadConfiguration(parseResult, environment);
                     var settings = options.Read(configuration) with
                     {
-                        Etcd = etcd.Read(configuration),
                         HasWorker = !parseResult.GetValue(noWorker),
 
                         // Flags only: a setting that was left in a file must not restore an old backup months later.

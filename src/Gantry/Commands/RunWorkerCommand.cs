@@ -12,7 +12,7 @@ internal static class RunWorkerCommand
 {
     public static Command Create(CliEnvironment environment)
     {
-        var options = new NodeOptions(NodeRole.Worker, []);
+        var options = new NodeOptions(NodeRole.Worker);
         var command = new Command("worker", "Run a worker, which makes this machine a node of a cluster")
         {
             WorkerUninstallCommand.Create(environment),

@@ -6,12 +6,14 @@ namespace Gantry.Doctor;
 /// <summary>Checks that several managers can lose one of them. Pure.</summary>
 internal static class QuorumCheck
 {
-    public static IEnumerable<DoctorCheck> Evaluate(IReadOnlyList<ManagerItem> managers)
+    public static IEnumerable<DoctorCheck> Evaluate(ClusterStatus status)
     {
+        var managers = status.Managers;
         if (managers.Count < 2)
             yield break;
-        var tolerance = ManagerItem.DescribeTolerance(managers);
-        yield return managers.Count > 2 && managers.All(manager => manager is { IsReachable: true, Problem: null })
+        var tolerance = status.DescribeTolerance();
+        yield return (managers.Count > 2 || status.HasExternalEtcd)
+        && managers.All(manager => manager is { IsReachable: true, Problem: null })
             ? DoctorCheck.Pass("managers", tolerance)
             : DoctorCheck.Warn("managers", tolerance, "gantry cluster status");
     }

@@ -178,9 +178,7 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
         try
         {
             var status = await ClusterStatusCommand.ReadAsync(context, ct);
-            var checks = QuorumCheck
-                .Evaluate(status.Managers)
-                .Concat(BackupCheck.Evaluate(status, context.Time.GetUtcNow()));
+            var checks = QuorumCheck.Evaluate(status).Concat(BackupCheck.Evaluate(status, context.Time.GetUtcNow()));
             _checks.AddRange(checks.Select(check => check with { Part = DoctorCheckComponent.Server }));
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)

@@ -10,10 +10,11 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Replication;
 
 /// <summary>Runs this manager's etcd member until disposed: restarts it, watches it, and frees its space.</summary>
-internal sealed partial class EtcdSupervisor : IAsyncDisposable
+internal sealed partial class EtcdSupervisor : IManagerEtcd
 {
+    public const int ElectionTimeoutsPerRequest = 10;
+
     private const double WarningShare = 0.8;
-    private const int ElectionTimeoutsPerRequest = 10;
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan StatusInterval = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan ReclaimInterval = TimeSpan.FromSeconds(10);
@@ -61,7 +62,6 @@ internal sealed partial class EtcdSupervisor : IAsyncDisposable
 
     public TimeSpan ElectionTimeout => Membership.Group.ElectionTimeout;
 
-    /// <summary>About half a second old.</summary>
     public EtcdMemberStatus Status => _status;
 
     /// <summary>Waits until a member that is alone accepts requests.</summary>
@@ -75,11 +75,12 @@ internal sealed partial class EtcdSupervisor : IAsyncDisposable
         }
     }
 
-    /// <exception cref="EtcdRequestException">The member does not respond.</exception>
     public async Task<bool> IsLeaderAsync(CancellationToken ct) =>
         await Admin.GetStatusAsync(ct) is var status && status.Leader == status.Header.MemberId;
 
-    /// <returns>etcd's own metrics, in the Prometheus text format; empty if it does not respond.</returns>
+    // etcd itself refuses a member that was removed, or that belongs to the cluster from before a restore.
+    public Task EnsureCanLeadAsync(CancellationToken ct) => Task.CompletedTask;
+
     public async Task<string> ReadMetricsAsync(CancellationToken ct)
     {
         using var http = new HttpClient(_connection.CreateHandler()) { Timeout = 2 * ElectionTimeout };

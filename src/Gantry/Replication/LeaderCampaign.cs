@@ -3,7 +3,7 @@ using Gantry.Manager.State.Etcd;
 namespace Gantry.Replication;
 
 /// <summary>Takes over when the leader is gone. See decision 0042.</summary>
-internal sealed class LeaderCampaign(EtcdSupervisor etcd, LeaderTracker tracker, ElectedLeader self, TimeProvider time)
+internal sealed class LeaderCampaign(IManagerEtcd etcd, LeaderTracker tracker, ElectedLeader self, TimeProvider time)
 {
     private long _challenge;
     private long _challengedAt;
@@ -33,9 +33,10 @@ internal sealed class LeaderCampaign(EtcdSupervisor etcd, LeaderTracker tracker,
     {
         var state = await etcd.Election.ReadAsync(ct);
         tracker.ElectedAddress = state.Leader?.Address;
-        return await IsVacantAsync(state, ct) && await etcd.Election.TryBeginNextTermAsync(state.Term, self, ct)
-            ? state
-            : null;
+        if (!await IsVacantAsync(state, ct))
+            return null;
+        await etcd.EnsureCanLeadAsync(ct);
+        return await etcd.Election.TryBeginNextTermAsync(state.Term, self, ct) ? state : null;
     }
 
     private async Task<bool> IsVacantAsync(ElectionState state, CancellationToken ct)

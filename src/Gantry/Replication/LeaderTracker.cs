@@ -14,7 +14,7 @@ namespace Gantry.Replication;
 /// <param name="epoch">The epoch of this manager's store.</param>
 internal sealed class LeaderTracker(
     HttpsManagerClient node,
-    EtcdSupervisor etcd,
+    IManagerEtcd etcd,
     EncryptionKeyStore keys,
     string ownAddress,
     long epoch,

@@ -13,7 +13,7 @@ internal sealed class LeadershipMonitor : IAsyncDisposable
     private readonly Channel<bool> _requests = Channel.CreateBounded<bool>(1);
     private TaskCompletionSource _nextRead = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
-    public LeadershipMonitor(EtcdSupervisor etcd, long term, TimeProvider time) =>
+    public LeadershipMonitor(IManagerEtcd etcd, long term, TimeProvider time) =>
         Lost = RunAsync(etcd, term, time, _stopping.Token);
 
     /// <summary>Completes, with the reason, when the term has ended or cannot be confirmed.</summary>
@@ -34,7 +34,7 @@ internal sealed class LeadershipMonitor : IAsyncDisposable
         _stopping.Dispose();
     }
 
-    private async Task<string> RunAsync(EtcdSupervisor etcd, long term, TimeProvider time, CancellationToken ct)
+    private async Task<string> RunAsync(IManagerEtcd etcd, long term, TimeProvider time, CancellationToken ct)
     {
         await using var timer = time.CreateTimer(
             _ => _requests.Writer.TryWrite(true),

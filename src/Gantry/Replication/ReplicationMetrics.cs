@@ -12,7 +12,7 @@ internal static class ReplicationMetrics
         "etcd_disk_wal_fsync_duration_seconds",
     ];
 
-    public static async Task<string> ReadAsync(EtcdSupervisor etcd, LeaderTracker tracker, CancellationToken ct)
+    public static async Task<string> ReadAsync(IManagerEtcd etcd, LeaderTracker tracker, CancellationToken ct)
     {
         var (text, status, leader) = (new StringBuilder(), etcd.Status, tracker.Leader);
         Append("is_leader", "gauge", "1 if this manager is the leader.", tracker.IsLeading ? 1 : 0);

@@ -37,7 +37,11 @@ internal sealed class FollowerApi : IAsyncDisposable
             () => replica.NodeId,
             _ =>
                 Task.FromResult(
-                    ServerSelfChecks.RunOnFollower(replica.Tracker, replica.Etcd.Status, node.DataDirectory)
+                    ServerSelfChecks.RunOnFollower(
+                        replica.Tracker.Leader is null ? CreateNoLeader().Message : null,
+                        replica.Etcd.Status,
+                        node.DataDirectory
+                    )
                 )
         )
         {
@@ -64,7 +68,7 @@ internal sealed class FollowerApi : IAsyncDisposable
         else if (tracker.Silence < tracker.MaxWait)
             return false;
         else if (!await TryServeWithoutLeaderAsync(http, tracker))
-            await ProblemResponseMiddleware.WriteAsync(http, ApiProblemFactory.CreateNoLeader().Problem);
+            await ProblemResponseMiddleware.WriteAsync(http, CreateNoLeader().Problem);
         return true;
     }
 
@@ -77,6 +81,9 @@ internal sealed class FollowerApi : IAsyncDisposable
         _proxy.Dispose();
         await Telemetry.DisposeAsync();
     }
+
+    private ApiProblemException CreateNoLeader() =>
+        ApiProblemFactory.CreateNoLeader(_replica.Etcd.Membership.Group.HasExternalEtcd);
 
     private async Task<bool> TryServeWithoutLeaderAsync(HttpContext http, LeaderTracker tracker)
     {

@@ -38,6 +38,10 @@ internal sealed partial class FollowerLoop(NodeContext node, ManagerHost host, M
     private async Task UpdateAsync(EtcdBackend copy, CancellationToken ct)
     {
         UpdateCredentials();
+
+        // An etcd that the user runs may hold the keys of a restored cluster by now.
+        if (replica.Etcd.Status.Id == 0)
+            return;
         if (
             await copy.FindByNameAsync<SharedKeyFiles>(SharedKeyFiles.Name, ct) is { } keys
             && !replica.Tracker.IsLeading
@@ -46,8 +50,11 @@ internal sealed partial class FollowerLoop(NodeContext node, ManagerHost host, M
             host.Authority.Reload();
 
         // Saves each commit a round trip, and lets the election of etcd decide that of the managers.
-        if (replica.Etcd.Status.IsLeader && replica.Tracker.Leader is { Response.Etcd.Id: not 0 and var leader })
-            await replica.Etcd.Admin.MoveLeaderAsync(leader, ct);
+        if (
+            replica.Etcd is { Status.IsLeader: true, Admin: { } admin }
+            && replica.Tracker.Leader is { Response.Etcd.Id: not 0 and var leader }
+        )
+            await admin.MoveLeaderAsync(leader, ct);
     }
 
     // A manager that has missed a renewal or a rotation of the CA could not reach the leader to ask for a certificate.

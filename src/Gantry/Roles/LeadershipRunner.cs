@@ -12,7 +12,7 @@ namespace Gantry.Roles;
 /// <summary>Stands for election, leads the terms that it wins, and hands over before it stops.</summary>
 internal sealed partial class LeadershipRunner(NodeContext node, ManagerHost host, ManagerReplica replica)
 {
-    private readonly EtcdSupervisor _etcd = replica.Etcd;
+    private readonly IManagerEtcd _etcd = replica.Etcd;
     private readonly ILogger _log = node.Logs.CreateLogger<LeadershipRunner>();
 
     /// <summary>Returns when the store has moved back to SQLite.</summary>
@@ -107,12 +107,15 @@ internal sealed partial class LeadershipRunner(NodeContext node, ManagerHost hos
         await term.DisposeAsync();
         if (successor is { Address: { } address } && ping is not null)
             await HandOverAsync(number, new ElectedLeader(successor.NodeId, address), ping.Etcd.Id);
-        else if (!ct.IsCancellationRequested)
+        else if (!ct.IsCancellationRequested && ShouldReturnToSqlite(store.Current))
             await new StoreMigration(node, host, replica.NodeId).MoveToSqliteAsync(store, ct);
     }
 
+    private bool ShouldReturnToSqlite(Snapshot state) =>
+        state.GetMembers().Count == 1 && !_etcd.Membership.Group.HasExternalEtcd;
+
     private bool ShouldResign(Snapshot state, ManagerHealthTracker health, long term) =>
-        state.GetMembers().Count == 1
+        ShouldReturnToSqlite(state)
         || (
             health.ListSuccessors(state) is [var successor, ..]
             && (successor.SuccessorOfTerm == term || state.FindMember(replica.NodeId)?.Phase == ManagerPhase.Leaving)
@@ -123,8 +126,8 @@ internal sealed partial class LeadershipRunner(NodeContext node, ManagerHost hos
         LogHandingOver(successor.Address);
         using var timeout = new CancellationTokenSource(6 * _etcd.ElectionTimeout, node.Time);
         await _etcd.Election.TryBeginNextTermAsync(term, successor, timeout.Token);
-        if (await _etcd.IsLeaderAsync(timeout.Token))
-            await _etcd.Admin.MoveLeaderAsync(etcdMember, timeout.Token);
+        if (_etcd.Admin is { } admin && await _etcd.IsLeaderAsync(timeout.Token))
+            await admin.MoveLeaderAsync(etcdMember, timeout.Token);
     }
 
     [LoggerMessage(LogLevel.Information, "This manager is now the leader (term {Term})")]

@@ -7,7 +7,7 @@ namespace Gantry.Roles;
 /// <summary>The parts that one of several managers runs, whether it leads or follows.</summary>
 /// <param name="Client">Holds the certificate of the manager's node.</param>
 internal sealed record ManagerReplica(
-    EtcdSupervisor Etcd,
+    IManagerEtcd Etcd,
     LeaderTracker Tracker,
     KeyReplicator Keys,
     HttpsManagerClient Client

@@ -90,7 +90,14 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
             node.Logs,
             services =>
                 services
-                    .AddSingleton(local with { Address = node.Settings.ManagerAddress, FindEtcdBinary = node.FindEtcd })
+                    .AddSingleton(
+                        local with
+                        {
+                            Address = node.Settings.ManagerAddress,
+                            FindEtcdBinary = node.FindEtcd,
+                            HasExternalEtcd = node.Settings.Etcd is not null,
+                        }
+                    )
                     .AddControlApi(
                         api,
                         Components.Ids,
@@ -211,7 +218,10 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
                     http.GetEndpoint()?.Metadata.GetMetadata<RouteMetadata>() is { IsServedWithoutLeader: true }
                     && !http.Request.Query.ContainsKey("watch")
                         ? next(http)
-                        : ProblemResponseMiddleware.WriteAsync(http, ApiProblemFactory.CreateNoLeader().Problem)
+                        : ProblemResponseMiddleware.WriteAsync(
+                            http,
+                            ApiProblemFactory.CreateNoLeader(_node.Settings.Etcd is not null).Problem
+                        )
             );
         app.MapControlApi(
             new RequestAuthenticator(

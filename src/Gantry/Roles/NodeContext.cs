@@ -44,13 +44,13 @@ internal sealed record NodeContext(
         return new EtcdSupervisor(launch, Time, Logs.CreateLogger<EtcdSupervisor>());
     }
 
-    /// <returns>Why this machine cannot start an etcd member; null if it can.</returns>
+    /// <returns>Why this machine cannot start an etcd member; null if it can, or needs none.</returns>
     public string? FindReplicationProblem()
     {
         // source: unix(7), with room for the copy of a recovery
         const int MaxSocketPathLength = 96;
         if (Settings.Etcd is not null)
-            return "A server with --etcd-endpoints is the only manager of its cluster. To get several, restore a backup without that option.";
+            return null;
         if (ManagerFolder.GetPath(ManagerFolder.SocketName).Length > MaxSocketPathLength)
             return $"The path {DataDirectory} is too long for the socket of etcd. Use a shorter --data-dir.";
         return FindEtcd() is null ? EtcdBinary.DescribeMissing(Settings.Replication) : null;

@@ -25,18 +25,23 @@ internal sealed class QuorumRecovery(NodeContext node, ManagerHost host, KeyRepl
 
     public async Task ServeAsync(HttpContext http)
     {
+        if (node.Settings.Etcd is not null)
+        {
+            await RefuseAsync(
+                http,
+                "The state is in an etcd that you run, so this manager has no copy to recover from. Repair etcd, or restore a backup."
+            );
+            return;
+        }
+
         http.Response.StatusCode = StatusCodes.Status204NoContent;
         if (http.Request.Query.TryGetValue("dryRun", out var dryRun) && dryRun != "false")
             return;
         _requested.TrySetResult();
         if (await _problem.Task.WaitAsync(http.RequestAborted) is { } problem)
-            await ProblemResponseMiddleware.WriteAsync(
+            await RefuseAsync(
                 http,
-                ApiProblemFactory
-                    .CreateRefused(
-                        $"Cannot recover the cluster from this manager: {problem.TrimEnd('.')}. Try another manager, or restore a backup."
-                    )
-                    .Problem
+                $"Cannot recover the cluster from this manager: {problem.TrimEnd('.')}. Try another manager, or restore a backup."
             );
     }
 
@@ -72,6 +77,9 @@ internal sealed class QuorumRecovery(NodeContext node, ManagerHost host, KeyRepl
             scratch.Delete(recursive: true);
         }
     }
+
+    private static Task RefuseAsync(HttpContext http, string reason) =>
+        ProblemResponseMiddleware.WriteAsync(http, ApiProblemFactory.CreateRefused(reason).Problem);
 
     // A member that has restarted serves nothing without a quorum, so a copy of it is made a cluster of its own.
     private async Task<ClusterArchive> BackUpAsync(ManagerFolder folder, CancellationToken ct)

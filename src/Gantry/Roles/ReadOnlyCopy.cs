@@ -16,7 +16,7 @@ internal sealed class ReadOnlyCopy(ManagerTerm term) : IAsyncDisposable
     public static async Task<ReadOnlyCopy> OpenAsync(
         NodeContext node,
         ManagerHost host,
-        EtcdSupervisor etcd,
+        IManagerEtcd etcd,
         KeyReplicator keys,
         NodeId id,
         CancellationToken ct

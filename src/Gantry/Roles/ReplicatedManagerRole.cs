@@ -1,5 +1,7 @@
 using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
+using Gantry.Model.Ids;
+using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
 using Gantry.Replication;
 using Microsoft.Extensions.Logging;
@@ -13,15 +15,13 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
 
     public async Task RunAsync(CancellationToken ct)
     {
-        if (node.Settings.Etcd is not null)
-            throw new StoreOpenException(
-                "This node is one of several managers, which run etcd themselves. Remove --etcd-endpoints."
-            );
         await node.Worker.LockDirectoryAsync(ct);
+        var membership = node.ManagerFolder.ReadMembership();
+        ThrowIfOtherEtcd(membership.Group);
         if (node.RoleFile.Read() is null)
             node.RoleFile.Write(NodeRole.Manager);
         node.StoreOpener.SetDatabaseAside(marker);
-        var keys = new KeyReplicator(node.ManagerFolder, node.ManagerFolder.ReadMembership().Group, host.Keys);
+        var keys = new KeyReplicator(node.ManagerFolder, membership.Group, host.Keys);
         keys.Load();
         var client = node.Worker.Remote
             ?? await node.Worker.ConnectOverHttpsAsync(
@@ -34,7 +34,7 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
 
         var recovery = new QuorumRecovery(node, host, keys, client.Credentials.Id);
         long? dismissedInEpoch;
-        await using (var etcd = node.StartEtcd(node.ManagerFolder))
+        await using (var etcd = ConnectToEtcd(membership, client.Credentials.Id))
         {
             using var tracker = new LeaderTracker(
                 client,
@@ -53,6 +53,21 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
         else if (recovery.Requested.IsCompleted)
             await recovery.RunAsync(ct);
     }
+
+    private void ThrowIfOtherEtcd(ManagerGroup group)
+    {
+        if (group.HasExternalEtcd != (node.Settings.Etcd is not null))
+            throw new StoreOpenException(
+                group.HasExternalEtcd
+                    ? "The managers of this cluster share an etcd that you run. Start this node with --etcd-endpoints."
+                    : "This node is one of several managers, which run etcd themselves. Remove --etcd-endpoints."
+            );
+    }
+
+    private IManagerEtcd ConnectToEtcd(ManagerMembership membership, NodeId id) =>
+        node.Settings.Etcd is { } external
+            ? new ExternalEtcd(external, membership, marker, id, host.Keys, node.Time)
+            : node.StartEtcd(node.ManagerFolder);
 
     private async Task RunMemberAsync(ManagerReplica replica, QuorumRecovery recovery, CancellationToken ct)
     {
@@ -88,7 +103,7 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
         node.RoleFile.Write(NodeRole.Worker);
 
         // The restored cluster may lack changes that this manager has.
-        if (wasRestored)
+        if (wasRestored && node.Settings.Etcd is null)
         {
             var kept = Path.Combine(
                 node.DataDirectory,

@@ -1,10 +1,8 @@
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
-using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
-using Gantry.Replication;
 
 namespace Gantry.Roles;
 
@@ -32,14 +30,14 @@ internal static class ServerSelfChecks
         ];
 
     public static IReadOnlyList<ServerSelfCheckResult> RunOnFollower(
-        LeaderTracker tracker,
+        string? leaderProblem,
         EtcdMemberStatus etcd,
         string dataDirectory
     ) =>
         [
             new("data directory", FindDiskProblem(dataDirectory)),
             new("store", etcd.Problem),
-            new("leader", tracker.Leader is null ? ApiProblemFactory.CreateNoLeader().Message : null),
+            new("leader", leaderProblem),
         ];
 
     private static ServerSelfCheckResult[] CheckWorker(WorkerComponents worker, bool hasConnected) =>

@@ -23,7 +23,7 @@ internal sealed class SingleManagerRole(NodeContext node, ManagerHost host)
         using var directoryLock = _settings.Etcd is null ? null : DatabaseFile.Acquire(_settings.StorePath);
         var id = LocalNodeIdResolver.Resolve(node.DataDirectory, store.Current);
         var migration = new StoreMigration(node, host, id);
-        migration.DeleteLeftovers();
+        await migration.DeleteLeftoversAsync(store, ct);
 
         await using var term = new ManagerTerm(
             node,

@@ -16,7 +16,8 @@ namespace Gantry.Roles;
 
 /// <summary>
 /// Moves the store from SQLite to etcd at the first promotion, and back when one manager is left. The marker file decides
-/// which of the two is the store, so a crash at any point loses nothing.
+/// which of the two is the store, so a crash at any point loses nothing. A store in the user's etcd stays there, and only
+/// gets the records that several managers need.
 /// </summary>
 /// <param name="id">This manager's node.</param>
 internal sealed partial class StoreMigration(NodeContext node, ManagerHost host, NodeId id)
@@ -24,8 +25,15 @@ internal sealed partial class StoreMigration(NodeContext node, ManagerHost host,
     private readonly ILogger _log = node.Logs.CreateLogger<StoreMigration>();
 
     /// <summary>Deletes what an interrupted move to etcd, or a completed move to SQLite, has left.</summary>
-    public void DeleteLeftovers()
+    /// <exception cref="StoreOpenException">Other managers use the store.</exception>
+    public async Task DeleteLeftoversAsync(StateStore store, CancellationToken ct)
     {
+        if (store.Current.GetMembers().Any(m => m.Phase == ManagerPhase.Active && m.NodeId != id))
+            throw new StoreOpenException(
+                $"The store has several managers, but {node.DataDirectory} is from the time when it had one. Join this machine again with an empty data directory."
+            );
+        if (store.Current.FindMember(id) is { } self)
+            await store.UpdateAsync(tx => tx.Remove(self), ct);
         if (!node.ManagerFolder.Exists)
             return;
         foreach (var name in NodeCredentialsStore.Files)
@@ -33,7 +41,7 @@ internal sealed partial class StoreMigration(NodeContext node, ManagerHost host,
         node.ManagerFolder.Delete();
     }
 
-    /// <summary>Ends the term. If the move fails, the promotions fail, and the store stays in SQLite.</summary>
+    /// <summary>Ends the term. If the move fails, the promotions fail, and the store stays as it is.</summary>
     public async Task MoveToEtcdAsync(ManagerTerm term, CancellationToken ct)
     {
         var store = term.Components.Store;
@@ -41,31 +49,11 @@ internal sealed partial class StoreMigration(NodeContext node, ManagerHost host,
         {
             if (node.FindReplicationProblem() is { } problem)
                 throw new StoreOpenException(problem);
-            var self = CreateMember(store.Current);
-            await using var etcd = node.StartEtcd(node.ManagerFolder, isFounder: true);
-            await etcd.WaitUntilReadyAsync(ct);
-
-            // From here on, requests wait.
-            await node.Worker.DisconnectAsync();
-            await term.DisposeAsync();
-            await store.StopWritesAsync();
-            var state = AddReplicationRecords(store.Begin(), self, etcd.Membership.Group);
-            await node.StoreOpener.CopyToEtcdAsync(
-                store,
-                state,
-                etcd.Settings with
-                {
-                    Timeout = TimeSpan.FromMinutes(1),
-                },
-                ct
-            );
-            node.StoreOpener.SwitchToEtcd(
-                EtcdStoreMarker.FromSnapshot(state) with
-                {
-                    IsReplicated = true,
-                },
-                etcd.Settings
-            );
+            var (self, group) = CreateMember(store.Current);
+            if (node.Settings.Etcd is { } external)
+                await ShareStoreAsync(term, self, group, external, ct);
+            else
+                await CopyStoreAsync(term, self, group, ct);
         }
         catch (Exception ex) when (ex is StoreOpenException or StoreUnavailableException or IOException)
         {
@@ -114,7 +102,56 @@ internal sealed partial class StoreMigration(NodeContext node, ManagerHost host,
         LogReturned();
     }
 
-    private ManagerMember CreateMember(Snapshot state)
+    private async Task CopyStoreAsync(ManagerTerm term, ManagerMember self, ManagerGroup group, CancellationToken ct)
+    {
+        var store = term.Components.Store;
+        await using var etcd = node.StartEtcd(node.ManagerFolder, isFounder: true);
+        await etcd.WaitUntilReadyAsync(ct);
+        await EndTermAsync(term);
+        await store.StopWritesAsync();
+
+        // The transaction is never committed to SQLite: only the copy in etcd gets these records.
+        var tx = store.Begin();
+        AddReplicationRecords(tx, self, group);
+        await node.StoreOpener.CopyToEtcdAsync(
+            store,
+            tx.State,
+            etcd.Settings with
+            {
+                Timeout = TimeSpan.FromMinutes(1),
+            },
+            ct
+        );
+        SwitchToReplication(tx.State, etcd.Settings);
+    }
+
+    private async Task ShareStoreAsync(
+        ManagerTerm term,
+        ManagerMember self,
+        ManagerGroup group,
+        EtcdSettings etcd,
+        CancellationToken ct
+    )
+    {
+        var store = term.Components.Store;
+        await EndTermAsync(term);
+        var tx = store.Begin();
+        AddReplicationRecords(tx, self, group);
+        await store.CommitAsync(tx, ct);
+        SwitchToReplication(store.Current, etcd);
+    }
+
+    // From here on, requests wait.
+    private async Task EndTermAsync(ManagerTerm term)
+    {
+        await node.Worker.DisconnectAsync();
+        await term.DisposeAsync();
+    }
+
+    private void SwitchToReplication(Snapshot state, EtcdSettings etcd) =>
+        node.StoreOpener.SwitchToEtcd(EtcdStoreMarker.FromSnapshot(state) with { IsReplicated = true }, etcd);
+
+    private (ManagerMember Self, ManagerGroup Group) CreateMember(Snapshot state)
     {
         var settings = node.Settings;
         var self = ManagerMember.CreateJoining(id, IdGenerator.CreateSecure(), state.Settings.CreatedAt) with
@@ -128,15 +165,17 @@ internal sealed partial class StoreMigration(NodeContext node, ManagerHost host,
             RandomNumberGenerator.GetBytes(DataKeyCipher.KeyLength),
             settings.Replication.ElectionTimeout,
             new InheritedAcmeSettings($"{settings.Acme.Directory}", settings.Acme.Email, settings.Acme.Roots)
-        );
+        )
+        {
+            HasExternalEtcd = settings.Etcd is not null,
+        };
         node.ManagerFolder.Create(
             new ManagerMembership(self.Id, settings.PeerUrl, $"{self.Id}={settings.PeerUrl}", group)
         );
-        return self;
+        return (self, group);
     }
 
-    // The transaction is never committed to SQLite: only the copy in etcd gets these records.
-    private Snapshot AddReplicationRecords(Transaction tx, ManagerMember self, ManagerGroup group)
+    private void AddReplicationRecords(Transaction tx, ManagerMember self, ManagerGroup group)
     {
         var (settings, credentials) = (tx.State.Settings, node.Worker.CredentialsStore);
         var own = tx.State.Find(id)
@@ -162,7 +201,6 @@ internal sealed partial class StoreMigration(NodeContext node, ManagerHost host,
         var keys = new KeyReplicator(node.ManagerFolder, group, host.Keys).Export();
         node.ManagerFolder.SaveKeys(keys);
         tx.Put(keys);
-        return tx.State;
     }
 
     [LoggerMessage(LogLevel.Error, "Could not move the store to etcd; this stays the only manager: {Reason}")]

@@ -29,9 +29,13 @@ internal sealed partial class StoreOpener(ServerSettings settings, TimeProvider 
                     $"The store of {settings.DataDirectory} is in etcd. Start the server with --etcd-endpoints. To return to SQLite, restore a new backup without that option."
                 );
 
-        marker ??= await MoveToEtcdAsync(etcd, ct);
+        // Several managers may have used this etcd before a restore. Their terms stay, so that no number is used twice.
+        using var connection = new EtcdConnection(etcd, time);
+        var election = new EtcdElection(connection, etcd);
+        marker ??= await MoveToEtcdAsync(etcd, election, ct);
+        etcd = etcd with { Term = (await election.ReadAsync(ct)).Term };
         await using (var backend = new EtcdBackend(etcd, time))
-            ThrowIfForeign(await backend.LoadAsync(ct), marker, keys);
+            ThrowIfForeign(etcd, await backend.LoadAsync(ct), marker, keys);
         SetDatabaseAside(marker);
         return await OpenAsync(new EtcdBackend(etcd, time), ct);
     }
@@ -40,11 +44,16 @@ internal sealed partial class StoreOpener(ServerSettings settings, TimeProvider 
         StateStore.OpenAsync(backend, time, logs.CreateLogger<StateStore>(), ct);
 
     // A new cluster and a restored one take this way too. Until the marker is written, SQLite has the store.
-    private async Task<EtcdStoreMarker> MoveToEtcdAsync(EtcdSettings etcd, CancellationToken ct)
+    private async Task<EtcdStoreMarker> MoveToEtcdAsync(EtcdSettings etcd, EtcdElection election, CancellationToken ct)
     {
         await using var source = await OpenAsync(new SqliteBackend(settings.StorePath), ct);
         var marker = EtcdStoreMarker.FromSnapshot(source.Current);
-        await CopyToEtcdAsync(source, source.Current, etcd, ct);
+        var term = (await election.ReadAsync(ct)).Term;
+        await CopyToEtcdAsync(source, source.Current, etcd with { Term = term }, ct);
+
+        // A leader that still runs would otherwise keep its workers until its next write.
+        if (term > 0)
+            await election.TryBeginNextTermAsync(term, new ElectedLeader(default, settings.ManagerAddress), ct);
         SwitchToEtcd(marker, etcd);
         return marker;
     }
@@ -86,16 +95,17 @@ internal sealed partial class StoreOpener(ServerSettings settings, TimeProvider 
         [.. StoredState.FromSnapshot(state).Objects.Select(stored => StableHash.ComputeSha256Hex(stored.Bytes))];
 
     // A manager with an empty or an outdated store would make its workers remove their containers.
-    private void ThrowIfForeign(StoredState stored, EtcdStoreMarker marker, EncryptionKeyStore keys)
+    private static void ThrowIfForeign(
+        EtcdSettings etcd,
+        StoredState stored,
+        EtcdStoreMarker marker,
+        EncryptionKeyStore keys
+    )
     {
         if (stored.Objects.Count == 0 || EtcdStoreMarker.FromSnapshot(stored.ToSnapshot()) != marker)
-            throw new StoreOpenException(
-                $"{settings.Etcd} does not hold the store of this manager: it was erased, or a restored manager has replaced this one. Check the endpoints and the prefix. If the store is gone, restore a backup."
-            );
+            throw new StoreOpenException(etcd.DescribeForeignStore());
         if (EventSealSigner.Open(keys).Newest?.Revision > stored.Revision.Number)
-            throw new StoreOpenException(
-                $"{settings.Etcd} has lost changes of this manager, perhaps because it was restored from a snapshot. Restore a cluster backup with 'gantry server --restore'."
-            );
+            throw new StoreOpenException(etcd.DescribeLostChanges());
     }
 
     [LoggerMessage(LogLevel.Information, "The store is now in {Etcd}")]

@@ -85,13 +85,17 @@ internal sealed partial class WorkerRole(NodeContext node, NodeRole joinAs)
         using var leader = await client.ConnectToLeaderAsync(ct);
         var path = $"/v1/link/{client.Credentials.Id}/manager";
         var problem = FindOccupiedAddress()
-            ?? await DownloadEtcdAsync(leader, path, ct)
-            ?? node.FindReplicationProblem();
+            ?? (
+                _settings.Etcd is { } external
+                    ? await ExternalEtcd.FindProblemAsync(external, client.Credentials.ClusterId, node.Time, ct)
+                    : await DownloadEtcdAsync(leader, path, ct) ?? node.FindReplicationProblem()
+            );
         var request = new ManagerJoinRequest(
             _settings.ManagerAddress,
             _settings.PeerUrl,
             problem,
-            !_settings.HasWorker
+            !_settings.HasWorker,
+            HasExternalEtcd: _settings.Etcd is not null
         );
         while (
             await leader.CallAsync<ManagerJoinRequest, ManagerJoinResponse>(
@@ -141,12 +145,13 @@ internal sealed partial class WorkerRole(NodeContext node, NodeRole joinAs)
 
     private string? FindOccupiedAddress()
     {
-        (string Option, IPEndPoint Address)[] listeners =
+        List<(string Option, IPEndPoint Address)> listeners =
         [
             ("--api-listen", _settings.ApiListen),
             ("--telemetry-listen", _settings.TelemetryListen),
-            ("--peer-listen", _settings.Replication.PeerListen),
         ];
+        if (_settings.Etcd is null)
+            listeners.Add(("--peer-listen", _settings.Replication.PeerListen));
         try
         {
             ControlSocket.Prepare(_settings.SocketPath);

@@ -31,6 +31,9 @@ internal sealed class ManagerNode : IAsyncDisposable
     /// <summary>The command and further arguments for the next start.</summary>
     public IReadOnlyList<string> Command { get; set; } = ["server"];
 
+    /// <summary>Arguments that follow <see cref="Command"/>, whatever that is.</summary>
+    public IReadOnlyList<string> Options { get; set; } = [];
+
     public string Folder => _folder.FullName;
 
     public string DataDirectory => Path.Combine(Folder, "data");
@@ -53,7 +56,11 @@ internal sealed class ManagerNode : IAsyncDisposable
     /// <summary>Starts it and does not wait.</summary>
     public void Start(string failpoint = "") =>
         Process.Start(
-            [.. Command, _machine is null ? "--no-worker" : $"--engine=unix://{_machine.Engine.SocketPath}"],
+            [
+                .. Command,
+                .. Options,
+                _machine is null ? "--no-worker" : $"--engine=unix://{_machine.Engine.SocketPath}",
+            ],
             new Dictionary<string, string>
             {
                 ["GANTRY_NAME"] = Name,

@@ -67,6 +67,9 @@ public sealed class EtcdCluster : IDisposable
         process.WaitForExit();
     }
 
+    /// <summary>Deletes the data of a member that was killed.</summary>
+    public void Erase(int member) => Directory.Delete(Path.Combine(_folder.FullName, $"{member}"), recursive: true);
+
     public void Dispose()
     {
         foreach (var member in _processes.Keys.ToList())

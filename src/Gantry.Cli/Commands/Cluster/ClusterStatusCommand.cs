@@ -73,7 +73,7 @@ internal static class ClusterStatusCommand
     {
         var (printer, now) = (context.Printer, context.Time.GetUtcNow());
         if (status.Managers.Count > 1)
-            PrintManagers(printer, status.Managers);
+            PrintManagers(printer, status);
         else
             printer.WriteLine(
                 $"Cluster {status.ClusterId} has one manager: {status.Manager}, version {status.Version}."
@@ -97,10 +97,10 @@ internal static class ClusterStatusCommand
         WarnAboutKey(printer, status);
     }
 
-    private static void PrintManagers(Printer printer, IReadOnlyList<ManagerItem> managers)
+    private static void PrintManagers(Printer printer, ClusterStatus status)
     {
         var table = new TextTable(["MANAGER", "ROLE", "REACHABLE", "VERSION", "LAG", "DATABASE"]);
-        foreach (var manager in managers)
+        foreach (var manager in status.Managers)
             table.Add([
                 manager.Node,
                 manager.Role,
@@ -111,9 +111,9 @@ internal static class ClusterStatusCommand
             ]);
         foreach (var line in table.FormatLines())
             printer.WriteLine(line);
-        foreach (var manager in managers.Where(m => m.Problem is not null))
+        foreach (var manager in status.Managers.Where(m => m.Problem is not null))
             printer.WriteWarningLine($"{manager.Node}: {manager.Problem}");
-        printer.WriteLine(ManagerItem.DescribeTolerance(managers));
+        printer.WriteLine(status.DescribeTolerance());
     }
 
     private static void PrintBackups(Printer printer, ClusterStatus status, DateTimeOffset now)

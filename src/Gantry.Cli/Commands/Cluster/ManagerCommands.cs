@@ -159,7 +159,7 @@ internal static class ManagerCommands
             .ToList();
         foreach (var name in names.Except(failed))
             context.Printer.WriteLine($"{name} is a manager.");
-        context.Printer.WriteLine(ManagerItem.DescribeTolerance(status.Managers));
+        context.Printer.WriteLine(status.DescribeTolerance());
         return failed.Count == 0
             ? ExitCode.Ok
             : throw new CliException(
@@ -189,7 +189,7 @@ internal static class ManagerCommands
             );
             foreach (var name in names)
                 context.Printer.WriteLine($"{name} is a worker.");
-            context.Printer.WriteLine(ManagerItem.DescribeTolerance(status.Managers));
+            context.Printer.WriteLine(status.DescribeTolerance());
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.Unreachable)
         {

@@ -36,6 +36,7 @@ internal sealed class ClusterStatusRoutes(
         )
         {
             Managers = managers.ListManagers(state),
+            HasExternalEtcd = managers.HasExternalEtcd,
         };
     }
 }

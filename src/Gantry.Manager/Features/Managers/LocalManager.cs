@@ -15,9 +15,13 @@ internal sealed record LocalManager
     /// <summary>True if it has no leader, and serves its own copy of the state.</summary>
     public bool IsReadOnly { get; init; }
 
-    /// <summary>Null, like <see cref="Group"/>, for a single manager.</summary>
+    /// <summary>Whether the store is in an etcd that the user runs. The managers then need no majority.</summary>
+    public bool HasExternalEtcd { get; init; }
+
+    /// <summary>Null unless the managers run etcd themselves.</summary>
     public EtcdAdminClient? Etcd { get; init; }
 
+    /// <summary>Null for a single manager.</summary>
     public ManagerGroup? Group { get; init; }
 
     /// <summary>Asks the quorum whether this manager still leads. Returns false if it does not, or cannot tell.</summary>

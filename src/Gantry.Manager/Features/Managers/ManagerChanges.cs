@@ -8,7 +8,7 @@ namespace Gantry.Manager.Features.Managers;
 
 /// <summary>The changes of managers that users request. Pure: <see cref="MembershipLoop"/> carries them out.</summary>
 /// <remarks>Each method returns why it has changed nothing, or null on success. All are safe to repeat.</remarks>
-internal sealed class ManagerChanges(ChangeContext change, Func<NodeId, bool> isReachable)
+internal sealed class ManagerChanges(ChangeContext change, Func<NodeId, bool> isReachable, bool hasExternalEtcd)
 {
     private readonly Snapshot _state = change.Tx.State;
 
@@ -21,7 +21,11 @@ internal sealed class ManagerChanges(ChangeContext change, Func<NodeId, bool> is
             return $"Node {absent.Name} is not ready, so it cannot be promoted. See 'gantry node ls'.";
         if (_state.Nodes.Count(IsMember) + added.Count > ManagerMember.MaxCount)
             return $"A cluster can have at most {ManagerMember.MaxCount} managers. Demote one first.";
-        if (added.Count > 0 && _state.Nodes.FirstOrDefault(n => n.IsManager && !isReachable(n.Id)) is { } dead)
+        if (
+            added.Count > 0
+            && !hasExternalEtcd
+            && _state.Nodes.FirstOrDefault(n => n.IsManager && !isReachable(n.Id)) is { } dead
+        )
             return $"Manager {dead.Name} is unreachable. Start it, or demote it before you add another: gantry node demote {dead.Name}";
 
         foreach (var node in added)
@@ -45,7 +49,7 @@ internal sealed class ManagerChanges(ChangeContext change, Func<NodeId, bool> is
         if (remaining.Count == 0)
             return "The cluster would have no manager. Promote another node first.";
         var dead = remaining.Where(node => !isReachable(node.Id)).Select(node => node.Name).ToList();
-        if (dead.Count * 2 >= remaining.Count)
+        if (hasExternalEtcd ? dead.Count == remaining.Count : dead.Count * 2 >= remaining.Count)
             return $"The remaining managers would have no quorum, because these are unreachable: {string.Join(", ", dead)}. Start them, or demote them first.";
 
         foreach (var node in nodes)

@@ -16,6 +16,9 @@ internal sealed class ManagerHealthTracker(ControlApiDependencies api, LocalMana
     private readonly ConcurrentDictionary<NodeId, (ManagerPing Ping, long At)> _pings = new();
     private readonly long _startedAt = api.Time.GetTimestamp();
 
+    /// <inheritdoc cref="LocalManager.HasExternalEtcd"/>
+    public bool HasExternalEtcd => local.HasExternalEtcd;
+
     private TimeSpan MaxSilence => SilentElectionTimeouts * (local.Group?.ElectionTimeout ?? TimeSpan.Zero);
 
     public void Record(NodeId node, ManagerPing ping) => _pings[node] = (ping, api.Time.GetTimestamp());
@@ -82,7 +85,7 @@ internal sealed class ManagerHealthTracker(ControlApiDependencies api, LocalMana
             etcd is null || local.IsReadOnly
                 ? null
                 : Math.Max(0, local.GetEtcdStatus().AppliedIndex - etcd.AppliedIndex),
-            etcd?.DatabaseBytes,
+            local.HasExternalEtcd ? null : etcd?.DatabaseBytes,
             member?.Problem ?? ping?.Etcd.Problem
         );
     }

@@ -92,7 +92,7 @@ internal sealed class ManagerLinkRoutes(
 
         var peers = local.Etcd is null ? [] : await local.Etcd.ListPeersAsync(ct);
         var waiting = new ManagerJoinResponse(IsPromoted: true, state.Revision.Epoch);
-        if (local.Group is not { } group || !peers.Any(peer => peer.BelongsTo(member)))
+        if (local.Group is not { } group || !(group.HasExternalEtcd || peers.Any(peer => peer.BelongsTo(member))))
             return waiting;
         var cluster = string.Join(',', peers.Select(p => $"{(p.BelongsTo(member) ? member.Id : p.Name)}={p.PeerUrl}"));
         return waiting with
@@ -113,12 +113,18 @@ internal sealed class ManagerLinkRoutes(
         var problem =
             tx.State.GetMembers().IndexOf(member) >= ManagerMember.MaxCount
                 ? $"A cluster can have at most {ManagerMember.MaxCount} managers. Demote one first."
-                : request.Problem;
+                : FindEtcdMismatch(request) ?? request.Problem;
         if (problem is not null)
             MembershipDecision.Fail(tx, member, problem, api.Time.GetUtcNow());
         else
             tx.Put(member with { Address = request.Address, PeerUrl = request.PeerUrl });
     }
+
+    private string? FindEtcdMismatch(ManagerJoinRequest request) =>
+        request.HasExternalEtcd == local.HasExternalEtcd ? null
+        : local.HasExternalEtcd
+            ? "The store is in an etcd that you run. Start the node with the --etcd-* options of the leader."
+        : "The managers run etcd themselves. Start the node without --etcd-endpoints.";
 
     private async Task<ManagerPingResponse> PingAsync(Caller caller, ManagerPing ping, CancellationToken ct)
     {

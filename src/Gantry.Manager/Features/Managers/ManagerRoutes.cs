@@ -86,7 +86,8 @@ internal sealed class ManagerRoutes(
                 var nodes = names.Select(name => tx.State.ResolveNode(name)).DistinctBy(node => node.Id).ToList();
                 var changes = new ManagerChanges(
                     new ChangeContext(tx, request.Actor, api.Time.GetUtcNow(), ids),
-                    health.IsReachable
+                    health.IsReachable,
+                    local.HasExternalEtcd
                 );
                 return apply(changes, nodes) is { } problem
                     ? throw ApiProblemFactory.CreateRefused(problem)

@@ -48,6 +48,21 @@ internal static class MembershipDecision
         }
     }
 
+    /// <summary>
+    /// The peers of managers that run no etcd members: a promotion ends when the node is in contact, and a demotion at
+    /// once. The leader hands over first.
+    /// </summary>
+    public static IReadOnlyList<EtcdPeer> InferPeers(
+        IReadOnlyList<ManagerMember> members,
+        NodeId? leader,
+        Func<NodeId, bool> isReachable
+    ) =>
+        [
+            .. members
+                .Where(m => m.Phase == ManagerPhase.Leaving ? m.NodeId == leader : isReachable(m.NodeId))
+                .Select(m => new EtcdPeer(Id: 0, m.Id, PeerUrl: "", IsLearner: false)),
+        ];
+
     public static void Fail(Transaction tx, ManagerMember member, string reason, DateTimeOffset now)
     {
         tx.Put(member with { Phase = ManagerPhase.Failed, Problem = reason });

@@ -34,7 +34,9 @@ internal sealed class MembershipLoop(
 
     private async Task AdvanceAsync(CancellationToken ct)
     {
-        var peers = local.Etcd is null ? [] : await local.Etcd.ListPeersAsync(ct);
+        var peers = local.Etcd is null
+            ? MembershipDecision.InferPeers(api.Store.Current.GetMembers(), api.System.NodeId(), health.IsReachable)
+            : await local.Etcd.ListPeersAsync(ct);
         await api.Store.UpdateAsync(
             tx =>
                 MembershipDecision.RecordProgress(

@@ -33,6 +33,9 @@ internal sealed class EtcdBackend : IStateBackend
 
     public CommitSizeLimits Limits { get; private set; } = EtcdLimitProbe.DefaultLimits;
 
+    /// <inheritdoc cref="EtcdFence.Head"/>
+    public EtcdHead Head => _fence.Head;
+
     private EtcdLayout Layout => new(_settings.Prefix, _fence.Head.Dataset);
 
     /// <inheritdoc/>
@@ -43,7 +46,7 @@ internal sealed class EtcdBackend : IStateBackend
         var (head, request) = (_fence.Head, Layout.SelectObjects());
 
         // A store without objects would be opened as a new cluster, whose workers then remove their containers.
-        if (_settings.SocketPath is not null && head.Objects == 0)
+        if ((_settings.SocketPath is not null || _settings.Term > 0 || _settings.IsReadOnly) && head.Objects == 0)
             throw new StoreOpenException(
                 $"There is no store in {_settings}. Use another manager, or restore a backup."
             );
@@ -168,9 +171,10 @@ internal sealed class EtcdBackend : IStateBackend
     private async Task<long> ConnectAsync(CancellationToken ct)
     {
         var readAt = await _fence.LoadAsync(ct);
-        Limits = _settings.SocketPath is not null
-            ? OwnMemberLimits
-            : await EtcdLimitProbe.RunAsync(_connection, _fence.Key, ct);
+        Limits =
+            _settings.SocketPath is not null || _settings.IsReadOnly
+                ? OwnMemberLimits
+                : await EtcdLimitProbe.RunAsync(_connection, _fence.Key, ct);
         return readAt;
     }
 
@@ -178,7 +182,7 @@ internal sealed class EtcdBackend : IStateBackend
     private void ThrowIfOccupied(Snapshot state)
     {
         var head = _fence.Head;
-        var isOwn = head.Dataset.StartsWith($"{state.Settings.ClusterId}-", StringComparison.Ordinal);
+        var isOwn = head.BelongsTo($"{state.Settings.ClusterId}");
         var isOlder =
             head.Epoch < state.Revision.Epoch
             || (head.CommitId is null && !new ClusterRevision(head.Epoch, head.Revision).IsAfter(state.Revision));

@@ -79,6 +79,13 @@ internal sealed class EtcdConnection(EtcdSettings settings, TimeProvider time) :
         return CallAsync((channel, options) => new KV.KVClient(channel).RangeAsync(request, options), ct);
     }
 
+    /// <summary>Returns the endpoints, beginning with the one that is in use.</summary>
+    public IReadOnlyList<Uri> ListEndpointsFromCurrent()
+    {
+        lock (_lock)
+            return [.. settings.Endpoints.Skip(_member), .. settings.Endpoints.Take(_member)];
+    }
+
     public SocketsHttpHandler CreateHandler() =>
         new()
         {

@@ -15,4 +15,6 @@ internal sealed record EtcdHead(
 )
 {
     public const int CurrentFormat = 1;
+
+    public bool BelongsTo(string clusterId) => Dataset.StartsWith($"{clusterId}-", StringComparison.Ordinal);
 }

@@ -25,6 +25,12 @@ internal sealed record EtcdSettings(IReadOnlyList<Uri> Endpoints, string Prefix)
     public static EtcdSettings FromSocket(string path, TimeSpan timeout) =>
         new([new Uri("http://localhost")], "/gantry") { SocketPath = path, Timeout = timeout };
 
+    public string DescribeForeignStore() =>
+        $"{this} does not hold the store of this manager: it was erased, or a restored manager has replaced this one. Check the endpoints and the prefix. If the store is gone, restore a backup.";
+
+    public string DescribeLostChanges() =>
+        $"{this} has lost changes of this manager, perhaps because it was restored from a snapshot. Restore a cluster backup with 'gantry server --restore'.";
+
     public override string ToString() =>
         SocketPath is not null
             ? "the etcd member of this manager"

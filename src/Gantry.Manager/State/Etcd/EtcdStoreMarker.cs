@@ -5,7 +5,7 @@ namespace Gantry.Manager.State.Etcd;
 
 /// <summary>The file which says that the store of a data directory is in etcd, and which store that is.</summary>
 /// <param name="BackupChecksum">Identifies the backup that the store was last restored from; null if none.</param>
-/// <param name="IsReplicated">Whether this is one of several managers, which run etcd themselves.</param>
+/// <param name="IsReplicated">Whether this is one of several managers, which elect a leader.</param>
 internal sealed record EtcdStoreMarker(string ClusterId, long Epoch, string? BackupChecksum, bool IsReplicated = false)
 {
     public const string FileName = "etcd.json";
