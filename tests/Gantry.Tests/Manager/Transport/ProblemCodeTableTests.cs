@@ -36,10 +36,13 @@ public sealed partial class ProblemCodeTableTests
     internal static IEnumerable<ApiProblem> Known() =>
         from maker in typeof(ApiProblemFactory).GetMethods(BindingFlags.Public | BindingFlags.Static)
         where maker.ReturnType == typeof(ApiProblemException) && maker.Name != nameof(ApiProblemFactory.Create)
-        let arguments = maker
-            .GetParameters()
-            .Select(p => p.ParameterType == typeof(string) ? (object)"x" : Array.Empty<string>())
+        let arguments = maker.GetParameters().Select(CreateArgument)
         select ((ApiProblemException)maker.Invoke(null, [.. arguments])!).Problem;
+
+    private static object CreateArgument(ParameterInfo parameter) =>
+        parameter.ParameterType == typeof(string) ? "x"
+        : parameter.ParameterType == typeof(bool) ? false
+        : Array.Empty<string>();
 
     private static string Document([CallerFilePath] string here = "") =>
         Path.GetFullPath(
