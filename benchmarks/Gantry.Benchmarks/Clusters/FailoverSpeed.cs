@@ -107,6 +107,8 @@ internal static class FailoverSpeed
             await clients.WaitForWriteAsync(cluster, "after the stop");
             await clients.StopAsync();
             failed += clients.Failures.Count;
+            foreach (var failure in clients.Failures)
+                Console.WriteLine($"   {failure}");
             leader.Start();
         }
 

@@ -63,6 +63,12 @@ internal sealed class LeaderTracker(
 
     public void EndLeading() => (_ledAt, IsLeading) = (time.GetTimestamp(), false);
 
+    /// <summary>Waits until no other manager can still take this one for the leader.</summary>
+    public Task WaitUntilForgottenAsync() =>
+        etcd.ElectionTimeout - time.GetElapsedTime(_ledAt) is { Ticks: > 0 } remaining
+            ? Task.Delay(remaining, time, CancellationToken.None)
+            : Task.CompletedTask;
+
     /// <summary>Pings all managers once, and waits for a short time for their answers.</summary>
     public Task ScanAsync(CancellationToken ct) =>
         Task.WhenAny(Task.WhenAll(StartPings(ct)), Task.Delay(2 * etcd.ElectionTimeout, time, ct));

@@ -90,9 +90,15 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
         await candidacy.CancelAsync();
         await leading.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
-        // Requests that are on their way through this manager still reach the leader.
         if (ct.IsCancellationRequested)
+        {
+            // A follower repeats a request that was refused, but not one whose connection was closed under it.
+            await replica.Tracker.WaitUntilForgottenAsync();
+
+            // Requests that are on their way through this manager still reach the leader.
             await host.Listeners.StopAsync();
+        }
+
         host.Router.Follower = null;
         await following.CancelAsync();
         await background.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
