@@ -87,10 +87,15 @@ public sealed class ManagerFaultTests
                 ) >= rounds,
             "all jobs complete"
         );
-        Assert.Equal(
-            Enumerable.Range(0, rounds),
-            (await File.ReadAllLinesAsync(Path.Combine(runs, "all"), Ct)).Select(int.Parse).Order()
-        );
+        var ran = (await File.ReadAllLinesAsync(Path.Combine(runs, "all"), Ct)).Select(int.Parse).Order().ToList();
+        if (ran.CountBy(round => round).FirstOrDefault(round => round.Value > 1) is { Value: > 1, Key: var twice })
+            Assert.Fail(
+                await cluster.RunAsync(
+                    last,
+                    $"gantry ps --all -o json job{twice}; gantry events --stack job{twice}; gantry events --limit 5000 | grep node"
+                )
+            );
+        Assert.Equal(Enumerable.Range(0, rounds), ran);
         Assert.Equal(3, (await last.Api.GetTasksAsync("app", all: true, Ct)).Count);
         Assert.Equal(before, await cluster.ListContainersAsync("app"));
         await cluster.RunAsync(last, "gantry events verify");
