@@ -56,6 +56,7 @@ internal static class GantryExtensionMapper
                     AddProbe(s, item);
             },
             ["release"] = RolloutPolicyMapper.Read,
+            ["secret_env"] = SecretMountMapper.ReadVariables,
             ["strategy"] = static (s, v) =>
                 s.Placement = v.TryChoice(SchedulingStrategyNames.All, out var strategy)
                     ? s.Placement with

@@ -34,6 +34,25 @@ internal static class SecretMountMapper
             Configs = Read(value, ConfigsTable, "config", "/", service.Scope.DeclaredConfigs, static c => c.Name),
         };
 
+    public static void ReadVariables(ServiceDeclaration service, YamlValue value)
+    {
+        foreach (var (entry, item) in value.ReadMembers())
+        {
+            if (entry.Key.Length == 0 || entry.Key.AsSpan().ContainsAny('=', '\0'))
+                item.ReportError(
+                    "bad_variable",
+                    $"{item.Path} is not the name of a variable.",
+                    "Use a name without `=`."
+                );
+            else if (item.ReadNonEmptyString() is not { } source)
+                continue;
+            else if (service.Scope.DeclaredSecrets.TryGetValue(source, out var secret))
+                service.SecretVariables.Add(new SecretOrConfigMount(secret.Name, entry.Key) { IsVariable = true });
+            else
+                ReportUndefined(item, "secret", source, service.Scope.DeclaredSecrets.Keys);
+        }
+    }
+
     private static ComposeKeyTable<SecretReferenceDeclaration> CreateTable(string keyPath) =>
         new(
             keyPath,

@@ -113,6 +113,9 @@ internal sealed class ServiceDeclaration(string name, YamlValue value, DeclaredS
     /// </summary>
     public SortedDictionary<string, string?> Environment { get; } = new(StringComparer.Ordinal);
 
+    /// <summary>The value of <c>x-gantry.secret_env</c>.</summary>
+    public List<SecretOrConfigMount> SecretVariables { get; } = [];
+
     public SortedDictionary<string, string> FileEnvironment { get; } = new(StringComparer.Ordinal);
 
     /// <summary>The labels from <c>label_file</c>; <c>labels</c> take precedence.</summary>

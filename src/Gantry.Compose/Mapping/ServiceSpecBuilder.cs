@@ -47,7 +47,13 @@ internal sealed class ServiceSpecBuilder(
             VolumesFrom = _unnamedFrom?.From,
             Namespaces = new SidecarMapper(declaration, active).BuildNamespaces(),
             Secrets = MarkTemplates(
-                [.. declaration.Container.Secrets.Select(WithDriver)],
+                [
+                    .. declaration
+                        .Container.Secrets.Concat(
+                            declaration.SecretVariables.OrderBy(s => s.Target, StringComparer.Ordinal)
+                        )
+                        .Select(WithDriver),
+                ],
                 declaration.Scope.DeclaredSecrets.Values.Where(s => s.TemplateDriver is not null).Select(s => s.Name)
             ),
             Configs = MarkTemplates(

@@ -28,6 +28,13 @@ internal static class GantryExtensionWriter
                 new JsonArray([.. service.Container.Probes.Select(ToJson)])
             )
             .Add("release", service.Release is not null, () => ToJson(service.Release!))
+            .Add("secret_env", service.Container.Secrets.Any(s => s.IsVariable), () =>
+                new JsonObject(
+                    service
+                        .Container.Secrets.Where(s => s.IsVariable)
+                        .Select(s => CreateMember(s.Target, GetSecretKey(s.Source, stack)))
+                )
+            )
             .Add("strategy", service.Placement.Strategy is not null, () =>
                 service.Placement.Strategy!.Value.ToString().ToLowerInvariant()
             );

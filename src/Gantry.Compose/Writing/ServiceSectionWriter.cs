@@ -48,8 +48,12 @@ internal static class ServiceSectionWriter
             .Add("ports", service.Ports.Count + container.HostPorts.Count > 0, () =>
                 new JsonArray([.. service.Ports.Concat(container.HostPorts).Select(NetworkSettingsWriter.ToJson)])
             )
-            .Add("secrets", container.Secrets.Count > 0, () =>
-                new JsonArray([.. container.Secrets.Select(s => ToJson(s, GetSecretKey(s.Source, stack)))])
+            .Add("secrets", container.Secrets.Any(s => !s.IsVariable), () =>
+                new JsonArray([
+                    .. container
+                        .Secrets.Where(s => !s.IsVariable)
+                        .Select(s => ToJson(s, GetSecretKey(s.Source, stack))),
+                ])
             )
             .Add("tmpfs", container.Mounts.Any(MountSectionWriter.IsShort), () =>
                 WriteTexts(

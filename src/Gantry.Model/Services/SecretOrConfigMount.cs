@@ -7,6 +7,9 @@ public sealed record SecretOrConfigMount(string Source, string Target)
 {
     public const string SecretFolder = "/run/secrets/";
 
+    /// <summary>Whether the container gets the secret as the environment variable <see cref="Target"/> instead.</summary>
+    public bool IsVariable { get; init; }
+
     /// <summary>The version that the container gets. 0 until a deploy has chosen one.</summary>
     public int Version { get; init; }
 

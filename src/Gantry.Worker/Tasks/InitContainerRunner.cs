@@ -83,6 +83,7 @@ internal sealed class InitContainerRunner(
             WorkingDir = process.WorkingDir,
             Privileged = process.Privileged,
             Environment = process.Environment.UnionBy(main.Environment, variable => variable.Key).ToDictionary(),
+            Secrets = [.. main.Secrets.Where(s => s.IsVariable && !process.Environment.ContainsKey(s.Target))],
             VolumesFrom = task.ContainerName,
             Mounts = [.. main.Mounts.Where(mount => mount.Type == MountType.Tmpfs)],
             Networks = main.Networks,
@@ -101,9 +102,10 @@ internal sealed class InitContainerRunner(
     private async Task CreateAsync(AssignedTask task, InitContainer step, string name, CancellationToken ct)
     {
         var init = task with { Container = BuildSpec(task, step) };
+        var filled = await TaskPlaceholderExpander.FillAsync(init, context.Self, context.Engine, ct);
         init = init with
         {
-            Container = await TaskPlaceholderExpander.FillAsync(init, context.Self, context.Engine, ct),
+            Container = await context.Files.AddVariablesAsync(filled, task, context.Self, context.Engine, ct),
         };
 
         // The tag of the task's image may name another one by now.

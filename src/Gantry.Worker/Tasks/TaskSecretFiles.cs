@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
+using System.Text.Unicode;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
@@ -52,7 +53,7 @@ internal sealed partial class TaskSecretFiles(
     }
 
     /// <summary>Writes the task's files. Idempotent.</summary>
-    /// <returns>The container spec with the files as mounts.</returns>
+    /// <returns>The container spec with the files as mounts, and with the secret variables.</returns>
     /// <exception cref="EngineException">
     /// Refused: a value no longer exists, a plug-in does not give it, or the files cannot be written.
     /// </exception>
@@ -63,10 +64,11 @@ internal sealed partial class TaskSecretFiles(
         CancellationToken ct
     )
     {
-        var spec = task.Container;
+        var values = new TaskValueReader(task, identity, engine, getValue);
+        var spec = await AddVariablesAsync(task.Container, values, ct);
         List<(SecretKind Kind, SecretOrConfigMount Grant)> grants =
         [
-            .. spec.Secrets.Select(g => (SecretKind.Secret, g)),
+            .. spec.Secrets.Where(g => !g.IsVariable).Select(g => (SecretKind.Secret, g)),
             .. spec.Configs.Select(g => (SecretKind.Config, g)),
         ];
         if (grants.Count == 0)
@@ -76,12 +78,9 @@ internal sealed partial class TaskSecretFiles(
         EnsureInMemory();
         Directory.CreateDirectory(place, OwnerOnly);
         var mounts = spec.Mounts.ToList();
-        var values = new TaskValueReader(task, identity, engine, getValue);
         foreach (var (kind, mount) in grants)
         {
-            var value = await values.ReadAsync(kind, mount, ct);
-            if (mount.TemplateLabels is { } labels)
-                value = await SecretOrConfigTemplate.Parse(value).ExpandAsync(p => values.ReadAsync(p, labels, ct));
+            var value = await values.ReadExpandedAsync(kind, mount, ct);
             var path = Path.Combine(place, mounts.Count.ToString(CultureInfo.InvariantCulture));
             await WriteAsync(path, value, mount, ct);
             mounts.Add(new Mount(MountType.Bind, path, mount.Target) { ReadOnly = true });
@@ -92,6 +91,16 @@ internal sealed partial class TaskSecretFiles(
             Mounts = mounts,
         };
     }
+
+    /// <summary>Gives an init container the secret variables of its spec. It has the files from the task's container.</summary>
+    /// <inheritdoc cref="MountAsync" path="/exception"/>
+    public Task<ContainerSpec> AddVariablesAsync(
+        ContainerSpec init,
+        AssignedTask task,
+        WorkerIdentity identity,
+        IEngine engine,
+        CancellationToken ct
+    ) => AddVariablesAsync(init, new TaskValueReader(task, identity, engine, getValue), ct);
 
     /// <summary>Removes the files of a task that has ended.</summary>
     public void Remove(TaskId task)
@@ -111,6 +120,33 @@ internal sealed partial class TaskSecretFiles(
             var gone in Directory.EnumerateDirectories(folder).Where(d => !known.Contains(Path.GetFileName(d))).ToList()
         )
             Directory.Delete(gone, recursive: true);
+    }
+
+    private static async Task<ContainerSpec> AddVariablesAsync(
+        ContainerSpec spec,
+        TaskValueReader values,
+        CancellationToken ct
+    )
+    {
+        var environment = spec.Environment.ToDictionary();
+        foreach (var grant in spec.Secrets.Where(g => g.IsVariable))
+        {
+            var value = await values.ReadExpandedAsync(SecretKind.Secret, grant, ct);
+
+            // Checked here, because an error of the engine could quote the value.
+            if (value.Contains((byte)0) || !Utf8.IsValid(value))
+                throw EngineException.CreateRefused(
+                    null,
+                    Operation,
+                    $"the secret {grant.Source} is not text, so it cannot be the variable {grant.Target}. Mount it as a file"
+                );
+            environment[grant.Target] = Encoding.UTF8.GetString(value).TrimEnd('\n');
+        }
+
+        return spec with
+        {
+            Environment = environment,
+        };
     }
 
     private static async Task WriteAsync(string path, byte[] value, SecretOrConfigMount mount, CancellationToken ct)
@@ -196,7 +232,15 @@ internal sealed partial class TaskSecretFiles(
         // both.
         private readonly Dictionary<string, byte[]> _fromPlugins = [];
 
-        public async Task<byte[]> ReadAsync(SecretKind kind, SecretOrConfigMount mount, CancellationToken ct)
+        public async Task<byte[]> ReadExpandedAsync(SecretKind kind, SecretOrConfigMount mount, CancellationToken ct)
+        {
+            var value = await ReadAsync(kind, mount, ct);
+            return mount.TemplateLabels is { } labels
+                ? await SecretOrConfigTemplate.Parse(value).ExpandAsync(p => ReadAsync(p, labels, ct))
+                : value;
+        }
+
+        private async Task<byte[]> ReadAsync(SecretKind kind, SecretOrConfigMount mount, CancellationToken ct)
         {
             if (mount.Driver is not { } driver)
             {
@@ -227,7 +271,7 @@ internal sealed partial class TaskSecretFiles(
 
         // The deploy has checked the template, unless it comes from a plug-in. The message has only the line: the text
         // is a secret's.
-        public async Task<byte[]> ReadAsync(
+        private async Task<byte[]> ReadAsync(
             TemplatePlaceholder placeholder,
             IReadOnlyDictionary<string, string> labels,
             CancellationToken ct

@@ -79,6 +79,40 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
     }
 
     [Fact]
+    public async Task A_secret_env_variable_reaches_the_containers_follows_a_new_value_and_is_not_shown()
+    {
+        const string WithVariable = """
+            services:
+              web:
+                image: busybox:1.36
+                command: sleep infinity
+                stop_signal: SIGKILL
+                pre_start: [{command: [sh, -c, 'test -n "$$PASSWORD"']}]
+                x-gantry: {secret_env: {PASSWORD: password}}
+            secrets: {password: {file: ./password.txt}}
+            """;
+        await File.WriteAllTextAsync(Path.Combine(_project.FullName, "compose.yaml"), WithVariable, Ct);
+        foreach (var value in (string[])["canary {{.Task.Slot}} $x", "canary-two"])
+        {
+            await File.WriteAllTextAsync(Path.Combine(_project.FullName, "password.txt"), $"{value}\n", Ct);
+            (await DeployAsync()).Expect(0);
+
+            var container = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct)).Id;
+            Assert.Equal(
+                $"{value}.",
+                await ExecAsync(container, "echo \"$PASSWORD.\"; ls /run/secrets 2>/dev/null; true")
+            );
+        }
+
+        Assert.DoesNotContain(
+            "canary",
+            (await RunAsync("stack", "config", "--deployed", _stack)).Expect(0).Output,
+            StringComparison.Ordinal
+        );
+        Assert.Equal("", await FilesWithAsync("canary"));
+    }
+
+    [Fact]
     public async Task Files_are_in_memory_read_only_even_for_root_and_gone_with_their_task_and_labels_are_shown()
     {
         const string Labelled = """

@@ -1105,6 +1105,11 @@ internal static class ComposeKeyRows
             "\"target\":\"/run/secrets/pw\""
         ),
         (
+            "services.*.x-gantry.secret_env",
+            "x-gantry: {secret_env: {PASSWORD: k}}\nFILE secrets: {k: {file: ./k}}",
+            "\"isVariable\":true"
+        ),
+        (
             "services.*.secrets[].uid",
             "secrets: [{source: k, uid: '5'}]\nFILE secrets: {k: {file: ./k}}",
             "\"uid\":\"5\""

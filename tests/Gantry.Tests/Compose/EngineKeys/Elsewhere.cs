@@ -93,6 +93,7 @@ internal sealed record Elsewhere(string Key, string Where, string Test)
             "ContainerBodyRows.cs"
         ),
         new("services.*.secrets", "in the container", "SecretTests.cs"),
+        new("services.*.x-gantry.secret_env", "in the container", "SecretTests.cs"),
         new("services.*.configs", "in the container", "SecretTests.cs"),
         new(".secrets", "in the container", "SecretTests.cs"),
         new(".configs", "in the container", "SecretTests.cs"),

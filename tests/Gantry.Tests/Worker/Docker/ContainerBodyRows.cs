@@ -482,6 +482,7 @@ internal static class ContainerBodyRows
         ("secrets.uid", """{"secrets":[{"source":"s","target":"/t","uid":"5"}]}""", "{}"),
         ("secrets.gid", """{"secrets":[{"source":"s","target":"/t","gid":"5"}]}""", "{}"),
         ("secrets.version", """{"secrets":[{"source":"s","target":"/t","version":2}]}""", "{}"),
+        ("secrets.isVariable", """{"secrets":[{"source":"s","target":"T","isVariable":true}]}""", "{}"),
         ("secrets.mode", """{"secrets":[{"source":"s","target":"/t","mode":256}]}""", "{}"),
         ("secrets.templateLabels", """{"secrets":[{"source":"s","target":"/t","templateLabels":{"a":"b"}}]}""", "{}"),
         (
@@ -519,6 +520,7 @@ internal static class ContainerBodyRows
         ("configs.uid", """{"configs":[{"source":"s","target":"/t","uid":"5"}]}""", "{}"),
         ("configs.gid", """{"configs":[{"source":"s","target":"/t","gid":"5"}]}""", "{}"),
         ("configs.version", """{"configs":[{"source":"s","target":"/t","version":2}]}""", "{}"),
+        ("configs.isVariable", """{"configs":[{"source":"s","target":"T","isVariable":true}]}""", "{}"),
         ("configs.mode", """{"configs":[{"source":"s","target":"/t","mode":256}]}""", "{}"),
         ("configs.templateLabels", """{"configs":[{"source":"s","target":"/t","templateLabels":{"a":"b"}}]}""", "{}"),
         // Run in the container, see TaskHooks.
