@@ -3,7 +3,7 @@ using System.Text;
 
 namespace Gantry.Manager.Crypto;
 
-/// <summary>The first administrator's token: random, stored only as a hash.</summary>
+/// <summary>The first administrator's token, stored only as a hash.</summary>
 internal sealed class AdminToken
 {
     private const string HashFile = "admin-token.sha256";
@@ -26,12 +26,13 @@ internal sealed class AdminToken
     public string? JustMade { get; }
 
     /// <summary>Loads the stored token, or creates a new one.</summary>
-    public static AdminToken Open(EncryptionKeyStore keys)
+    /// <param name="first">The token to use if none is stored; null for a random one.</param>
+    public static AdminToken Open(EncryptionKeyStore keys, string? first = null)
     {
         if (keys.Read(HashFile) is { } known)
             return new AdminToken(keys, Convert.FromHexString(known.Trim()), null);
 
-        var token = Prefix + Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(TokenBytes));
+        var token = first ?? Prefix + Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(TokenBytes));
         return new AdminToken(keys, ComputeHash(token), token);
     }
 

@@ -21,14 +21,17 @@ internal sealed class ServerCertificateProvider(
     private readonly Lock _lock = new();
     private IssuedServerCertificate? _presented;
 
+    /// <summary>Returns the user's own certificate for the name that a client asks for, or null.</summary>
+    public Func<string, SslStreamCertificateContext?> FindOther { get; init; } = static _ => null;
+
     /// <summary>TLS options for a listener: the certificate is selected for each connection.</summary>
     public TlsHandshakeCallbackOptions Handshakes =>
         new()
         {
-            OnConnection = _ => new ValueTask<SslServerAuthenticationOptions>(
+            OnConnection = connection => new ValueTask<SslServerAuthenticationOptions>(
                 new SslServerAuthenticationOptions
                 {
-                    ServerCertificateContext = GetCurrent(),
+                    ServerCertificateContext = FindOther(connection.ClientHelloInfo.ServerName) ?? GetCurrent(),
                     ApplicationProtocols = [SslApplicationProtocol.Http2, SslApplicationProtocol.Http11],
 
                     // Set explicitly, or the machine's OpenSSL settings would decide.

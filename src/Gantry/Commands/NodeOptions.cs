@@ -105,6 +105,7 @@ internal sealed class NodeOptions(NodeRole role)
     );
 
     private readonly EtcdOptions _etcd = new();
+    private readonly AccessOptions _access = new();
 
     private Option<string?>[] ManagerOptions =>
         [
@@ -113,6 +114,7 @@ internal sealed class NodeOptions(NodeRole role)
             _ui,
             _telemetry,
             _sans,
+            .. _access.ForTls,
             _passphrase,
             _directory,
             _email,
@@ -121,6 +123,7 @@ internal sealed class NodeOptions(NodeRole role)
             _etcdBinary,
             _electionTimeout,
             .. _etcd.All,
+            .. role == NodeRole.Manager ? _access.ForAdministrator : [],
         ];
 
     public void AddTo(Command command)
@@ -150,7 +153,7 @@ internal sealed class NodeOptions(NodeRole role)
         var join = configuration.FindValue(_join) is { } manager
             ? NodeOptionParser.ParseManagerAddress("--join", manager)
             : null;
-        return new ServerSettings(
+        var settings = new ServerSettings(
             worker.DataDirectory,
             ServerOptionsParser.ParseSocketPath(configuration.GetValue(_socket, "/run/gantry/gantry.sock")),
             worker.Engine,
@@ -187,9 +190,11 @@ internal sealed class NodeOptions(NodeRole role)
             ],
             UiListen = ServerAndWorkerOptions.ParseListener(configuration, _ui, $"0.0.0.0:{UiPort}"),
             SecretsPassphrase = configuration.FindValue(_passphrase) is { } file
-                ? ServerOptionsParser.ReadPassphrase(file)
+                ? ServerOptionsParser.ReadFirstLine(_passphrase.Name, file)
                 : null,
+            Administrator = role == NodeRole.Manager ? _access.ReadAdministrator(configuration) : new(),
         };
+        return _access.AddCertificate(configuration, settings);
     }
 
     private ReplicationSettings ReadReplication(LayeredConfiguration configuration)

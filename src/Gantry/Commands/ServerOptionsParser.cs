@@ -64,23 +64,23 @@ internal static class ServerOptionsParser
 
     /// <returns>The first line of the file.</returns>
     /// <exception cref="CliException">The file cannot be read or is empty.</exception>
-    public static string ReadPassphrase(string file)
+    public static string ReadFirstLine(string flag, string file)
     {
         try
         {
-            return File.ReadLines(file).FirstOrDefault() is { Length: > 0 } passphrase
-                ? passphrase
+            return File.ReadLines(file).FirstOrDefault() is { Length: > 0 } line
+                ? line
                 : throw new CliException(
                     ExitCode.Usage,
-                    $"--secrets-passphrase-file {file} is empty.",
-                    "Write the passphrase on the first line of the file."
+                    $"{flag} {file} is empty.",
+                    "Write the value on the first line of the file."
                 );
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
             throw new CliException(
                 ExitCode.Usage,
-                $"Cannot read --secrets-passphrase-file: {ex.Message}",
+                $"Cannot read {flag}: {ex.Message}",
                 "Check that the path is a file and that you have permission to read it.",
                 ex
             );

@@ -51,7 +51,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
         (_node, _router, _local, _log) = (node, host.Router, local, node.Logs.CreateLogger<ManagerTerm>());
         _feature = new TermFeature(local.Group is not null, local.ConfirmLeadershipAsync, _ended.Token);
         _cipher = host.OpenCipher(store.Current, local.IsReadOnly);
-        Token = AdminToken.Open(host.Keys);
+        Token = AdminToken.Open(host.Keys, node.Settings.Administrator.Token);
         var clock = MonotonicClock.FromSnapshot(store.Current, node.Time);
         _nodes = new NodeAuthenticator(host.Authority, store, clock);
         Components = new ManagerComponents(

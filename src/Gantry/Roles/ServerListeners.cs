@@ -36,7 +36,7 @@ internal sealed class ServerListeners : IAsyncDisposable
         ControlApiRoutes.RefuseBareLineFeeds();
         _control = BuildApplication(
             logs,
-            kestrel => ListenControl(kestrel, authority, time),
+            kestrel => ListenControl(kestrel, authority, time, logs.CreateLogger<ServerListeners>()),
             services => services.AddHttpForwarder()
         );
 
@@ -128,9 +128,17 @@ internal sealed class ServerListeners : IAsyncDisposable
         }
     }
 
-    private void ListenControl(KestrelServerOptions kestrel, ClusterCertificateAuthority authority, TimeProvider time)
+    private void ListenControl(
+        KestrelServerOptions kestrel,
+        ClusterCertificateAuthority authority,
+        TimeProvider time,
+        ILogger log
+    )
     {
-        var certificate = new ServerCertificateProvider(authority, [.. GetOwnNames()], [.. GetOwnAddresses()], time);
+        var certificate = new ServerCertificateProvider(authority, [.. GetOwnNames()], [.. GetOwnAddresses()], time)
+        {
+            FindOther = name => _settings.IsAdvertised(name) ? null : _settings.Certificate?.Find(name, time, log),
+        };
         kestrel.ListenUnixSocket(_settings.SocketPath, listen => listen.Protocols = HttpProtocols.Http1);
         kestrel.Listen(_settings.ApiListen, ListenWithTls);
 

@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.State.Etcd;
 using Gantry.Model.Networks;
@@ -50,6 +51,12 @@ internal sealed record ServerSettings(
     /// <summary>Further DNS names and IP addresses by which clients reach this server.</summary>
     public IReadOnlyList<string> TlsSans { get; init; } = [];
 
+    /// <summary>The user's certificate for the API and the web UI; null if they use only that of the cluster CA.</summary>
+    public CertificateFiles? Certificate { get; init; }
+
+    /// <summary>The credentials for a cluster that has none yet.</summary>
+    public FirstAdministrator Administrator { get; init; } = new();
+
     public AcmeSettings Acme { get; init; } = new(AcmeSettings.LetsEncrypt);
 
     public IngressListenerSettings Ingress { get; init; } = new(null, null);
@@ -76,4 +83,8 @@ internal sealed record ServerSettings(
             Ingress = Ingress,
             IsAdvertiseDetected = IsAdvertiseDetected,
         };
+
+    /// <summary>Whether nodes connect by this name. They trust only the cluster CA.</summary>
+    public bool IsAdvertised(string name) =>
+        string.Equals(name, Advertise.TrimEnd('.'), StringComparison.OrdinalIgnoreCase);
 }

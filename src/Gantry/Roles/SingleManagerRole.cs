@@ -2,15 +2,20 @@ using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Managers;
+using Gantry.Manager.Features.Users;
+using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
 using Gantry.Manager.State.Sqlite;
+using Gantry.Model.Events;
 using Gantry.Model.Managers;
+using Gantry.Model.Users;
+using Microsoft.Extensions.Logging;
 
 namespace Gantry.Roles;
 
 /// <summary>Runs the only manager of a cluster, until another node is ready to become one.</summary>
-internal sealed class SingleManagerRole(NodeContext node, ManagerHost host)
+internal sealed partial class SingleManagerRole(NodeContext node, ManagerHost host)
 {
     private readonly ServerSettings _settings = node.Settings;
 
@@ -33,6 +38,7 @@ internal sealed class SingleManagerRole(NodeContext node, ManagerHost host)
             new LocalManager { FindPromotionProblem = node.FindReplicationProblem }
         );
         SaveToken(term.Token);
+        await CreateAdministratorAsync(term, ct);
         await term.Components.Registration.AdmitOwnAsync(id, _settings.Name, _settings.Advertise, ct);
         if (!_settings.HasWorker)
             await store.UpdateAsync(tx => tx.Put(tx.State.Find(id)!.WithoutWorker()), ct);
@@ -84,6 +90,19 @@ internal sealed class SingleManagerRole(NodeContext node, ManagerHost host)
         }
     }
 
+    private async Task CreateAdministratorAsync(ManagerTerm term, CancellationToken ct)
+    {
+        if (_settings.Administrator.Token is { } token && !term.Token.Matches(token))
+            LogOtherToken(node.Logs.CreateLogger<SingleManagerRole>());
+        if (
+            _settings.Administrator is { User: { } user, Password: { } password }
+            && !term.Components.Store.Current.Users.Any()
+            && await term.GetService<UserOperations>().CreateFirstAsync(password, new Actor(user), ct)
+                is ObjectChangeOutcome<User>.Rejected(var reason)
+        )
+            throw CliException.CreateUsageError($"Cannot create --admin-user: {reason}");
+    }
+
     private void SaveToken(AdminToken token)
     {
         if (token.JustMade is not { } created)
@@ -102,4 +121,10 @@ internal sealed class SingleManagerRole(NodeContext node, ManagerHost host)
         );
         token.Save();
     }
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The configured admin token is not used, because the cluster already has one. Create further tokens with 'gantry token create'"
+    )]
+    private static partial void LogOtherToken(ILogger log);
 }

@@ -23,7 +23,7 @@ public sealed class ReferenceDocumentTests
     public void Every_example_is_a_valid_command_line() =>
         Assert.All(Flatten(_root).SelectMany(CommandExamples.Find), example =>
         {
-            var parseResult = _root.Parse(ExecArgumentSplitter.InsertSeparator(example.Split(' ')[1..]));
+            var parseResult = _root.Parse(ExecArgumentSplitter.InsertSeparator(example.Split(' ')[1..], _root));
             Assert.Empty(parseResult.Errors);
             Assert.Null(CommandLineErrorReporter.DetectUnknownOption(parseResult));
         });

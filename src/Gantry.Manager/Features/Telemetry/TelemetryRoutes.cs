@@ -48,7 +48,7 @@ internal static class TelemetryRoutes
         app.Use(next => http => problems.InvokeAsync(http, next));
 
         Get(app, "/health", "Liveness: whether the process responds.", http =>
-            WriteTextAsync(http, "application/json", """{"status":"ok"}""")
+            WriteTextAsync(http, "application/json", """{"status":"healthy"}""")
         );
         Get(app, "/ready", "Readiness: whether the store, the worker and the engine work.", http =>
             ServeReadinessAsync(http, runtimeStatus)

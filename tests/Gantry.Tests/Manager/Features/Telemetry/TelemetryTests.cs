@@ -57,7 +57,7 @@ public sealed partial class TelemetryTests : IAsyncLifetime
     [Fact]
     public async Task The_health_endpoint_needs_no_authentication()
     {
-        Assert.Equal("""{"status":"ok"}""", await _http.GetStringAsync("/health", Ct));
+        Assert.Equal("""{"status":"healthy"}""", await _http.GetStringAsync("/health", Ct));
         using var head = await _http.SendAsync(new HttpRequestMessage(HttpMethod.Head, "/health"), Ct);
         Assert.Equal(HttpStatusCode.OK, head.StatusCode);
     }
