@@ -92,7 +92,7 @@ internal static class CommandLineRunner
             args = ["version", "--client"];
         var root = CommandTree.Create(environment, extension, new CompletionNameProvider());
         var parseResult = root.Parse(
-            ExecArgumentSplitter.InsertSeparator(args),
+            ExecArgumentSplitter.InsertSeparator(args, root),
             new ParserConfiguration { ResponseFileTokenReplacer = null }
         );
         if (CommandLineErrorReporter.DetectUnknownOption(parseResult) is { } unknown)

@@ -246,6 +246,13 @@ internal sealed class LocalImageUploader(ApiClient api)
             return null;
         }
     }
+
+    /// <summary>Whether the client's docker may have the image that the file refers to.</summary>
+    public static bool MayBeLocal(ServiceSpec service) =>
+        !ImageReferenceParser.HasDigest(service.Container.Image)
+        && !ImageReferenceParser.IsId(service.Container.Image)
+        && service.Container.PullPolicy != PullPolicy.Always
+        && service.Build is not { IsOnlySource: true };
 }
 
 /// <summary>What <c>docker image inspect</c> prints for an image.</summary>

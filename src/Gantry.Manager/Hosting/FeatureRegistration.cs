@@ -13,6 +13,7 @@ using Gantry.Manager.Features.Restore;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Services;
 using Gantry.Manager.Features.Stacks;
+using Gantry.Manager.Features.Standalone;
 using Gantry.Manager.Features.Tasks;
 using Gantry.Manager.Features.Telemetry;
 using Gantry.Manager.Features.Upgrades;
@@ -44,6 +45,7 @@ internal static class FeatureRegistration
             .AddSecrets()
             .AddServices()
             .AddStacks()
+            .AddStandalone()
             .AddTasks()
             .AddTelemetry()
             .AddUpgrades()

@@ -285,7 +285,7 @@ internal static class StackHostPrivilegeDetector
 
     // Unknown objects could be anything, such as the engine's `host` network or a volume bound to a host folder.
     private static IEnumerable<Privilege> InspectExternalNetwork(Snapshot state, string network) =>
-        state.FindNetwork(network) is { Stack: not null } owned
+        state.FindNetwork(network) is { Spec.External: false } owned
             ? InspectNetworks([owned.Spec])
             :
             [

@@ -19,6 +19,27 @@ internal static class DeclaredServiceQueries
             where matches(spec)
             select $"{stack.Name}_{spec.Name}";
 
+        /// <summary>Returns the networks of all services, and of the containers that still exist.</summary>
+        public HashSet<string> GetUsedNetworks()
+        {
+            var running =
+                from service in state.Services
+                from number in state
+                    .GetTasks(service.Id)
+                    .Where(t => !t.Observed.IsContainerGone)
+                    .Select(t => t.Revision)
+                    .Distinct()
+                select state.FindRevision(service.Id, number)?.Container;
+            return
+            [
+                .. running
+                    .OfType<ContainerSpec>()
+                    .Concat(state.Services.Select(s => s.Container))
+                    .SelectMany(c => c.Networks)
+                    .Select(n => n.Network),
+            ];
+        }
+
         /// <summary>Whether another service waits for this one to complete successfully.</summary>
         public bool IsAwaited(Service job) =>
             state

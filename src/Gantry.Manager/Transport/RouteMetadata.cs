@@ -44,6 +44,9 @@ internal sealed record RouteMetadata(AccessLevel Access, string Summary)
     /// <summary>The type of the response, or null if it is not JSON.</summary>
     public Type? Response { get; init; }
 
+    /// <summary>The status of a successful response that has the type <see cref="Response"/>. With 201, a dry run gets 204.</summary>
+    public int SuccessStatus { get; init; } = 200;
+
     /// <summary>Content type of a successful response.</summary>
     public string ContentType { get; init; } = "application/json";
 

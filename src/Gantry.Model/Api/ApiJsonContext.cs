@@ -37,6 +37,7 @@ namespace Gantry.Model.Api;
 [JsonSerializable(typeof(WatchEvent<IngressCertificateItem>))]
 [JsonSerializable(typeof(PutCertificateRequest))]
 [JsonSerializable(typeof(StackFiles))]
+[JsonSerializable(typeof(StackConfig))]
 [JsonSerializable(typeof(ListResponse<UserItem>))]
 [JsonSerializable(typeof(WatchEvent<UserItem>))]
 [JsonSerializable(typeof(PutUserRequest))]

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Model.Api;
@@ -26,4 +27,8 @@ public sealed record DeployRequest(
     /// volume is kept.
     /// </summary>
     public bool AllowEmptyVolumes { get; init; }
+
+    /// <summary>Other than <c>compose</c> only for a generated file with one service. Omitted otherwise, for older servers.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public StackOrigin Origin { get; init; }
 }

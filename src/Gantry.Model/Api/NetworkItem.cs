@@ -20,4 +20,6 @@ public sealed record NetworkItem(
     /// when it does not.
     /// </summary>
     public IReadOnlyDictionary<string, string> Drift { get; init; } = ReadOnlyDictionary<string, string>.Empty;
+
+    public IReadOnlyDictionary<string, string> Labels { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 }

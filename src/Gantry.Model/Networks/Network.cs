@@ -4,7 +4,7 @@ using Gantry.Model.Ids;
 namespace Gantry.Model.Networks;
 
 /// <summary>A network of the cluster and its subnet on each node.</summary>
-/// <param name="Stack">Null for an external network.</param>
+/// <param name="Stack">Null for an external network, and for one from <c>gantry network create</c>.</param>
 /// <param name="Subnets">CIDR by node, a /25 each unless the file specifies one. Written only by Allocate.</param>
 public sealed record Network(string? Stack, NetworkSpec Spec, IReadOnlyDictionary<NodeId, string> Subnets)
 {

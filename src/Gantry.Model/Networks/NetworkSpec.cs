@@ -5,7 +5,7 @@ using System.Text;
 
 namespace Gantry.Model.Networks;
 
-/// <summary>A network declared by a stack.</summary>
+/// <summary>A network declared by a stack, or created on its own.</summary>
 /// <param name="Name">Full name on the engine, for example <c>shop_default</c>.</param>
 /// <param name="External">Must exist already; Gantry never creates or removes it.</param>
 public sealed record NetworkSpec(string Name, bool External = false)

@@ -59,6 +59,9 @@ public sealed record Stack(
     /// </summary>
     public int? LastWorkingRevision { get; init; }
 
+    /// <summary>Set by each deploy that changes the stack.</summary>
+    public StackOrigin Origin { get; init; }
+
     /// <summary>Stopped by <c>stack stop</c>; a deploy starts it again.</summary>
     public bool IsStopped { get; init; }
 

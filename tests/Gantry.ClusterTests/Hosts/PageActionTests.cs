@@ -271,6 +271,11 @@ public sealed class PageActionTests
         await _browser.OpenAsync("networks");
         await Button("Check").ClickAsync();
         await Page.GetByText("lead where they should, on every node").WaitForAsync();
+        await Button("New network").ClickAsync();
+        await Page.GetByLabel("Name", new() { Exact = true }).FillAsync("backend");
+        await Button("Create").ClickAsync();
+        await Button("Remove backend").ClickAsync();
+        await GoneAsync(Button("Remove backend"));
     }
 
     /// <summary>A canary on one task: it waits to be promoted, and then for ten minutes.</summary>
@@ -421,6 +426,13 @@ public sealed class PageActionTests
         await Page.GetByText("could not pull image").First.WaitForAsync();
         await Button("Roll back").ClickAsync();
         await State("running").WaitForAsync();
+
+        await _browser.OpenAsync("services/shop_db");
+        await Page.GetByRole(AriaRole.Link, new() { Name = "shop_db.1" }).First.ClickAsync();
+        await Heading("shop_db.1").WaitForAsync();
+        await Button("Stop").ClickAsync();
+        await ConfirmAsync("Stop");
+        await State("shutdown").WaitForAsync();
     }
 
     private async Task RollBackFromOverviewAsync()

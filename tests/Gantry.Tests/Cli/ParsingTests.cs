@@ -1,4 +1,6 @@
 using System.Text.Json;
+using Gantry.Cli;
+using Gantry.Cli.Commands;
 using Gantry.Cli.Commands.Tasks;
 using Gantry.Model.Api;
 using Gantry.Model.Tasks;
@@ -51,10 +53,7 @@ public sealed class ParsingTests
         "service scale web",
         "error: Invalid argument 'web': expected SERVICE=REPLICAS.\nhint: For example: gantry service scale shop_web=3\n"
     )]
-    [InlineData(
-        "service update web",
-        "error: No changes given.\nhint: Use --image, --replicas, --env-add, --env-rm, --force or --with-registry-auth.\n"
-    )]
+    [InlineData("service update web", "error: No changes given.\nhint: See 'gantry service update --help'.\n")]
     [InlineData(
         "ps --filter colour=red",
         "error: --filter colour: unknown key.\nhint: Valid keys: desired-state, id, name, node, service, stack, state.\n"
@@ -78,10 +77,25 @@ public sealed class ParsingTests
     [InlineData("--host unix:///x exec web ls", "--host unix:///x exec web -- ls")]
     [InlineData("task exec web.1 ls -i", "task exec web.1 -- ls -i")]
     [InlineData("exec web -- ls -i", "exec web -- ls -i")]
+    [InlineData("service create -t --host a:1 -p 80:80 web -c 1", "service create -t --host a:1 -p 80:80 web -- -c 1")]
+    [InlineData("task run -f task.json --dry-run", "task run -f task.json --dry-run")]
     [InlineData("exec web", "exec web")]
     [InlineData("ps -a", "ps -a")]
     public void Arguments_after_the_exec_target_belong_to_the_command(string line, string expected) =>
-        Assert.Equal(expected, string.Join(' ', ExecArgumentSplitter.InsertSeparator(line.Split(' '))));
+        Assert.Equal(
+            expected,
+            string.Join(
+                ' ',
+                ExecArgumentSplitter.InsertSeparator(
+                    line.Split(' '),
+                    CommandTree.Create(
+                        new CliRun().CreateEnvironment(Stream.Null, Stream.Null),
+                        MachineCommands.AddTo,
+                        new CompletionNameProvider()
+                    )
+                )
+            )
+        );
 
     [Fact]
     public async Task Dockers_flags_of_stack_deploy_are_accepted()

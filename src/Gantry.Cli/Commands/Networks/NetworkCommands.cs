@@ -10,8 +10,10 @@ internal static class NetworkCommands
 {
     public static Command Create(SharedArguments shared) =>
         new Command("network", "Manage networks").With(
+            NetworkChangeCommands.CreateCreate(shared),
             CreateLs(shared),
             CreateInspect(shared),
+            NetworkChangeCommands.CreateRm(shared, CreateNetworksArgument(shared)),
             NetworkStatusCommands.CreateMesh(shared),
             NetworkStatusCommands.CreateCheck(shared),
             NetworkDnsExportCommand.Create(shared)
@@ -49,15 +51,18 @@ internal static class NetworkCommands
             .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("networks"), DefineList, ct));
     }
 
-    private static Command CreateInspect(SharedArguments shared)
-    {
-        var networks = SharedArguments.ToVariadic(
+    private static Argument<string[]> CreateNetworksArgument(SharedArguments shared) =>
+        SharedArguments.ToVariadic(
             shared.CreateNameArgument(
                 "NETWORK",
                 "Full name of the network, for example shop_default",
                 new CompletionSource("networks")
             )
         );
+
+    private static Command CreateInspect(SharedArguments shared)
+    {
+        var networks = CreateNetworksArgument(shared);
         return new Command("inspect", "Show details of one or more networks")
             .With(networks)
             .WithInspectOptions(shared)

@@ -81,7 +81,9 @@ internal static class SecretCommands
         return command.WithAction(shared, async (context, ct) =>
         {
             var length = kind == SecretKind.Secret ? context.Get(generate) : null;
-            var value = length is { } count ? GenerateValue(count) : await ReadAsync(context, context.Get(file), ct);
+            var value = length is { } count
+                ? GenerateValue(count)
+                : await InputFile.ReadAsync(context, context.Get(file), ct);
             var request = ApiRequest.Put(
                 context.BuildChangePath($"{kindName}s", context.Get(name)),
                 new PutSecretRequest(value),
@@ -186,23 +188,4 @@ internal static class SecretCommands
                 )
             )
             : throw CliException.CreateUsageError($"--generate {length}: must be between 1 and 1000.");
-
-    private static async Task<byte[]> ReadAsync(CommandContext context, string? file, CancellationToken ct)
-    {
-        if (file is not (null or "-"))
-            return await ComposeProjectFileReader.ReadBytesAsync(
-                "file",
-                file,
-                Path.GetFullPath(file, context.Environment.WorkingDirectory),
-                ct
-            );
-        if (context.Environment.InIsTerminal)
-            throw CliException.CreateUsageError(
-                "No value given.",
-                "Specify a file, or pass the value on standard input."
-            );
-        using var value = new MemoryStream();
-        await context.Environment.In.CopyToAsync(value, ct);
-        return value.ToArray();
-    }
 }

@@ -12,6 +12,7 @@ internal static class ServiceCommands
 {
     public static Command Create(SharedArguments shared) =>
         new Command("service", "Manage services").With(
+            ServiceCreateCommand.Create(shared),
             CreateLs(shared),
             CreateInspect(shared),
             TaskListCommands.CreateServicePs(shared),

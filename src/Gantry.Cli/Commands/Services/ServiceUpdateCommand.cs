@@ -1,14 +1,16 @@
 using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Deployments;
+using Gantry.Cli.Commands.Services.Flags;
 using Gantry.Cli.Output;
+using Gantry.Compose;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Cli.Commands.Services;
 
-/// <summary><c>gantry service update</c>: changes settings of a service until the next deploy.</summary>
+/// <summary><c>gantry service update</c>: overrides settings of a service until the next deploy, or changes a generated stack.</summary>
 internal static class ServiceUpdateCommand
 {
     public static Command Create(SharedArguments shared)
@@ -32,14 +34,23 @@ internal static class ServiceUpdateCommand
             Description =
                 "Send this machine's registry login for the image to the cluster. With --image, it is always sent",
         };
+        var deployer = new ServiceFileDeployer(isSharedVolume =>
+            [
+                SettingFlags.Create("--args", "COMMAND", "command", "Replace the CMD of the image"),
+                .. CollectionFlags.ListForUpdate(isSharedVolume),
+            ]
+        );
         return new Command(
             "update",
-            "Change the image, environment or number of replicas of a service. The next deploy resets them to the values in the compose file"
+            "Change a service. One from a compose file accepts only --image, --replicas, --env-add, --env-rm and --force, and the next deploy resets these"
         )
             .With(service, image, replicas, envAdd, envRemove, force, withAuth)
+            .With(deployer.Flags.Options)
+            .With(deployer.NoResolveImage, deployer.AllowEmptyVolumes)
             .WithChangeOptions(shared)
             .WithAction(shared, async (context, ct) =>
             {
+                var name = context.Get(service);
                 var request = new ServiceUpdateRequest(
                     context.Get(image),
                     context.Get(replicas),
@@ -47,37 +58,82 @@ internal static class ServiceUpdateCommand
                     context.GetAll(envRemove) is { Count: > 0 } removed ? removed : null,
                     context.Get(force)
                 );
-                if (request == new ServiceUpdateRequest() && !context.Get(withAuth))
-                    throw CliException.CreateUsageError(
-                        "No changes given.",
-                        "Use --image, --replicas, --env-add, --env-rm, --force or --with-registry-auth."
-                    );
                 if (request.Replicas < 0)
                     throw CliException.CreateUsageError($"--replicas {request.Replicas}: must be 0 or more.");
-                new ChangeSubmitter(context).CheckOptions();
-                request = request with
-                {
-                    RegistryLogins = await ReadLoginsAsync(
-                        context,
-                        context.Get(service),
-                        request.Image,
-                        context.Get(withAuth),
-                        ct
-                    ),
-                };
-                return await new ChangeSubmitter(context).RunAsync(
-                    dryRun =>
-                        ApiRequest.Post(
-                            ApiPathBuilder.With(
-                                ApiPathBuilder.Build("services", context.Get(service), "update"),
-                                ("dryRun", dryRun)
-                            ),
-                            request,
-                            ApiJsonContext.Default.ServiceUpdateRequest
-                        ),
-                    ct
-                );
+                if (deployer.Flags.FindGiven(context) is not { } flag)
+                    return await OverrideAsync(context, name, request, context.Get(withAuth), ct);
+                var (file, current) = await ReadFileAsync(context, name, flag, ct);
+                Apply(request, file);
+                var hasNewImage = request.Image is not null || context.Get(withAuth);
+                var exitCode = await deployer.RunAsync(context, file, current, hasNewImage, ct);
+                return request.Force && exitCode == ExitCode.Ok
+                    ? await OverrideAsync(context, name, new ServiceUpdateRequest(Force: true), sendsLogin: false, ct)
+                    : exitCode;
             });
+    }
+
+    private static async Task<int> OverrideAsync(
+        CommandContext context,
+        string service,
+        ServiceUpdateRequest request,
+        bool sendsLogin,
+        CancellationToken ct
+    )
+    {
+        if (request == new ServiceUpdateRequest() && !sendsLogin)
+            throw CliException.CreateUsageError("No changes given.", "See 'gantry service update --help'.");
+        new ChangeSubmitter(context).CheckOptions();
+        request = request with
+        {
+            RegistryLogins = await ReadLoginsAsync(context, service, request.Image, sendsLogin, ct),
+        };
+        return await new ChangeSubmitter(context).RunAsync(
+            dryRun =>
+                ApiRequest.Post(
+                    ApiPathBuilder.With(ApiPathBuilder.Build("services", service, "update"), ("dryRun", dryRun)),
+                    request,
+                    ApiJsonContext.Default.ServiceUpdateRequest
+                ),
+            ct
+        );
+    }
+
+    // The file describes the service as it runs, so a change that was rolled back does not return with the next one.
+    private static async Task<(SingleServiceFile File, StackConfig Current)> ReadFileAsync(
+        CommandContext context,
+        string name,
+        string flag,
+        CancellationToken ct
+    )
+    {
+        var service = await context.Api.GetAsync(
+            ApiPathBuilder.Build("services", name),
+            ApiJsonContext.Default.ServiceItem,
+            ct
+        );
+        var current = await context.Api.GetAsync(
+            ApiPathBuilder.With(ApiPathBuilder.Build("stacks", service.Stack, "config"), ("format", "json")),
+            ApiJsonContext.Default.StackConfig,
+            ct
+        );
+        return current.Origin is StackOrigin.Service or StackOrigin.Task
+            ? (SingleServiceFile.Parse(current.Text), current)
+            : throw CliException.CreateUsageError(
+                $"{flag} cannot change {name}, because it comes from the compose file of stack {service.Stack}.",
+                "Edit that file, and run 'gantry deploy'."
+            );
+    }
+
+    private static void Apply(ServiceUpdateRequest request, SingleServiceFile file)
+    {
+        if (request.Image is { } image)
+            file.Set("image", SingleServiceFile.Quote(image));
+        if (request.Replicas is { } replicas)
+            file.Set("deploy.replicas", replicas);
+        foreach (var name in request.EnvRemove ?? [])
+            file.GetMap("environment").Remove(name);
+        foreach (var (name, value) in request.EnvAdd ?? new Dictionary<string, string>())
+            file.GetMap("environment")[name] = SingleServiceFile.Quote(value);
     }
 
     /// <returns>Null if there are no logins to send.</returns>

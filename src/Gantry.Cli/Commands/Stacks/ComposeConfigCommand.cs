@@ -16,18 +16,24 @@ internal static class ComposeConfigCommand
         );
         var files = new StackFileOptions();
         var options = new ComposeConfigOptions();
+        var deployed = new Option<bool>("--deployed")
+        {
+            Description = "Print the stack as it runs in the cluster instead, also one from 'gantry service create'",
+        };
         var command = new Command(
             "config",
             "Print the merged compose files with all variables resolved. Works without a server"
         );
         return options
             .AddTo(files.AddTo(command))
-            .With(stack, shared.Common.Silent)
+            .With(stack, deployed, shared.Common.Silent)
             .WithAction(shared, (context, ct) =>
-                new ComposeConfigPrinter(context, options).RunAsync(
-                    new OfflineComposeReader(context, files, context.Get(stack)),
-                    ct
-                )
+                context.Get(deployed)
+                    ? new ComposeConfigPrinter(context, options).PrintDeployedAsync(context.Get(stack), files, ct)
+                    : new ComposeConfigPrinter(context, options).RunAsync(
+                        new OfflineComposeReader(context, files, context.Get(stack)),
+                        ct
+                    )
             );
     }
 }

@@ -3,6 +3,7 @@ using System.Text;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Compose;
+using Gantry.Model.Api;
 using Gantry.Model.Stacks;
 using Gantry.Model.Wire;
 
@@ -12,6 +13,18 @@ namespace Gantry.Cli.Commands.Stacks;
 internal sealed class ComposeConfigPrinter(CommandContext context, ComposeConfigOptions options)
 {
     private readonly string? _output = context.Get(options.Output);
+
+    private Option[] Parts =>
+        [
+            options.Services,
+            options.Images,
+            options.Volumes,
+            options.Networks,
+            options.Profiles,
+            options.Environment,
+            options.Hash,
+            options.NoInterpolate,
+        ];
 
     public async Task<int> RunAsync(OfflineComposeReader reader, CancellationToken ct)
     {
@@ -24,6 +37,35 @@ internal sealed class ComposeConfigPrinter(CommandContext context, ComposeConfig
         var text = context.Get(options.NoInterpolate)
             ? ReadProject(gathered, interpolates: false).Write(format)
             : FormatResolved(reader, gathered, format);
+        return await PrintAsync(text, ct);
+    }
+
+    public async Task<int> PrintDeployedAsync(string? stack, StackFileOptions files, CancellationToken ct)
+    {
+        Option[] local =
+        [
+            .. Parts,
+            files.Files,
+            files.EnvFiles,
+            files.Profiles,
+            files.ProjectName,
+            files.ProjectDirectory,
+        ];
+        if (Array.Find(local, context.IsGiven) is { } other)
+            throw CliException.CreateUsageError($"--deployed and {other.Name} cannot be used together.");
+        var path = ApiPathBuilder.With(
+            ApiPathBuilder.Build(
+                "stacks",
+                stack ?? throw CliException.CreateUsageError("--deployed needs the name of a stack."),
+                "config"
+            ),
+            ("format", GetOutputFormat() == ComposeOutputFormat.Json ? "json" : "yaml")
+        );
+        return await PrintAsync((await context.Api.GetAsync(path, ApiJsonContext.Default.StackConfig, ct)).Text, ct);
+    }
+
+    private async Task<int> PrintAsync(string text, CancellationToken ct)
+    {
         if (context.Get(context.Common.Silent))
             return ExitCode.Ok;
         if (IsFile(_output))
@@ -62,18 +104,7 @@ internal sealed class ComposeConfigPrinter(CommandContext context, ComposeConfig
 
     private void CheckOnePart()
     {
-        Option[] parts =
-        [
-            options.Services,
-            options.Images,
-            options.Volumes,
-            options.Networks,
-            options.Profiles,
-            options.Environment,
-            options.Hash,
-            options.NoInterpolate,
-        ];
-        var specified = parts.Where(context.IsGiven).Select(o => o.Name).ToList();
+        var specified = Parts.Where(context.IsGiven).Select(o => o.Name).ToList();
         if (specified.Count > 1)
             throw CliException.CreateUsageError(
                 $"{string.Join(" and ", specified)} cannot be used together.",

@@ -45,10 +45,7 @@ internal static class DeployCommand
             HelpName = "TEXT",
         };
         var planOnly = new Option<bool>("--plan") { Description = "Show the plan without deploying, like gantry plan" };
-        var allowEmpty = new Option<bool>("--allow-empty-volumes")
-        {
-            Description = "Deploy even if a service then starts without the data that it has in an anonymous volume",
-        };
+        var allowEmpty = AllowEmptyVolumesOption.Create();
         var command = new Command(name, "Deploy a stack from compose files and wait until it is running");
         files
             .AddTo(command)

@@ -47,7 +47,7 @@ internal sealed class DeployRequestBuilder(
         {
             var desired = read.Stack.Services.Where(s =>
                 gathered.Bundle.BuiltImages.ContainsKey(s.Name)
-                || (resolveImage == ImageTagResolutionMode.Changed && MayBeLocal(s))
+                || (resolveImage == ImageTagResolutionMode.Changed && LocalImageUploader.MayBeLocal(s))
             );
             gathered = gathered with { Bundle = await _images.AddToAsync(gathered.Bundle, [.. desired], isDryRun, ct) };
         }
@@ -83,11 +83,4 @@ internal sealed class DeployRequestBuilder(
             context.Printer.WriteNote(TerminalTextSanitizer.Sanitize(note));
         return gathered;
     }
-
-    /// <summary>Whether the client's docker may have the image that the file refers to.</summary>
-    private static bool MayBeLocal(ServiceSpec service) =>
-        !ImageReferenceParser.HasDigest(service.Container.Image)
-        && !ImageReferenceParser.IsId(service.Container.Image)
-        && service.Container.PullPolicy != PullPolicy.Always
-        && service.Build is not { IsOnlySource: true };
 }

@@ -1,46 +1,38 @@
+using System.CommandLine;
+
 namespace Gantry.Cli.Commands.Tasks;
 
 /// <summary>
-/// Separates gantry's arguments from the command's, also for <c>run</c>. In <c>exec SERVICE cmd -it --help</c>,
+/// Separates gantry's arguments from the command's, also for <c>run</c> and <c>service create</c>. In <c>exec SERVICE cmd -it --help</c>,
 /// everything after the target belongs to the command in the container, as with docker.
 /// </summary>
 internal static class ExecArgumentSplitter
 {
-    private static readonly HashSet<string> OptionsWithValue =
-    [
-        "--host",
-        "-H",
-        "--context",
-        "--user",
-        "-u",
-        "--workdir",
-        "-w",
-        "--env",
-        "-e",
-        "--env-file",
-    ];
-
     /// <summary>Inserts <c>--</c> before the command to run in the container.</summary>
-    public static IReadOnlyList<string> InsertSeparator(IReadOnlyList<string> args)
+    public static IReadOnlyList<string> InsertSeparator(IReadOnlyList<string> args, RootCommand root)
     {
-        var verb = FindNextArgument(args, 0);
-        if (verb < args.Count && args[verb] == "task")
-            verb = FindNextArgument(args, verb + 1);
-        if (verb >= args.Count || args[verb] is not ("exec" or "run"))
-            return args;
+        var (path, target) = (new List<Command> { root }, FindNextArgument(args, 0, [root]));
+        while (target < args.Count && path[^1].Subcommands.FirstOrDefault(c => c.Name == args[target]) is { } command)
+        {
+            path.Add(command);
+            target = FindNextArgument(args, target + 1, path);
+        }
 
-        var target = FindNextArgument(args, verb + 1);
-        var isSeparated = target < args.Count && args.Take(target + 2).Skip(verb).Contains("--");
-        return target >= args.Count - 1 || isSeparated
-            ? args
-            : [.. args.Take(target + 1), "--", .. args.Skip(target + 1)];
+        var runsCommand =
+            string.Join(' ', path.Skip(1).Select(c => c.Name)) is "exec" or "run" or "task exec" or "service create";
+        return runsCommand && target < args.Count - 1 && !args.Take(target + 2).Contains("--")
+            ? [.. args.Take(target + 1), "--", .. args.Skip(target + 1)]
+            : args;
     }
 
-    private static int FindNextArgument(IReadOnlyList<string> args, int from)
+    private static int FindNextArgument(IReadOnlyList<string> args, int from, List<Command> path)
     {
         var i = from;
         while (i < args.Count && args[i].StartsWith('-') && args[i] != "--")
-            i += OptionsWithValue.Contains(args[i]) ? 2 : 1;
+            i += path.SelectMany(c => c.Options).Any(o => TakesValue(o, args[i])) ? 2 : 1;
         return i;
     }
+
+    private static bool TakesValue(Option option, string name) =>
+        option.Arity.MinimumNumberOfValues > 0 && (option.Name == name || option.Aliases.Contains(name));
 }

@@ -11,7 +11,10 @@ internal static class TaskCommands
             TaskListCommands.CreateTaskLs(shared),
             CreateInspect(shared),
             LogsCommand.Create(shared, isOfTask: true),
-            ExecCommand.Create(shared, isOfTask: true)
+            ExecCommand.Create(shared, isOfTask: true),
+            TaskChangeCommands.CreateRun(shared),
+            TaskChangeCommands.CreateStop(shared),
+            TaskChangeCommands.CreateRm(shared)
         );
 
     private static Command CreateInspect(SharedArguments shared)

@@ -2,23 +2,27 @@ using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Networks;
 
 namespace Gantry.Manager.Features.Networks;
 
 /// <summary>Converts networks to their API representation. Pure.</summary>
 internal static class NetworkItemMapper
 {
-    public static IEnumerable<NetworkItem> GetAll(Snapshot state) =>
-        state.Networks.Select(n => new NetworkItem(
-            n.Name,
-            n.Stack,
-            n.Spec.Driver,
-            n.Spec.External,
-            n.Spec.Internal,
-            NodeNameMapper.IndexByName(state, n.Subnets),
-            NodeNameMapper.IndexByName(state, n.Problems)
+    public static IEnumerable<NetworkItem> GetAll(Snapshot state) => state.Networks.Select(n => ToItem(state, n));
+
+    public static NetworkItem ToItem(Snapshot state, Network network) =>
+        new(
+            network.Name,
+            network.Stack,
+            network.Spec.Driver,
+            network.Spec.External,
+            network.Spec.Internal,
+            NodeNameMapper.IndexByName(state, network.Subnets),
+            NodeNameMapper.IndexByName(state, network.Problems)
         )
         {
-            Drift = NodeNameMapper.IndexByName(state, NetworkAndVolumeDriftDetector.Detect(state, n.Spec)),
-        });
+            Drift = NodeNameMapper.IndexByName(state, NetworkAndVolumeDriftDetector.Detect(state, network.Spec)),
+            Labels = network.Spec.Labels,
+        };
 }

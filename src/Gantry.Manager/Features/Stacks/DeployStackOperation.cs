@@ -127,6 +127,7 @@ internal sealed class DeployStackOperation(
             new DeployRequest(DecryptBundle(revision), ResolveImage: ImageTagResolutionMode.Always)
             {
                 KeepsFiles = true,
+                Origin = stack.Origin,
             },
             condition,
             caller,
@@ -209,6 +210,7 @@ internal sealed class DeployStackOperation(
             next with
             {
                 Revision = to,
+                Origin = request.Origin,
                 Claims = claims,
                 GrantedAccess = granted,
                 UpdatedAt = context.Now,
@@ -244,6 +246,8 @@ internal sealed class DeployStackOperation(
     {
         if (request.ResolveImage is ImageTagResolutionMode.Unrecognized)
             return "resolveImage must be 'changed', 'always' or 'never'.";
+        if (request.Origin is StackOrigin.Unrecognized)
+            return "origin must be 'compose', 'service' or 'task'.";
         if (request.Message?.Length > MaxMessageLength)
             return $"The message has {request.Message.Length} characters; the limit is {MaxMessageLength}.";
 
@@ -266,6 +270,10 @@ internal sealed class DeployStackOperation(
     {
         if (request.Condition.Check(spec.Name, state.FindStack(spec.Name)) is { } conflict)
             return new StackChangeOutcome.PreconditionFailed(conflict);
+        if (request.Origin != StackOrigin.Compose && (spec.Services.Count != 1 || !request.Prune))
+            return new StackChangeOutcome.Rejected(
+                "A stack whose origin is not 'compose' has exactly one service, and needs prune."
+            );
         var found = checks
             .Validate(state, spec)
             .Concat(SecretVersionSelector.Validate(state, spec, request.Secrets))
@@ -355,6 +363,7 @@ internal sealed class DeployStackOperation(
         )
         {
             ResolveImage = request.ResolveImage,
+            Origin = request.Origin,
             IsStrict = request.Strict,
             AllowsEmptyVolumes = request.AllowEmptyVolumes,
             Access = caller.Access,

@@ -23,6 +23,8 @@ internal sealed record PreparedStackDeployment(
 {
     public ImageTagResolutionMode ResolveImage { get; init; }
 
+    public StackOrigin Origin { get; init; }
+
     /// <summary>Refuse the deploy if there are warnings about features that engines here ignore.</summary>
     public bool IsStrict { get; init; }
 

@@ -1,5 +1,4 @@
 using Gantry.Manager.Operations;
-using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 
 namespace Gantry.Manager.Features.Stacks;
@@ -30,21 +29,6 @@ internal sealed class RemoveStackOperation(ControlOperationExecutor executor)
         if (stack.IsRemoved && (!volumes || stack.RemovesVolumes))
             return context.ReportUnchanged(name, service: null, $"Stack '{name}' is already being removed.");
 
-        context.Tx.Put(
-            stack with
-            {
-                IsRemoved = true,
-                RemovesVolumes = volumes,
-                UpdatedAt = context.Now,
-                UpdatedBy = context.Actor.Name,
-            }
-        );
-        var deployment = context.Begin(DeploymentTrigger.Remove, name, null, stack.Revision, stack.Revision);
-        context.RecordEvent(
-            EventType.StackRemoving,
-            $"{context.Actor} removed stack {name}{(volumes ? " and its volumes" : "")}.",
-            name
-        );
-        return new StackChangeOutcome.DeploymentStarted(name, deployment.Id);
+        return context.RemoveStack(stack, volumes);
     }
 }

@@ -43,6 +43,13 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
             ? null
             : $"Invalid stack name '{name}': use at most 63 characters of a-z, 0-9, '_' and '-', starting with a letter or digit.";
 
+    /// <summary>Like <see cref="Validate"/>, for a network that belongs to no stack.</summary>
+    public static IEnumerable<string> ValidateNetwork(Snapshot state, NetworkSpec network)
+    {
+        var alone = new StackSpec("", [], [network], []);
+        return ValidateNetworks(state, alone).Concat(ValidateClaims(state, alone));
+    }
+
     private static IEnumerable<string> ValidateNames(StackSpec stack)
     {
         if (ValidateName(stack.Name) is { } problem)
@@ -189,6 +196,8 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
         {
             if (state.FindNetwork(network.Name) is { Stack: { } owner, IsRemoved: false } && owner != stack.Name)
                 yield return $"Network '{network.Name}' belongs to stack '{owner}'. Rename it, or mark it as external to share it.";
+            if (state.FindNetwork(network.Name) is { Stack: null, Spec.External: false })
+                yield return $"Network '{network.Name}' was created with 'gantry network create'. Rename it, or mark it as external to share it.";
 
             // The stack's own networks that are no longer in the file are removed first.
             var others = state.Networks.Where(n =>

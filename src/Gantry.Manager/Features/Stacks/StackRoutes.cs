@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gantry.Compose;
 using Gantry.Manager.Features.Services;
 using Gantry.Manager.Features.Tasks;
 using Gantry.Manager.Features.Users;
@@ -169,6 +170,15 @@ internal sealed class StackRoutes(
             ApiJsonContext.Default.StackFiles
         );
         routes.MapRead(
+            AccessLevel.Write,
+            StackScopedRoleAccess.None,
+            "/v1/stacks/{name}/config",
+            "Returns a stack as one compose file, as it is now: with the changes made by scaling, updates and rollbacks.",
+            ReadConfigAsync,
+            ApiJsonContext.Default.StackConfig,
+            ("format", "yaml (default) or json.")
+        );
+        routes.MapRead(
             "/v1/stacks/{name}/diff",
             "Returns the differences between two revisions of a stack.",
             (http, _) => Task.FromResult(CompareRevisions(http, api.Store.Current)),
@@ -176,6 +186,33 @@ internal sealed class StackRoutes(
             ("from", "Number of the older revision (default: the one before 'to')."),
             ("to", "Number of the newer revision (default: the current one).")
         );
+    }
+
+    private async Task<StackConfig> ReadConfigAsync(HttpContext http, CancellationToken ct)
+    {
+        var name = http.GetRouteText("name");
+        var format = http.GetQueryText("format") switch
+        {
+            null or "yaml" => ComposeOutputFormat.Yaml,
+            "json" => ComposeOutputFormat.Json,
+            var other => throw ApiProblemFactory.CreateInvalidRequest($"'{other}' is not a format: use yaml or json."),
+        };
+
+        // The services follow a deploy a moment later. A client that edits this text would otherwise undo that deploy.
+        for (var state = api.Store.Current; ; state = api.Store.Current)
+        {
+            var stack = state.ResolveStack(name);
+            if (stack.IsRemoved)
+                throw ApiProblemFactory.CreateConflict($"Stack '{name}' is being removed.");
+            if (stack.AppliedRevision == stack.Revision)
+                return new StackConfig(
+                    ComposeFileWriter.Write(DeployedStackReader.Read(state, name), format),
+                    stack.Origin,
+                    StackETag.Compute(stack)
+                );
+            ApiProblemFactory.ThrowIfRestoring(state);
+            await api.Store.WaitForChangeAsync(state.Revision, ct);
+        }
     }
 
     private static StackRevisionDifference CompareRevisions(HttpContext http, Snapshot state)

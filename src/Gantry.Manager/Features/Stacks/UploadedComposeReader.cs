@@ -3,7 +3,7 @@ using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Stacks;
 
-/// <summary>The manager's only access to the compose reader.</summary>
+/// <summary>Reads the compose files of a request.</summary>
 internal static class UploadedComposeReader
 {
     public static ComposeReadOutcome Read(string stack, Bundle bundle)

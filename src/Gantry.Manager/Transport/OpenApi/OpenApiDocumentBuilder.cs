@@ -127,10 +127,12 @@ internal static class OpenApiDocumentBuilder
             if (metadata.Request is { } request)
                 yield return new AcceptsMetadata(["application/json"], request);
             yield return new ProducesResponseTypeMetadata(
-                200,
+                metadata.SuccessStatus,
                 metadata.Response ?? typeof(void),
                 [metadata.ContentType]
             );
+            if (metadata.SuccessStatus == StatusCodes.Status201Created)
+                yield return new ProducesResponseTypeMetadata(StatusCodes.Status204NoContent, typeof(void));
             if (metadata.Response == typeof(StackChangeResponse))
                 yield return new ProducesResponseTypeMetadata(202, typeof(StackChangeResponse), ["application/json"]);
             foreach (var status in ProblemsOfAnyRoute.Concat(metadata.Problems).Order())

@@ -33,6 +33,7 @@ public sealed class AttackTests
     private static readonly string[] NothingToDo =
     [
         "DELETE /v1/secrets/{name}",
+        "DELETE /v1/tasks/{task}",
         "DELETE /v1/volumes/{volume}",
         "DELETE /v1/volumes/{volume}/move",
         "POST /v1/cluster/demote",

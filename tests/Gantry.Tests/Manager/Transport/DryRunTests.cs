@@ -47,6 +47,11 @@ public sealed partial class DryRunTests
         ["POST /v1/services/{service}/run-once"] = """{"command":["true"]}""",
         ["POST /v1/services/{service}/suspend"] = "",
         ["POST /v1/services/{service}/resume"] = "",
+        ["POST /v1/tasks"] = """{"name":"once","image":"web:1"}""",
+        ["POST /v1/tasks/{task}/stop"] = "",
+        ["DELETE /v1/tasks/{task}"] = "",
+        ["POST /v1/networks"] = """{"name":"front"}""",
+        ["DELETE /v1/networks/{network}"] = "",
         ["POST /v1/nodes/{node}/update"] = """{"availability":"drain","labelAdd":{"zone":"eu"}}""",
         ["POST /v1/nodes/{node}/declare-lost"] = "",
         ["DELETE /v1/nodes/{node}"] = "",
@@ -126,7 +131,8 @@ public sealed partial class DryRunTests
                     == (
                         NeedsHistory(pattern) || NeedsTrouble(method, pattern) || NeedsManagers(pattern)
                             ? HttpStatusCode.UnprocessableEntity
-                            : HttpStatusCode.OK
+                        : pattern == "/v1/tasks" ? HttpStatusCode.NoContent
+                        : HttpStatusCode.OK
                     ),
                 $"{method} {pattern} answered {(int)response.StatusCode}: {text}"
             );
@@ -224,6 +230,9 @@ public sealed partial class DryRunTests
         ).Dispose();
         await rig.WaitUntilFinishedAsync();
         (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", """{"username":"ann","password":"old"}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        (await rig.SendAsync(HttpMethod.Post, "/v1/networks", """{"name":"back"}"""))
             .EnsureSuccessStatusCode()
             .Dispose();
         (await rig.SendAsync(HttpMethod.Put, "/v1/groups/staff", Bodies["PUT /v1/groups/{group}"]))
@@ -329,6 +338,8 @@ public sealed partial class DryRunTests
             .Replace("{name}", "shop", StringComparison.Ordinal)
             .Replace("{deployment}", "shop", StringComparison.Ordinal)
             .Replace("{service}", JobVerb().IsMatch(pattern) ? "nightly" : "web", StringComparison.Ordinal)
+            .Replace("{task}", "web.1", StringComparison.Ordinal)
+            .Replace("{network}", "back", StringComparison.Ordinal)
             .Replace("{joinToken}", Token, StringComparison.Ordinal)
             .Replace("{user}", "ann", StringComparison.Ordinal)
             .Replace("{group}", "staff", StringComparison.Ordinal)

@@ -264,8 +264,8 @@ internal static class StackReconciler
     {
         var existing = tx.State.FindNetwork(spec.Name);
 
-        // A network of another stack that this one shares keeps its owner's spec.
-        if (spec.External && existing is { Stack: { } owner } && owner != stack)
+        // A network that this stack only shares keeps its spec.
+        if (spec.External && existing is { Spec.External: false } && existing.Stack != stack)
             return;
         var network = new Network(spec.External ? null : stack, spec, new Dictionary<NodeId, string>());
         tx.Put(existing is null ? network : WithKnownAddresses(existing, network));
@@ -341,32 +341,12 @@ internal static class StackReconciler
     /// </summary>
     public static void ForgetUnusedNetworks(Transaction tx)
     {
-        var ended = tx.State.Networks.Where(n => n.IsRemoved || n.Stack is null).ToList();
+        var ended = tx.State.Networks.Where(n => n.IsRemoved || n.Spec.External).ToList();
         if (ended.Count == 0)
             return;
-        var used = GetUsedNetworks(tx.State);
+        var used = tx.State.GetUsedNetworks();
         foreach (var network in ended.Where(n => !used.Contains(n.Name)).TakeWhile(_ => !tx.IsFull))
             tx.Remove(network);
-    }
-
-    private static HashSet<string> GetUsedNetworks(Snapshot state)
-    {
-        var running =
-            from service in state.Services
-            from number in state
-                .GetTasks(service.Id)
-                .Where(t => !t.Observed.IsContainerGone)
-                .Select(t => t.Revision)
-                .Distinct()
-            select state.FindRevision(service.Id, number)?.Container;
-        return
-        [
-            .. running
-                .OfType<ContainerSpec>()
-                .Concat(state.Services.Select(s => s.Container))
-                .SelectMany(c => c.Networks)
-                .Select(n => n.Network),
-        ];
     }
 
     /// <returns>False while a node still has to remove a volume.</returns>

@@ -1,0 +1,81 @@
+using System.CommandLine;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Networks;
+
+/// <summary><c>gantry network create</c> and <c>rm</c>.</summary>
+internal static class NetworkChangeCommands
+{
+    public static Command CreateCreate(SharedArguments shared)
+    {
+        var name = new Argument<string>("NETWORK") { Description = "Name of the network" };
+        var driver = new Option<string?>("--driver", "-d")
+        {
+            Description = "overlay (default) or bridge. Both mean one network over all nodes",
+            HelpName = "DRIVER",
+        };
+        var subnet = new Option<string?>("--subnet")
+        {
+            Description = "IPv4 range (default: a free one)",
+            HelpName = "CIDR",
+        };
+        var isInternal = new Option<bool>("--internal")
+        {
+            Description = "Give containers no access to outside networks",
+        };
+        var attachable = new Option<bool>("--attachable")
+        {
+            Description = "Let containers that Gantry does not manage join",
+        };
+        var labels = new Option<string[]>("--label") { Description = "Set a label", HelpName = "KEY=VALUE" };
+        return new Command("create", "Create a network that services and stacks can share")
+            .With(name, driver, subnet, isInternal, attachable, labels, shared.Common.DryRun)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var parsed = new Dictionary<string, string>();
+                foreach (var parts in context.GetAll(labels).Select(label => label.Split('=', 2)))
+                    parsed[parts[0]] = parts.ElementAtOrDefault(1) ?? "";
+                var request = new CreateNetworkRequest(
+                    context.Get(name),
+                    context.Get(driver) ?? "overlay",
+                    context.Get(subnet),
+                    context.Get(isInternal),
+                    context.Get(attachable),
+                    parsed
+                );
+                await context.Api.SendAsync(
+                    ApiRequest.Post(
+                        context.BuildChangePath("networks"),
+                        request,
+                        StandaloneJsonContext.Default.CreateNetworkRequest
+                    ),
+                    ct
+                );
+                context.Printer.WriteLine(context.IsDryRun ? $"Would create network {request.Name}." : request.Name);
+                return ExitCode.Ok;
+            });
+    }
+
+    public static Command CreateRm(SharedArguments shared, Argument<string[]> networks)
+    {
+        var command = new Command("rm", "Remove one or more networks that 'gantry network create' has created")
+        {
+            Aliases = { "remove" },
+        };
+        return command
+            .With(networks, shared.Common.DryRun)
+            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(
+                    context,
+                    context.Get(networks),
+                    async name =>
+                    {
+                        await context.Api.SendAsync(ApiRequest.Delete(context.BuildChangePath("networks", name)), ct);
+                        context.Printer.WriteLine(context.IsDryRun ? $"Would remove network {name}." : name);
+                        return ExitCode.Ok;
+                    },
+                    ct
+                ));
+    }
+}

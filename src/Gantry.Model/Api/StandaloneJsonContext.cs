@@ -1,0 +1,14 @@
+using System.Text.Json.Serialization;
+
+namespace Gantry.Model.Api;
+
+/// <summary>The JSON types of objects without a compose file, with the same options as <see cref="ApiJsonContext"/>.</summary>
+[JsonSourceGenerationOptions(
+    GenerationMode = JsonSourceGenerationMode.Metadata,
+    PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
+    RespectNullableAnnotations = true,
+    RespectRequiredConstructorParameters = true
+)]
+[JsonSerializable(typeof(CreateNetworkRequest))]
+[JsonSerializable(typeof(RunTaskRequest))]
+public sealed partial class StandaloneJsonContext : JsonSerializerContext;

@@ -1,0 +1,131 @@
+using Gantry.Cli.Output;
+using Gantry.ClusterTests.Hosts;
+using Gantry.ClusterTests.Managers;
+using Gantry.ClusterTests.Testing;
+
+namespace Gantry.ClusterTests.Operations;
+
+/// <summary>Services, tasks and networks without a compose file, on a real engine.</summary>
+public sealed class StandaloneTests
+{
+    // What a process can see of its container. Swarm and Gantry use different fields of the engine for the same effect.
+    private const string Probe = """
+        tr '\0' ' ' < /proc/1/cmdline | sed 's/^[^ ]*docker-init/init/'; id; pwd; env | grep ^T_ | sort; hostname | grep fixed
+        grep CapBnd /proc/self/status; ulimit -Sn; ulimit -Hn; cat /proc/sys/net/core/somaxconn; grep legacy /etc/hosts
+        grep -o 'example.test\|timeout:7' /etc/resolv.conf | sort; cd /sys/fs/cgroup
+        cat memory/memory.limit_in_bytes cpu/cpu.cfs_quota_us pids/pids.max memory.max cpu.max pids.max 2>/dev/null
+        awk '$2 == "/" || $2 ~ "^/t_" { print $2, $3, substr($4, 1, 2) }' /proc/mounts | sort; df -k /t_tmp 2>/dev/null | tail -1
+        for f in /run/secrets/* /t-*; do [ -f $f ] && stat -c '%n %a %u %g' $f && cat $f; done; true
+        """;
+
+    /// <summary>The kinds of example in the reference of <c>docker service create</c>.</summary>
+    private static readonly string[] Examples =
+    [
+        "-e T_A=1 --env T_B='$x y' --env-file vars --hostname fixed -u 7:8 --group 9 -w /tmp --label a=b --container-label c=d",
+        "--secret pw --secret source=pw,target=other,uid=3,gid=4,mode=0400 --config source=conf,target=/t-conf,mode=0440",
+        "--mount type=volume,source=v1,destination=/t_v,volume-label=a=b --mount dst=/t_anon --mount type=bind,src=/etc,dst=/t_etc,ro "
+            + "--mount type=tmpfs,dst=/t_tmp,tmpfs-size=2m,tmpfs-mode=1770 --read-only",
+        "--limit-cpu 0.5 --limit-memory 64m --limit-pids 50 --reserve-memory 32m --ulimit nofile=1000:2000 --cap-drop ALL "
+            + "--cap-add CHOWN --sysctl net.core.somaxconn=77 --init --entrypoint env",
+        "--host legacy:192.0.2.7 --dns-search example.test --dns-option timeout:7 --mode global --constraint node.platform.os==linux "
+            + "--update-delay 1s --update-parallelism 2 --restart-condition on-failure --health-cmd true --health-interval 1s",
+    ];
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task The_guide_works_and_updates_keep_data_and_replicas()
+    {
+        await using var cluster = await ManagerCluster.CreateInLabAsync(size: 2, Ct);
+        await cluster.StartAsync();
+        var node = cluster.Nodes[0];
+
+        await RunGuideAsync("Create a service");
+        await RunAsync("gantry service scale app=3");
+        await RunGuideAsync("Change a service");
+        Assert.Equal("live", await RunAsync("gantry exec app sh -c 'echo $MODE'"));
+        var app = await cluster.ListContainersAsync("app");
+        Assert.Equal(3, app.Count);
+
+        // The failed command is rolled back, and must not return with the next update.
+        (await node.Admin.RunAsync(Ct, "service", "update", "--args", "false", "app")).Expect(
+            ExitCode.DeploymentFailed
+        );
+        await RunAsync(
+            "gantry service update --update-parallelism 3 --publish-add 8099:80 app; gantry service update --publish-rm 80 app"
+        );
+        app = await cluster.ListContainersAsync("app");
+        await RunGuideAsync("Move to a compose file");
+        Assert.Equal(app, await cluster.ListContainersAsync("app"));
+        (await node.Admin.RunAsync(Ct, "service", "update", "--label-add", "a=b", "app")).Expect(ExitCode.Usage);
+
+        await RunAsync("gantry service update --stop-signal SIGKILL db");
+        Assert.Equal("2", await RunAsync("gantry exec app wget -q -O - http://db | wc -l"));
+
+        await File.WriteAllTextAsync(
+            Path.Combine(node.Folder, "task.json"),
+            Guide.ReadBlocks("standalone.md", "Run a task", "json")[0],
+            Ct
+        );
+        await RunGuideAsync("Run a task");
+        await RunAsync("gantry deployment watch hello");
+        await RunGuideAsync("Stop and remove");
+        await cluster.WaitUntilAsync(
+            async () => await RunAsync("gantry stack ls -q") == "app",
+            "the generated stacks are gone"
+        );
+
+        await RunAsync(
+            "gantry service create --name reader --init --mount src=db-data,dst=/old busybox:1.36 sleep 600"
+        );
+        Assert.Equal("2", await RunAsync("gantry exec reader cat /old/index.html | wc -l"));
+
+        Task<string> RunAsync(string script) => cluster.RunAsync(node, script);
+
+        Task<string> RunGuideAsync(string heading) => RunAsync(Guide.ReadScript("standalone.md", heading));
+    }
+
+    [Fact]
+    public async Task The_options_of_docker_service_create_give_the_same_container_as_under_Swarm()
+    {
+        await using var cluster = await ManagerCluster.CreateInLabAsync(size: 1, Ct);
+        await cluster.StartAsync();
+        var (node, engine) = (cluster.Nodes[0], cluster.Nodes[0].Machine.Engine);
+        var docker = $"docker -H unix://{engine.SocketPath}";
+        await cluster.RunAsync(
+            node,
+            $"""
+            echo T_C=from-file > vars
+            {docker} swarm init --advertise-addr {node.Machine.Address}; {docker} tag busybox:1.36 localhost/busybox
+            for tool in gantry '{docker}'; do echo s3cret | $tool secret create pw -; echo text | $tool config create conf -; done
+            """
+        );
+
+        foreach (var (i, options) in Examples.Index())
+        {
+            var create =
+                $"service create -d --name s{i} --no-resolve-image --stop-signal SIGKILL {options} localhost/busybox sleep 600";
+            await cluster.RunAsync(node, $"{docker} {create}; gantry {create}");
+        }
+
+        foreach (var (i, options) in Examples.Index())
+        {
+            var (swarm, gantry) = (
+                await ProbeAsync(cluster, node.Machine, $"^s{i}[.]"),
+                await ProbeAsync(cluster, node.Machine, $"^s{i}-s{i}[.]")
+            );
+            Assert.True(swarm == gantry, $"{options}\n--- Swarm\n{swarm}\n--- Gantry\n{gantry}");
+        }
+    }
+
+    private static async Task<string> ProbeAsync(ManagerCluster cluster, LabMachine machine, string name)
+    {
+        var id = "";
+        await cluster.WaitUntilAsync(
+            async () =>
+                (id = await machine.Engine.RunDockerAsync(Ct, "ps", "-q", "--filter", $"name={name}")).Length > 0,
+            $"{name} runs"
+        );
+        return await machine.Engine.RunDockerAsync(Ct, "exec", id, "sh", "-c", Probe);
+    }
+}
