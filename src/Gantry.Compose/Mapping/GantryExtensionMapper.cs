@@ -45,6 +45,7 @@ internal static class GantryExtensionMapper
             ["anti_affinity"] = static (s, v) => AffinityMapper.Read(s, v, isApart: true),
             ["backup"] = static (s, v) => s.Backup = VolumeBackupPolicyMapper.Read(v),
             ["cron"] = static (s, v) => s.Cron = CronPolicyMapper.Read(v),
+            ["disk"] = static (s, v) => s.DiskBytes = v.ReadByteSize() ?? 0,
             ["ingress"] = IngressRouteMapper.Read,
             ["job"] = static (s, v) => s.Job = JobPolicyMapper.Read(v),
             ["node_loss"] = static (s, v) => s.NodeLoss = NodeLossPolicyMapper.Read(v),

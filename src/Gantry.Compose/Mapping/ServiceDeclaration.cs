@@ -18,6 +18,8 @@ internal sealed class ServiceDeclaration(string name, YamlValue value, DeclaredS
 
     public DeclaredStackResources Scope { get; } = scope;
 
+    public long DiskBytes { get; set; }
+
     public ContainerSpec Container { get; set; } = new("");
 
     public ServiceMode Mode { get; set; } = ServiceMode.Replicated;

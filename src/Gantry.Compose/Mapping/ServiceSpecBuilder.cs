@@ -461,6 +461,9 @@ internal sealed class ServiceSpecBuilder(
                 ResolveAmount("cpus", service.CpuReservation, deploy.CpuReservation),
                 ResolveAmount("mem_reservation", service.MemoryReservation, deploy.MemoryReservation)
             )
+            {
+                DiskBytes = declaration.DiskBytes,
+            }
         );
     }
 

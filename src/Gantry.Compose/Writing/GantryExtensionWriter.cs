@@ -16,6 +16,9 @@ internal static class GantryExtensionWriter
             )
             .Add("backup", service.Backup is not null, () => ToJson(service.Backup!, stack))
             .Add("cron", service.Cron is not null, () => ToJson(service.Cron!))
+            .Add("disk", service.Container.Reservation.DiskBytes > 0, () =>
+                WriteBytes(service.Container.Reservation.DiskBytes)
+            )
             .Add("ingress", service.Ingress.Count > 0, () =>
                 new JsonArray([.. service.Ingress.Select(r => IngressRouteWriter.ToJson(r, stack))])
             )

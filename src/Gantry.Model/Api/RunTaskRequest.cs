@@ -6,6 +6,7 @@ namespace Gantry.Model.Api;
 /// <param name="Env">Variables as <c>NAME=VALUE</c>.</param>
 /// <param name="Cpu">Cores to reserve, and the limit.</param>
 /// <param name="Memory">Bytes to reserve, and the limit.</param>
+/// <param name="Disk">Bytes of disk to reserve.</param>
 /// <param name="Ports">Published ports, such as <c>8080:80</c>, or <c>80/tcp</c> for a port that Gantry chooses.</param>
 /// <param name="RestartPolicy"><c>no</c> (default), <c>on-failure</c>, <c>always</c> or <c>unless-stopped</c>.</param>
 /// <param name="HealthCheck">An HTTP path on the first of <paramref name="Ports"/>, such as <c>/health</c>.</param>
@@ -16,6 +17,7 @@ public sealed record RunTaskRequest(
     IReadOnlyList<string>? Env = null,
     double? Cpu = null,
     long? Memory = null,
+    long? Disk = null,
     IReadOnlyList<string>? Ports = null,
     string? RestartPolicy = null,
     string? HealthCheck = null

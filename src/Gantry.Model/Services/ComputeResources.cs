@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.Services;
 
 /// <summary>Resources reserved, or a limit on them. Zero means no reservation, or no limit.</summary>
@@ -5,4 +7,8 @@ namespace Gantry.Model.Services;
 public sealed record ComputeResources(long CpuNanos = 0, long MemoryBytes = 0, long Pids = 0)
 {
     public static readonly ComputeResources None = new();
+
+    /// <summary>Only reserved, never a limit.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long DiskBytes { get; init; }
 }

@@ -532,6 +532,7 @@ internal static class ComposeKeyRows
             "x-gantry: {prefer: [{constraint: node.labels.a == b, weight: -7}]}",
             "\"preferences\":[{\"constraint\":\"node.labels.a == b\",\"weight\":-7}]"
         ),
+        ("services.*.x-gantry.disk", "x-gantry: {disk: 1k}", "\"diskBytes\":1024"),
         ("services.*.x-gantry.strategy", "x-gantry: {strategy: binpack}", "\"strategy\":\"binpack\""),
         (
             "services.*.x-gantry.probe.command",

@@ -24,6 +24,7 @@ internal static class TaskFileBuilder
             file.Set($"{amounts}.memory", request.Memory?.ToString(CultureInfo.InvariantCulture));
         }
 
+        file.Set("x-gantry.disk", request.Disk?.ToString(CultureInfo.InvariantCulture));
         if (request.HealthCheck is { Length: > 0 } path)
             file.Set(
                 "x-gantry.probe.http",

@@ -48,7 +48,7 @@ internal sealed class AllocatedNodeResources(NodeId node, ResourceAmount reserve
         if (task.Node != node)
             return default;
 
-        var released = ResourceAmount.FromReservation(task.Reservation, task.DiskBytes);
+        var released = ResourceAmount.FromReservation(task.Reservation);
         foreach (var (leaving, given) in _given ?? [])
         {
             if (leaving == task.Id)

@@ -8,10 +8,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// <summary>The load of a node while a cycle places tasks on it.</summary>
 internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
 {
-    private readonly AllocatedNodeResources _allocated = new(
-        view.Node.Id,
-        ResourceAmount.FromReservation(view.Held, view.HeldDiskBytes)
-    );
+    private readonly AllocatedNodeResources _allocated = new(view.Node.Id, ResourceAmount.FromReservation(view.Held));
     private List<PortInUse>? _ports;
     private AllocatedDiscreteResources? _counted;
 

@@ -13,8 +13,6 @@ internal sealed record PlacedTask(TaskId Id, string Service, NodeId Node, Comput
     /// </summary>
     public bool IsLive { get; init; } = true;
 
-    public long DiskBytes { get; init; }
-
     public IReadOnlyList<PublishedPort> HostPorts { get; init; } = [];
 
     public IReadOnlyList<DiscreteResource> Counted { get; init; } = [];

@@ -18,9 +18,6 @@ internal sealed record PlacementRequest(
     /// <summary>The nodes where tasks of the service run or recently failed, before this cycle.</summary>
     public IReadOnlyList<TaskCountOnNode> Present { get; init; } = [];
 
-    /// <summary>The disk space to reserve; 0 reserves none.</summary>
-    public long DiskBytes { get; init; }
-
     public IReadOnlyList<PublishedPort> HostPorts { get; init; } = [];
 
     /// <summary>GPUs and generic resources that each task reserves.</summary>

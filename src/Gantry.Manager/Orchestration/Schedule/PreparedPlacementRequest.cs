@@ -16,7 +16,7 @@ internal sealed class PreparedPlacementRequest(SchedulingCycle cycle, PlacementR
 
     public SchedulingStrategy Strategy => request.Strategy;
 
-    public ResourceAmount Need { get; } = ResourceAmount.FromReservation(request.Reservation, request.DiskBytes);
+    public ResourceAmount Need { get; } = ResourceAmount.FromReservation(request.Reservation);
 
     /// <summary>The ports with a fixed number; for the others the engine finds a free one.</summary>
     public IReadOnlyList<PublishedPort> HostPorts { get; } =

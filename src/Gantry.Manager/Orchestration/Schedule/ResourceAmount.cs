@@ -13,8 +13,8 @@ internal readonly record struct ResourceAmount(long CpuNanos, long MemoryBytes, 
     public static ResourceAmount operator -(ResourceAmount left, ResourceAmount right) =>
         new(left.CpuNanos - right.CpuNanos, left.MemoryBytes - right.MemoryBytes, left.DiskBytes - right.DiskBytes);
 
-    public static ResourceAmount FromReservation(ComputeResources reservation, long diskBytes = 0) =>
-        new(reservation.CpuNanos, reservation.MemoryBytes, diskBytes);
+    public static ResourceAmount FromReservation(ComputeResources reservation) =>
+        new(reservation.CpuNanos, reservation.MemoryBytes, reservation.DiskBytes);
 
     public static ResourceAmount Min(ResourceAmount left, ResourceAmount right) =>
         new(

@@ -9,8 +9,6 @@ internal sealed record SchedulerNode(Node Node)
     /// <summary>Resources reserved by all tasks that have not ended.</summary>
     public ComputeResources Held { get; init; } = ComputeResources.None;
 
-    public long HeldDiskBytes { get; init; }
-
     /// <summary>Number of tasks that have not ended, of all services.</summary>
     public int Tasks { get; init; }
 

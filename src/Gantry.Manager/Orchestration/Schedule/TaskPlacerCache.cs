@@ -40,7 +40,7 @@ internal sealed class TaskPlacerCache
 
     private static (ResourceAmount Held, int Tasks) LoadOn(Snapshot state, NodeId node)
     {
-        var (cpuNanos, memoryBytes, tasks) = state.Tables.TaskIndex.LoadOn(node);
-        return (new ResourceAmount(cpuNanos, memoryBytes), tasks);
+        var (cpuNanos, memoryBytes, diskBytes, tasks) = state.Tables.TaskIndex.LoadOn(node);
+        return (new ResourceAmount(cpuNanos, memoryBytes, diskBytes), tasks);
     }
 }

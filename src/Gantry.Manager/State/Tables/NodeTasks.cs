@@ -19,6 +19,7 @@ internal sealed class NodeTasks : TrieLeaf
     private int _count;
     private long _cpuNanos;
     private long _memoryBytes;
+    private long _diskBytes;
     private long _pids;
 
     private NodeTasks(RandomId id, InPlaceEditToken owner, SharedArray array)
@@ -32,9 +33,10 @@ internal sealed class NodeTasks : TrieLeaf
 
     public int Holding { get; private set; }
 
-    public ComputeResources Held => new(_cpuNanos, _memoryBytes, _pids);
+    public ComputeResources Held => new(_cpuNanos, _memoryBytes, _pids) { DiskBytes = _diskBytes };
 
-    public (long CpuNanos, long MemoryBytes, int Tasks) Load => (_cpuNanos, _memoryBytes, Holding);
+    public (long CpuNanos, long MemoryBytes, long DiskBytes, int Tasks) Load =>
+        (_cpuNanos, _memoryBytes, _diskBytes, Holding);
 
     public static NodeTasks CreateEmpty(RandomId node, InPlaceEditToken edit) =>
         new(node, edit, new SharedArray(edit, SpareCapacity));
@@ -84,6 +86,7 @@ internal sealed class NodeTasks : TrieLeaf
                 _count = _count,
                 _cpuNanos = _cpuNanos,
                 _memoryBytes = _memoryBytes,
+                _diskBytes = _diskBytes,
                 _pids = _pids,
                 Holding = Holding,
             };
@@ -110,6 +113,7 @@ internal sealed class NodeTasks : TrieLeaf
         Holding += sign;
         _cpuNanos += sign * task.Reservation.CpuNanos;
         _memoryBytes += sign * task.Reservation.MemoryBytes;
+        _diskBytes += sign * task.Reservation.DiskBytes;
         _pids += sign * task.Reservation.Pids;
     }
 

@@ -50,7 +50,8 @@ internal sealed class TaskIndex
     /// <see cref="GetReservedResources"/> and <see cref="CountReservingTasks"/> in one call, for callers that read
     /// thousands of nodes at once.
     /// </summary>
-    public (long CpuNanos, long MemoryBytes, int Tasks) LoadOn(NodeId id) => _nodes.Find(id.Value)?.Load ?? default;
+    public (long CpuNanos, long MemoryBytes, long DiskBytes, int Tasks) LoadOn(NodeId id) =>
+        _nodes.Find(id.Value)?.Load ?? default;
 
     public int CountReservingTasks(NodeId id) => _nodes.Find(id.Value)?.Holding ?? 0;
 

@@ -520,6 +520,8 @@ internal static class ContainerBodyRows
         ("configs.uid", """{"configs":[{"source":"s","target":"/t","uid":"5"}]}""", "{}"),
         ("configs.gid", """{"configs":[{"source":"s","target":"/t","gid":"5"}]}""", "{}"),
         ("configs.version", """{"configs":[{"source":"s","target":"/t","version":2}]}""", "{}"),
+        ("limits.diskBytes", """{"limits":{"diskBytes":5}}""", "{}"),
+        ("reservation.diskBytes", """{"reservation":{"diskBytes":5}}""", "{}"),
         ("configs.isVariable", """{"configs":[{"source":"s","target":"T","isVariable":true}]}""", "{}"),
         ("configs.mode", """{"configs":[{"source":"s","target":"/t","mode":256}]}""", "{}"),
         ("configs.templateLabels", """{"configs":[{"source":"s","target":"/t","templateLabels":{"a":"b"}}]}""", "{}"),

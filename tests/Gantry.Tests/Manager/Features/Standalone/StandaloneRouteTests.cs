@@ -39,7 +39,7 @@ public sealed class StandaloneRouteTests
     }
 
     [Theory]
-    [InlineData("""{"name":"a","image":"web:1","disk":1}""", HttpStatusCode.BadRequest, "disk")]
+    [InlineData("""{"name":"a","image":"web:1","swap":1}""", HttpStatusCode.BadRequest, "swap")]
     [InlineData("""{"name":"a","image":"web:1","healthCheck":"/up"}""", HttpStatusCode.UnprocessableEntity, "ports")]
     [InlineData(
         """{"name":"a","image":"web:1","restartPolicy":"often"}""",
@@ -57,6 +57,37 @@ public sealed class StandaloneRouteTests
             StringComparison.Ordinal
         );
         Assert.Empty(rig.Store.Current.Stacks);
+    }
+
+    [Fact]
+    public async Task A_task_waits_until_the_disk_that_it_reserves_is_free()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var disk = rig.Store.Current.Nodes.Single().Facts.DiskBytes * 2 / 3;
+        await ExpectAsync(
+            rig,
+            HttpStatusCode.Created,
+            HttpMethod.Post,
+            "/v1/tasks",
+            $$"""{"name":"a","image":"web:1","disk":{{disk}}}"""
+        );
+        await rig.WhenInServiceAsync("a", 1);
+
+        await ExpectAsync(
+            rig,
+            HttpStatusCode.Created,
+            HttpMethod.Post,
+            "/v1/tasks",
+            $$"""{"name":"b","image":"web:1","disk":{{disk}}}"""
+        );
+
+        Assert.Contains(
+            "disk: ",
+            await ExpectAsync(rig, HttpStatusCode.OK, HttpMethod.Get, "/v1/tasks/b.1/explanation"),
+            StringComparison.Ordinal
+        );
+        await ExpectAsync(rig, HttpStatusCode.OK, HttpMethod.Delete, "/v1/tasks/a.1");
+        await rig.WhenInServiceAsync("b", 1);
     }
 
     [Fact]

@@ -243,9 +243,12 @@ public sealed class FilterTests
             }
         ) with
         {
-            HeldDiskBytes = 4 * PlacementFixture.GiB,
+            Held = new ComputeResources { DiskBytes = 4 * PlacementFixture.GiB },
         };
-        var request = PlacementFixture.Request(1) with { DiskBytes = 8 * PlacementFixture.GiB };
+        var request = PlacementFixture.Request(1) with
+        {
+            Reservation = new ComputeResources { DiskBytes = 8 * PlacementFixture.GiB },
+        };
 
         AssertRefused(
             request,

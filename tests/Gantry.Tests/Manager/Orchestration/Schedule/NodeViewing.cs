@@ -18,8 +18,10 @@ internal static class NodeViewing
                 Held = new ComputeResources(
                     tasks.Sum(task => task.Reservation.CpuNanos),
                     tasks.Sum(task => task.Reservation.MemoryBytes)
-                ),
-                HeldDiskBytes = tasks.Sum(task => task.DiskBytes),
+                )
+                {
+                    DiskBytes = tasks.Sum(task => task.Reservation.DiskBytes),
+                },
                 Tasks = tasks.Count,
                 Counted = [.. tasks.SelectMany(task => task.Counted)],
                 HostPorts =
