@@ -13,4 +13,8 @@ public sealed record NodeUpdateRequest(
     /// <summary>Drains the node even if services stop because their volumes are on it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool Force { get; init; }
+
+    /// <summary>How many tasks may use each GPU at the same time, 1 to 64.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int? GpuSharing { get; init; }
 }

@@ -35,6 +35,9 @@ public sealed record Node(
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
 
+    /// <summary>How many tasks may use each of its GPUs at the same time. Null: one.</summary>
+    public int? GpuSharing { get; init; }
+
     public NodeResourceUsage Usage
     {
         get;

@@ -103,15 +103,24 @@ internal static class NodeCommands
             HelpName = "KEY=VALUE",
         };
         var labelRemove = new Option<string[]>("--label-rm") { Description = "Remove a label", HelpName = "KEY" };
-        return new Command("update", "Update the availability and labels of a node")
-            .With(node, availability, labelAdd, labelRemove, shared.Common.DryRun, shared.Common.Quiet)
+        var gpuSharing = new Option<int?>("--gpu-sharing")
+        {
+            Description =
+                "Let this many tasks use each GPU of the node at the same time (default 1). They are not isolated from each other",
+            HelpName = "N",
+        };
+        return new Command("update", "Update the availability, labels and GPU sharing of a node")
+            .With(node, availability, labelAdd, labelRemove, gpuSharing, shared.Common.DryRun, shared.Common.Quiet)
             .WithAction(shared, async (context, ct) =>
             {
                 var request = new NodeUpdateRequest(
                     ParseAvailability(context.Get(availability)),
                     ParseLabels(context.GetAll(labelAdd)),
                     context.GetAll(labelRemove) is { Count: > 0 } removed ? removed : null
-                );
+                )
+                {
+                    GpuSharing = context.Get(gpuSharing),
+                };
                 if (request == new NodeUpdateRequest())
                     throw CliException.CreateUsageError(
                         "No changes given.",

@@ -22,7 +22,10 @@ internal sealed record NodeEtagPrecondition(string? Seen)
         var decided = new NodeUpdateRequest(
             node.Availability,
             new SortedDictionary<string, string>(node.Labels.ToDictionary(), StringComparer.Ordinal)
-        );
+        )
+        {
+            GpuSharing = node.GpuSharing,
+        };
         return StableHash.ComputeSha256Hex(
             JsonSerializer.SerializeToUtf8Bytes(decided, ApiJsonContext.Default.NodeUpdateRequest)
         )[..TagLength];

@@ -31,5 +31,6 @@ internal static class NodeItemMapper
             IngressProblem = node.IngressProblem,
             CpuLastHour = usages.History.GetCpuLastHour(node.Id),
             Version = node.Version,
+            GpuSharing = node.GpuSharing,
         };
 }

@@ -8,9 +8,10 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.Manager.Features.Nodes;
 
-/// <summary>Changes a node's settings: whether it accepts tasks, and its labels.</summary>
+/// <summary>Changes a node's settings: whether it accepts tasks, its labels, and the sharing of its GPUs.</summary>
 internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider time)
 {
+    private const int MaxGpuSharing = 64;
     private const int MaxLabels = 100;
     private const int MaxLabelLength = 256;
 
@@ -43,28 +44,41 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
             return new ObjectChangeOutcome<Node>.Rejected(problem);
 
         var labels = MergeLabels(node, request);
-        if (
-            labels.Count > MaxLabels
-            || labels.Any(l => l.Key.Length is 0 or > MaxLabelLength || l.Value.Length > MaxLabelLength)
-        )
-            return new ObjectChangeOutcome<Node>.Rejected(
-                $"A node can have at most {MaxLabels} labels, with names and values of at most {MaxLabelLength} characters and no empty names."
-            );
+        if (Validate(request, labels) is { } invalid)
+            return new ObjectChangeOutcome<Node>.Rejected(invalid);
 
-        var next = node with { Availability = request.Availability ?? node.Availability };
+        var next = node with
+        {
+            Availability = request.Availability ?? node.Availability,
+            GpuSharing = request.GpuSharing ?? node.GpuSharing,
+        };
         if (!labels.SequenceEqual(node.Labels.OrderBy(l => l.Key, StringComparer.Ordinal)))
             next = next with { Labels = labels };
         if (next == node)
             return new ObjectChangeOutcome<Node>.Succeeded(node);
 
         tx.Put(next);
-        var text =
-            next.Availability == node.Availability
-                ? $"{actor} changed the labels of node {node.Name}."
-                : $"{actor} set the availability of node {node.Name} to {next.Availability.ToString().ToLowerInvariant()}.";
+        var text = $"{actor} {DescribeChange(node, next)}.";
         tx.AddEvent(actor.CreateEvent(now, EventType.NodeUpdated, text) with { NodeId = id });
         return new ObjectChangeOutcome<Node>.Succeeded(next);
     }
+
+    private static string? Validate(NodeUpdateRequest request, SortedDictionary<string, string> labels)
+    {
+        if (request.GpuSharing is < 1 or > MaxGpuSharing)
+            return $"A GPU can be shared by 1 to {MaxGpuSharing} tasks.";
+        return
+            labels.Count > MaxLabels
+            || labels.Any(l => l.Key.Length is 0 or > MaxLabelLength || l.Value.Length > MaxLabelLength)
+            ? $"A node can have at most {MaxLabels} labels, with names and values of at most {MaxLabelLength} characters and no empty names."
+            : null;
+    }
+
+    private static string DescribeChange(Node node, Node next) =>
+        next.Availability != node.Availability
+            ? $"set the availability of node {node.Name} to {next.Availability.ToString().ToLowerInvariant()}"
+        : next.GpuSharing != node.GpuSharing ? $"set the GPU sharing of node {node.Name} to {next.GpuSharing}"
+        : $"changed the labels of node {node.Name}";
 
     private static string? FindAvailabilityProblem(
         Snapshot state,

@@ -24,10 +24,15 @@ internal sealed class AllocatedDiscreteResources(Node node, IEnumerable<Discrete
     /// </summary>
     public long? CountFree(DiscreteResource required, IReadOnlyList<PlacedTask> replaced)
     {
-        if (required.GetCapacity(node.Facts) is not { } capacity)
+        if (required.CountShares(node) is not { } shares)
             return null;
         var taken = _held.Where(entry => entry.Need.IsAlike(required)).Sum(entry => entry.Amount);
-        return capacity - taken + replaced.Sum(task => CountReleased(task, required));
+
+        // One task cannot use two shares of the same GPU.
+        return Math.Min(
+            shares - taken + replaced.Sum(task => CountReleased(task, required)),
+            required.GetCapacity(node.Facts) ?? 0
+        );
     }
 
     public void Add(DiscreteResource required, IReadOnlyList<PlacedTask> replaced)

@@ -50,6 +50,9 @@ internal sealed record DiscreteResource(string Kind, long Count, bool IsGpu = fa
     public long? GetCapacity(ReportedNodeProperties properties) =>
         IsGpu ? properties.Gpus : properties.GenericResources[Kind];
 
+    /// <summary>Like <see cref="GetCapacity"/>, but counts a shared GPU once for each task that may use it.</summary>
+    public long? CountShares(Node node) => GetCapacity(node.Facts) * (IsGpu ? node.GpuSharing ?? 1 : 1);
+
     public long GetRequiredAmount(ReportedNodeProperties properties) =>
         Count == All ? Math.Max(1, GetCapacity(properties) ?? 1) : Count;
 

@@ -21,6 +21,16 @@ public sealed class CountedTests
     }
 
     [Fact]
+    public void Shared_GPUs_take_more_tasks_but_no_task_gets_more_GPUs_than_the_node_has()
+    {
+        var shared = PlacementFixture.With(TwoGpus, node => node with { GpuSharing = 2 });
+
+        Assert.Equal(["n1", "n1", "n1", "n1", "-"], Places(Gpus(5, count: 1), shared));
+        Assert.Equal(["n1", "n1", "-"], Places(Gpus(3, DiscreteResource.All), shared));
+        Assert.Equal(["-"], Places(Gpus(1, count: 3), shared));
+    }
+
+    [Fact]
     public void Requesting_all_devices_takes_every_device_on_a_node_and_requires_at_least_one()
     {
         Assert.Equal(["n1", "-"], Places(Gpus(2, DiscreteResource.All), NoGpu, TwoGpus));
