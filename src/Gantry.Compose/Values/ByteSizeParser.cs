@@ -3,7 +3,7 @@ using System.Globalization;
 namespace Gantry.Compose.Values;
 
 /// <summary>Parses sizes such as <c>512m</c> and <c>1.5 GB</c>, based on 1024. source: go-units RAMInBytes</summary>
-internal static class ByteSizeParser
+public static class ByteSizeParser
 {
     private const string Prefixes = "kmgtp";
 

@@ -34,6 +34,9 @@ public sealed record ClusterItem(
 
     /// <inheritdoc cref="ClusterSettings.RunAsNonRoot"/>
     public bool RunAsNonRoot { get; init; }
+
+    /// <inheritdoc cref="ClusterSettings.Types"/>
+    public IReadOnlyList<InstanceType>? Types { get; init; }
 }
 
 /// <summary>A node's part of the address pool. Each network used by its tasks takes one subnet of it.</summary>

@@ -20,6 +20,7 @@ namespace Gantry.Model.Api;
 /// The bandwidth of all image transfers between nodes together, in Mbit/s. Zero: no limit.
 /// </param>
 /// <param name="RunAsNonRoot">Whether root in a container needs the role operator or an allow rule.</param>
+/// <param name="TypeAdd">Defines or replaces types. Existing services keep their amounts.</param>
 public sealed record ClusterUpdateRequest(
     SchedulingStrategy? Strategy = null,
     string? AddressPool = null,
@@ -31,5 +32,7 @@ public sealed record ClusterUpdateRequest(
     TimeSpan? NodeCertificateLife = null,
     NodeTrafficEncryptionMode? Mesh = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? ImageRateMbits = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? RunAsNonRoot = null
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? RunAsNonRoot = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<InstanceType>? TypeAdd = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? TypeRemove = null
 );

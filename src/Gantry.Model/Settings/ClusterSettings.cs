@@ -41,6 +41,9 @@ public sealed record ClusterSettings(
     /// <summary>Whether root in a container needs the role operator or the allow rule <c>user=root</c>.</summary>
     public bool RunAsNonRoot { get; init; }
 
+    /// <summary>The types that administrators have defined, by name. Null: none.</summary>
+    public IReadOnlyList<InstanceType>? Types { get; init; }
+
     /// <summary>Null when no CA rotation is in progress.</summary>
     public CaRotation? CaRotation { get; init; }
 

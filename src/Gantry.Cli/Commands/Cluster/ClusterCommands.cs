@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Globalization;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Compose.Values;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
@@ -104,6 +105,12 @@ internal static class ClusterCommands
             Description =
                 "Require the role operator or an allow rule to run containers and commands as root (default false). Deployers must set a numeric user and no-new-privileges",
         };
+        var typeAdd = new Option<string[]>("--type-add")
+        {
+            Description = "Define a type for 'gantry service create --type', for example db=2,8g",
+            HelpName = "NAME=CPUS,MEMORY",
+        };
+        var typeRemove = new Option<string[]>("--type-rm") { Description = "Remove a type", HelpName = "NAME" };
         return new Command(
             "update",
             "Update cluster settings. Running tasks are not moved, except with --rebalance auto"
@@ -120,6 +127,8 @@ internal static class ClusterCommands
                 lifetime,
                 imageRate,
                 nonRoot,
+                typeAdd,
+                typeRemove,
                 shared.Common.DryRun
             )
             .WithAction(shared, async (context, ct) =>
@@ -135,7 +144,9 @@ internal static class ClusterCommands
                     GetDuration(context, lifetime),
                     ParseMeshMode(context.Get(mesh)),
                     context.Get(imageRate),
-                    context.Get(nonRoot)
+                    context.Get(nonRoot),
+                    context.IsGiven(typeAdd) ? [.. context.GetAll(typeAdd).Select(ParseType)] : null,
+                    context.IsGiven(typeRemove) ? context.GetAll(typeRemove) : null
                 );
                 if (request == new ClusterUpdateRequest())
                     throw CliException.CreateUsageError(
@@ -210,6 +221,8 @@ internal static class ClusterCommands
             printer.WriteLine($"image transfers at most {cluster.ImageRateMbits} Mbit/s");
         if (cluster.RunAsNonRoot)
             printer.WriteLine("run as non-root required");
+        foreach (var type in cluster.Types ?? [])
+            printer.WriteLine($"type {type}");
         printer.WriteLine();
         var table = new TextTable(["NODE", "RANGE", "NETWORKS", "MOST", "BLOCKED"]);
         foreach (var node in cluster.Nodes)
@@ -217,4 +230,12 @@ internal static class ClusterCommands
         foreach (var line in table.FormatLines())
             printer.WriteLine(line);
     }
+
+    private static InstanceType ParseType(string text) =>
+        text.Split('=', ',') is [var name, var cores, var memory]
+        && double.TryParse(cores, NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var cpus)
+        && double.IsFinite(cpus)
+        && ByteSizeParser.Parse(memory) is { } bytes
+            ? new InstanceType(name, cpus, bytes)
+            : throw CliException.CreateUsageError($"--type-add {text}: must be NAME=CPUS,MEMORY, for example db=2,8g.");
 }

@@ -5,6 +5,7 @@ using Gantry.Cli.Commands.Services.Flags;
 using Gantry.Compose;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
+using Gantry.Model.Settings;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Cli.Commands.Services;
@@ -13,10 +14,11 @@ namespace Gantry.Cli.Commands.Services;
 internal sealed class ServiceFileDeployer
 {
     private readonly HashSet<string> _sharedVolumes = [];
+    private readonly List<InstanceType> _types = [.. InstanceType.BuiltIn];
 
     /// <param name="listFlags">Gets a function that tells whether another stack has a volume.</param>
     public ServiceFileDeployer(Func<Func<string, bool>, IEnumerable<ServiceFlag>> listFlags) =>
-        Flags = new ServiceFlagSet([.. listFlags(_sharedVolumes.Contains), .. SettingFlags.ListAll()]);
+        Flags = new ServiceFlagSet([.. listFlags(_sharedVolumes.Contains), .. SettingFlags.ListAll(_types)]);
 
     public ServiceFlagSet Flags { get; }
 
@@ -45,6 +47,7 @@ internal sealed class ServiceFileDeployer
         _sharedVolumes.UnionWith(
             volumes.Items.Where(v => v.Stack is not null && v.Stack != file.StackName).Select(v => v.Name)
         );
+        await AddDefinedTypesAsync(context, ct);
         Flags.Apply(context, file);
 
         var bundle = file.ToBundle();
@@ -78,6 +81,20 @@ internal sealed class ServiceFileDeployer
                 },
             ct
         );
+    }
+
+    // Only if necessary: reading the cluster needs a role in the whole cluster.
+    private async Task AddDefinedTypesAsync(CommandContext context, CancellationToken ct)
+    {
+        var option = (Option<string[]>)Flags.Options.Single(option => option.Name == "--type");
+        if (!context.GetAll(option).Except(_types.Select(type => type.Name)).Any())
+            return;
+        var cluster = await context.Api.GetAsync(
+            ApiPathBuilder.Build("cluster"),
+            ApiJsonContext.Default.ClusterItem,
+            ct
+        );
+        _types.AddRange(cluster.Types ?? []);
     }
 
     private async Task<Bundle> AddImageAsync(

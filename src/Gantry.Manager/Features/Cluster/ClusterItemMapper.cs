@@ -28,6 +28,7 @@ internal static class ClusterItemMapper
             NodeCertificateLife = settings.NodeCertificateLife,
             ImageRateMbits = settings.ImageRateMbits,
             RunAsNonRoot = settings.RunAsNonRoot,
+            Types = settings.Types,
         };
     }
 

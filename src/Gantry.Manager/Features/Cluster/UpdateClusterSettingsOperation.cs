@@ -39,7 +39,7 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
     {
         if (condition.Check(tx.State) is { } conflict)
             return new ObjectChangeOutcome<ClusterSettings>.PreconditionFailed(conflict);
-        if (Validate(tx.State, request) is { } invalid)
+        if ((Validate(tx.State, request) ?? InstanceTypeChanges.Validate(tx.State.Settings, request)) is { } invalid)
             return new ObjectChangeOutcome<ClusterSettings>.Rejected(invalid);
 
         var settings = tx.State.Settings;
@@ -77,6 +77,7 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
             ChosenNodeCertificateLife = request.NodeCertificateLife ?? settings.ChosenNodeCertificateLife,
             ImageRateMbits = request.ImageRateMbits ?? settings.ImageRateMbits,
             RunAsNonRoot = request.RunAsNonRoot ?? settings.RunAsNonRoot,
+            Types = InstanceTypeChanges.Merge(settings.Types, request),
         };
 
     private static string? Validate(Snapshot state, ClusterUpdateRequest request)
@@ -107,7 +108,18 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
     }
 
     private static string DescribeChanges(ClusterSettings before, ClusterSettings after) =>
-        string.Join(" and ", ListChanges(before, after));
+        string.Join(" and ", ListChanges(before, after).Concat(ListTypeChanges(before.Types ?? [], after.Types ?? [])));
+
+    private static IEnumerable<string> ListTypeChanges(
+        IReadOnlyList<InstanceType> before,
+        IReadOnlyList<InstanceType> after
+    ) =>
+        [
+            .. after.Except(before).Select(type => $"type {type}"),
+            .. before
+                .ExceptBy(after.Select(type => type.Name), type => type.Name)
+                .Select(type => $"no type {type.Name}"),
+        ];
 
     private static IEnumerable<string> ListChanges(ClusterSettings before, ClusterSettings after)
     {

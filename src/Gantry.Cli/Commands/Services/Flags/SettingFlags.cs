@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gantry.Compose;
+using Gantry.Model.Settings;
 
 namespace Gantry.Cli.Commands.Services.Flags;
 
@@ -10,8 +11,8 @@ internal static class SettingFlags
     private const string Reservations = "deploy.resources.reservations";
 
     /// <summary>A later option overrides an earlier one: <c>--limit-memory</c> that of <c>--type</c>.</summary>
-    public static IEnumerable<ServiceFlag> ListAll() =>
-        [.. ListForContainer(), .. ListForHealth(), .. ListForResources(), .. ListForDeploy()];
+    public static IEnumerable<ServiceFlag> ListAll(IReadOnlyList<InstanceType> types) =>
+        [.. ListForContainer(), .. ListForHealth(), .. ListForResources(types), .. ListForDeploy()];
 
     /// <summary>Creates an option that sets one key. An empty value removes the key.</summary>
     public static ServiceFlag Create(string name, string helpName, string path, string description) =>
@@ -73,13 +74,13 @@ internal static class SettingFlags
                 file.Set("healthcheck.test", text.Length > 0 ? SingleServiceFile.Quote(text) : null);
             }), Create("--health-interval", "DURATION", "healthcheck.interval", "Time between two checks"), Create("--health-retries", "N", "healthcheck.retries", "Failed checks in a row until a container is unhealthy"), Create("--health-start-interval", "DURATION", "healthcheck.start_interval", "Time between two checks in the start period"), Create("--health-start-period", "DURATION", "healthcheck.start_period", "Time after the start in which failed checks do not count"), Create("--health-timeout", "DURATION", "healthcheck.timeout", "Maximum duration of a check"), CreateSwitch("--no-healthcheck", "healthcheck.disable", "Disable the health check, also that of the image")];
 
-    private static ServiceFlag[] ListForResources() =>
+    private static ServiceFlag[] ListForResources(IReadOnlyList<InstanceType> types) =>
         [
             new(
                 "--type",
                 "TYPE",
-                "Limit and reserve CPUs and memory: nano (0.5, 256 MiB), micro (1, 512 MiB), small (1, 1 GiB), medium (2, 2 GiB), large (4, 4 GiB) or xlarge (8, 8 GiB)",
-                SetType
+                "Limit and reserve CPUs and memory: nano (0.5, 256 MiB), micro (1, 512 MiB), small (1, 1 GiB), medium (2, 2 GiB), large (4, 4 GiB), xlarge (8, 8 GiB), or a type of 'gantry cluster inspect'",
+                (file, name) => SetType(file, name, types)
             ),
             Create("--limit-cpu", "CPUS", $"{Limits}.cpus", "Limit of CPUs"),
             Create("--limit-memory", "SIZE", $"{Limits}.memory", "Limit of memory"),
@@ -169,22 +170,14 @@ internal static class SettingFlags
         ];
     }
 
-    private static void SetType(SingleServiceFile file, string type)
+    private static void SetType(SingleServiceFile file, string name, IReadOnlyList<InstanceType> types)
     {
-        var (cpus, memory) = type switch
-        {
-            "nano" => ("0.5", "256m"),
-            "micro" => ("1", "512m"),
-            "small" => ("1", "1g"),
-            "medium" => ("2", "2g"),
-            "large" => ("4", "4g"),
-            "xlarge" => ("8", "8g"),
-            _ => throw new FormatException("use nano, micro, small, medium, large or xlarge."),
-        };
+        var type = types.FirstOrDefault(type => type.Name == name)
+            ?? throw new FormatException($"use one of {string.Join(", ", types.Select(type => type.Name))}.");
         foreach (var amounts in (string[])[Limits, Reservations])
         {
-            file.Set($"{amounts}.cpus", cpus);
-            file.Set($"{amounts}.memory", memory);
+            file.Set($"{amounts}.cpus", type.Cpus);
+            file.Set($"{amounts}.memory", type.MemoryBytes);
         }
     }
 
