@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Model.Ingress;
 
 namespace Gantry.Model.Api;
@@ -18,4 +19,11 @@ public sealed record IngressRouteItem(
 {
     /// <summary>The stack of the service; null from an older server.</summary>
     public string? Stack { get; init; }
+
+    /// <summary>Those of its service.</summary>
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 }

@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 
 namespace Gantry.Model.Api;
@@ -56,4 +57,9 @@ public sealed record SecretPruneRequest(bool All = false);
 
 /// <summary>A request to store a value for a secret or config.</summary>
 /// <param name="Value">As base64.</param>
-public sealed record PutSecretRequest(byte[] Value);
+/// <param name="Labels">Replace the labels. Null keeps them.</param>
+public sealed record PutSecretRequest(
+    byte[] Value,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+        IReadOnlyDictionary<string, string>? Labels = null
+);

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Model.Api;
@@ -19,7 +20,15 @@ public sealed record StackItem(
     DateTimeOffset UpdatedAt,
     string UpdatedBy,
     string? DeploymentId
-);
+)
+{
+    /// <summary>Those that all its services have.</summary>
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
+}
 
 /// <summary>The files of a stack as they were deployed.</summary>
 /// <param name="Files">The compose files, in merge order.</param>

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
 
@@ -50,4 +51,11 @@ public sealed record TaskItem(
     /// when the task has ended.
     /// </summary>
     public string? NodeProblem { get; init; }
+
+    /// <summary>Those of its service and its container.</summary>
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 }

@@ -43,6 +43,12 @@ public sealed record VolumeItem(
 
     /// <summary>The move that is under way, or the last one. Null: it was never moved.</summary>
     public VolumeMoveItem? Move { get; init; }
+
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 }
 
 /// <summary>A <see cref="Volumes.VolumeMove"/>, with the names of its nodes.</summary>

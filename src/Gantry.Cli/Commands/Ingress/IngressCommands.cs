@@ -84,6 +84,7 @@ internal static class IngressCommands
                 ],
                 new Dictionary<string, FilterKeyDefinition<IngressRouteItem>>
                 {
+                    ["label"] = new(route => LabelFormatter.GetFilterValues(route.Labels)),
                     ["service"] = new(route => [route.Service]),
                 }
             ),

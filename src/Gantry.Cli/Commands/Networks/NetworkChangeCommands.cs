@@ -29,21 +29,18 @@ internal static class NetworkChangeCommands
         {
             Description = "Let containers that Gantry does not manage join",
         };
-        var labels = new Option<string[]>("--label") { Description = "Set a label", HelpName = "KEY=VALUE" };
+        var labels = LabelOption.Create();
         return new Command("create", "Create a network that services and stacks can share")
             .With(name, driver, subnet, isInternal, attachable, labels, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var parsed = new Dictionary<string, string>();
-                foreach (var parts in context.GetAll(labels).Select(label => label.Split('=', 2)))
-                    parsed[parts[0]] = parts.ElementAtOrDefault(1) ?? "";
                 var request = new CreateNetworkRequest(
                     context.Get(name),
                     context.Get(driver) ?? "overlay",
                     context.Get(subnet),
                     context.Get(isInternal),
                     context.Get(attachable),
-                    parsed
+                    LabelOption.Parse(context.GetAll(labels))
                 );
                 await context.Api.SendAsync(
                     ApiRequest.Post(

@@ -34,6 +34,7 @@ internal static class NetworkCommands
                 ],
                 new Dictionary<string, FilterKeyDefinition<NetworkItem>>
                 {
+                    ["label"] = new(network => LabelFormatter.GetFilterValues(network.Labels)),
                     ["name"] = new(network => [network.Name]),
                     ["driver"] = new(network => [network.Driver]),
                     ["stack"] = new(network => [network.Stack ?? ""]),

@@ -115,7 +115,7 @@ internal static class NodeCommands
             {
                 var request = new NodeUpdateRequest(
                     ParseAvailability(context.Get(availability)),
-                    ParseLabels(context.GetAll(labelAdd)),
+                    LabelOption.Parse(context.GetAll(labelAdd)),
                     context.GetAll(labelRemove) is { Count: > 0 } removed ? removed : null
                 )
                 {
@@ -154,12 +154,4 @@ internal static class NodeCommands
             "drain" => NodeAvailability.Drain,
             _ => throw CliException.CreateUsageError($"--availability {text}: must be active, pause or drain."),
         };
-
-    private static Dictionary<string, string>? ParseLabels(IReadOnlyList<string> pairs) =>
-        pairs.Count == 0
-            ? null
-            : pairs
-                .Select(p => p.Split('=', 2))
-                .GroupBy(p => p[0])
-                .ToDictionary(g => g.Key, g => g.Last() is [_, var value] ? value : "");
 }

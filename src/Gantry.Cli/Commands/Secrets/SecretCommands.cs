@@ -47,6 +47,7 @@ internal static class SecretCommands
                 ],
                 new Dictionary<string, FilterKeyDefinition<SecretItem>>
                 {
+                    ["label"] = new(secret => LabelFormatter.GetFilterValues(secret.Labels)),
                     ["name"] = new(secret => [secret.Name]),
                     ["stack"] = new(secret => [secret.Stack ?? ""]),
                 }
@@ -75,7 +76,8 @@ internal static class SecretCommands
                 "set",
                 $"Create a {kindName}, or store a new version of an existing one. Services that use it are updated"
             );
-        command.With(name, file, shared.Common.DryRun);
+        var labels = LabelOption.Create();
+        command.With(name, file, labels, shared.Common.DryRun);
         if (kind == SecretKind.Secret)
             command.Add(generate);
         return command.WithAction(shared, async (context, ct) =>
@@ -86,7 +88,7 @@ internal static class SecretCommands
                 : await InputFile.ReadAsync(context, context.Get(file), ct);
             var request = ApiRequest.Put(
                 context.BuildChangePath($"{kindName}s", context.Get(name)),
-                new PutSecretRequest(value),
+                new PutSecretRequest(value, LabelOption.Parse(context.GetAll(labels))),
                 ApiJsonContext.Default.PutSecretRequest
             );
             var item = await context.Api.CallAsync(

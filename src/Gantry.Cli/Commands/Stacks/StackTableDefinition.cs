@@ -23,6 +23,7 @@ internal static class StackTableDefinition
             ],
             new Dictionary<string, FilterKeyDefinition<StackItem>>
             {
+                ["label"] = new(stack => LabelFormatter.GetFilterValues(stack.Labels)),
                 ["name"] = new(stack => [stack.Name], FilterMatchMode.Part),
                 ["state"] = new(stack => [stack.State]),
             }

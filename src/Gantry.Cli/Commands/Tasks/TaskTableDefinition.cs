@@ -36,6 +36,7 @@ internal static class TaskTableDefinition
             new Dictionary<string, FilterKeyDefinition<TaskItem>>
             {
                 ["id"] = new(task => [task.Id.ToString()], FilterMatchMode.Beginning),
+                ["label"] = new(task => LabelFormatter.GetFilterValues(task.Labels)),
                 ["name"] = new(task => [task.Name], FilterMatchMode.Part),
                 ["stack"] = new(task => [task.Stack]),
                 ["service"] = new(task => [task.Service, $"{task.Stack}_{task.Service}"])

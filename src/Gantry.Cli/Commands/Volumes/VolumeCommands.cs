@@ -45,6 +45,7 @@ internal static class VolumeCommands
                 ],
                 new Dictionary<string, FilterKeyDefinition<VolumeItem>>
                 {
+                    ["label"] = new(volume => LabelFormatter.GetFilterValues(volume.Labels)),
                     ["name"] = new(volume => [volume.Name]),
                     ["driver"] = new(volume => [volume.Driver]),
                     ["stack"] = new(volume => [volume.Stack ?? ""]),

@@ -26,6 +26,7 @@ internal static class IngressItemMapper
         select new IngressRouteItem(claim, service.FullName, service.IsIngressPaused, route, backends)
         {
             Stack = service.Stack,
+            Labels = service.Spec.Labels,
         };
 
     /// <summary>Lists the certificates, excluding account keys.</summary>

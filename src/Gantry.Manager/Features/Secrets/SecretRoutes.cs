@@ -104,7 +104,7 @@ internal sealed class SecretRoutes(
                     await setSecret.RunAsync(
                         kind,
                         request.Http.GetRouteText("name"),
-                        request.Read(ApiJsonContext.Default.PutSecretRequest).Value,
+                        request.Read(ApiJsonContext.Default.PutSecretRequest),
                         GetPrecondition(request),
                         request.Caller,
                         request.IsDryRun,

@@ -2,6 +2,7 @@ using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Services;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -17,15 +18,18 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher ciphe
     public ValueTask<ObjectChangeOutcome<StoredSecretVersion>> RunAsync(
         SecretKind kind,
         string name,
-        byte[] value,
+        PutSecretRequest request,
         SecretEtagPrecondition condition,
         Caller caller,
         bool dryRun,
         CancellationToken ct
     )
     {
-        var encrypted = new ComposeBundleSecretReader(cipher).Encrypt(kind, name, value);
-        var problem = ComposeBundleSecretReader.ValidateSize(kind, name, value);
+        var encrypted = new ComposeBundleSecretReader(cipher).Encrypt(kind, name, request.Value) with
+        {
+            Labels = request.Labels,
+        };
+        var problem = ComposeBundleSecretReader.ValidateSize(kind, name, request.Value);
         return store.UpdateAsync(
             tx =>
                 problem is not null

@@ -45,8 +45,18 @@ internal static class StackItemMapper
             stack.UpdatedAt,
             stack.UpdatedBy,
             newest?.Id.ToString()
-        );
+        )
+        {
+            Labels = GetCommonLabels([.. state.GetServices(stack.Name).Where(s => s.OneOffOf is null)]),
+        };
     }
+
+    private static Dictionary<string, string> GetCommonLabels(List<Service> services) =>
+        services
+            .Take(1)
+            .SelectMany(first => first.Spec.Labels)
+            .Where(label => services.TrueForAll(s => s.Spec.Labels.Contains(label)))
+            .ToDictionary();
 
     /// <summary>Lists the revisions, newest first.</summary>
     public static IEnumerable<StackRevisionItem> ListRevisions(Snapshot state, string stack)

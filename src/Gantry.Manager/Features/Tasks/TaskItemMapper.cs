@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
@@ -40,6 +41,10 @@ internal static class TaskItemMapper
                 task.IsLive && service is { Overrides.IsEmpty: false }
                     ? [.. ServiceOverrideFormatter.Format(service)]
                     : [],
+            Labels = MergeLabels(
+                service?.Spec.Labels,
+                state.FindRevision(task.ServiceId, task.Revision)?.Container.Labels
+            ),
             LostAt = task.HasEnded ? null : task.LostAt,
             NodeProblem = NodeLossTracker.FindUnreachableNode(state, task)?.Problem,
         };
@@ -60,4 +65,12 @@ internal static class TaskItemMapper
         task is { NodeId: null, NotBefore: not null } && task.Observed.Message == TaskStatusMessages.NoNodeYet;
 
     private static int CountRestarts(ServiceTask task) => task.RestartCount + (task.Observed.LocalRestarts?.Count ?? 0);
+
+    private static IReadOnlyDictionary<string, string> MergeLabels(
+        IReadOnlyDictionary<string, string>? service,
+        IReadOnlyDictionary<string, string>? container
+    ) =>
+        service is { Count: > 0 } && container is { Count: > 0 }
+            ? container.UnionBy(service, label => label.Key).ToDictionary()
+            : (service is { Count: > 0 } ? service : container) ?? ReadOnlyDictionary<string, string>.Empty;
 }

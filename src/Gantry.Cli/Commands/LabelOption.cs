@@ -1,0 +1,18 @@
+using System.CommandLine;
+
+namespace Gantry.Cli.Commands;
+
+/// <summary>Options whose values are <c>KEY=VALUE</c>, or only a key for an empty value.</summary>
+internal static class LabelOption
+{
+    public static Option<string[]> Create() => new("--label") { Description = "Set a label", HelpName = "KEY=VALUE" };
+
+    /// <returns>Null if there are none. The last value of a key counts.</returns>
+    public static Dictionary<string, string>? Parse(IReadOnlyList<string> pairs) =>
+        pairs.Count == 0
+            ? null
+            : pairs
+                .Select(pair => pair.Split('=', 2))
+                .GroupBy(parts => parts[0])
+                .ToDictionary(group => group.Key, group => group.Last() is [_, var value] ? value : "");
+}
