@@ -10,5 +10,7 @@ namespace Gantry.Model.Api;
     RespectRequiredConstructorParameters = true
 )]
 [JsonSerializable(typeof(CreateNetworkRequest))]
+[JsonSerializable(typeof(CreateVolumeRequest))]
+[JsonSerializable(typeof(IngressRouteRequest))]
 [JsonSerializable(typeof(RunTaskRequest))]
 public sealed partial class StandaloneJsonContext : JsonSerializerContext;

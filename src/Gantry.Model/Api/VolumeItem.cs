@@ -49,6 +49,9 @@ public sealed record VolumeItem(
         get;
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>It was created with <c>gantry volume create</c>.</summary>
+    public bool IsStandalone { get; init; }
 }
 
 /// <summary>A <see cref="Volumes.VolumeMove"/>, with the names of its nodes.</summary>

@@ -9,6 +9,9 @@ public sealed record Volume(string? Stack, VolumeSpec Spec, IReadOnlyList<NodeId
     /// <summary>Being removed from its nodes; then the record is deleted.</summary>
     public bool IsRemoved { get; init; }
 
+    /// <summary>It was created on its own. Stacks use it as an external volume, and only a user removes it.</summary>
+    public bool IsStandalone { get; init; }
+
     /// <summary>
     /// For a local volume, the node with its current data; several if each node has a volume of its own. Empty until a
     /// task needs it, and while a user has to choose between copies.

@@ -45,7 +45,9 @@ internal sealed class ServiceFileDeployer
             ct
         );
         _sharedVolumes.UnionWith(
-            volumes.Items.Where(v => v.Stack is not null && v.Stack != file.StackName).Select(v => v.Name)
+            volumes
+                .Items.Where(v => v.IsStandalone || (v.Stack is not null && v.Stack != file.StackName))
+                .Select(v => v.Name)
         );
         await AddDefinedTypesAsync(context, ct);
         Flags.Apply(context, file);

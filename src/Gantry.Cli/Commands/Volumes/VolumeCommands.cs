@@ -10,6 +10,7 @@ internal static class VolumeCommands
 {
     public static Command Create(SharedArguments shared) =>
         new Command("volume", "Manage volumes").With(
+            VolumeCreateCommand.Create(shared),
             CreateLs(shared),
             CreateInspect(shared),
             VolumeBackupCommands.CreateBackup(shared),

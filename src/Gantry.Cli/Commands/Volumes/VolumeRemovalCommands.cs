@@ -91,7 +91,7 @@ internal static class VolumeRemovalCommands
         CancellationToken ct
     )
     {
-        var texts = volumes.Select(v => $"{v.Name} from {string.Join(", ", v.Nodes.Union(v.StaleNodes))}").ToList();
+        var texts = volumes.Select(v => Describe(v.Name, [.. v.Nodes.Union(v.StaleNodes)])).ToList();
         if (context.IsDryRun)
         {
             texts.ForEach(t => context.Printer.WriteLine($"Would remove volume {t}."));
@@ -113,12 +113,15 @@ internal static class VolumeRemovalCommands
             async name =>
             {
                 var removed = await RemoveAsync(context, name, node, isDryRun: false, ct);
-                context.Printer.WriteLine($"Removed volume {name} from {string.Join(", ", removed.Nodes)}.");
+                context.Printer.WriteLine($"Removed volume {Describe(name, removed.Nodes)}.");
                 return ExitCode.Ok;
             },
             ct
         );
     }
+
+    private static string Describe(string volume, IReadOnlyList<string> nodes) =>
+        nodes.Count == 0 ? volume : $"{volume} from {string.Join(", ", nodes)}";
 
     private static Task<VolumeItem> RemoveAsync(
         CommandContext context,

@@ -238,6 +238,11 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
         foreach (var volume in stack.Volumes.Where(v => !v.External))
         {
             if (
+                state.Volumes.FirstOrDefault(v => v.IsStandalone && VolumeNameTemplate.Matches(volume.Name, v.Name)) is
+                { } created
+            )
+                yield return $"Volume '{created.Name}' was created with 'gantry volume create'. Mark it as external to use it.";
+            if (
                 state.Volumes.FirstOrDefault(v =>
                     v.Stack is not null
                     && v.Stack != stack.Name

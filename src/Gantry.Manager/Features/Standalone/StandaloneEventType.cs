@@ -6,4 +6,5 @@ internal static class StandaloneEventType
     public const string NetworkCreated = "network.created";
     public const string NetworkRemoved = "network.removed";
     public const string TaskStopping = "task.stopping";
+    public const string VolumeCreated = "volume.created";
 }

@@ -12,5 +12,6 @@ internal static class StandaloneFeature
         services
             .AddOpenApiSchemas(StandaloneJsonContext.Default)
             .AddSingleton<IApiRoutes, StandaloneNetworkRoutes>()
-            .AddSingleton<IApiRoutes, StandaloneTaskRoutes>();
+            .AddSingleton<IApiRoutes, StandaloneTaskRoutes>()
+            .AddSingleton<IApiRoutes, StandaloneVolumeRoutes>();
 }

@@ -1,6 +1,7 @@
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
@@ -11,6 +12,7 @@ namespace Gantry.Manager.Features.Volumes;
 /// <summary>Removes a volume with its data from nodes. Safe to repeat.</summary>
 internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener streams, TimeProvider time)
 {
+    /// <param name="isEverywhere">Whether these are all nodes that have the volume.</param>
     /// <param name="dryRun">Only checks whether services use the volume.</param>
     /// <returns>The names of the nodes from which the volume was, or would be, removed.</returns>
     /// <exception cref="WorkerConnectionException">
@@ -19,6 +21,7 @@ internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener
     public async Task<ObjectChangeOutcome<IReadOnlyList<string>>> RunAsync(
         string volume,
         IReadOnlyList<Node> nodes,
+        bool isEverywhere,
         Caller caller,
         bool dryRun,
         CancellationToken ct
@@ -50,7 +53,20 @@ internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener
             await store.UpdateAsync(tx => Forget(tx, volume, node.Id, actor, time.GetUtcNow()), CancellationToken.None);
         }
 
+        if (isEverywhere)
+            await store.UpdateAsync(tx => RemoveStandalone(tx, volume, actor, time.GetUtcNow()), dryRun, ct);
         return new ObjectChangeOutcome<IReadOnlyList<string>>.Succeeded([.. nodes.Select(n => n.Name)]);
+    }
+
+    private static bool RemoveStandalone(Transaction tx, string name, Actor actor, DateTimeOffset now)
+    {
+        if (tx.State.FindVolume(name) is not { IsStandalone: true } volume)
+            return false;
+        if (tx.State.FindDeclaredServices(service => service.Container.MountsVolume(name)) is [var user, ..])
+            throw ApiProblemFactory.CreateConflict($"Volume {name} is used by service {user}. Remove that first.");
+        tx.Remove(volume);
+        tx.AddEvent(actor.CreateEvent(now, EventType.VolumeRemoved, $"{actor} removed volume {name}."));
+        return true;
     }
 
     private static string? CheckNotInUse(Snapshot state, string volume, IReadOnlyList<Node> nodes)

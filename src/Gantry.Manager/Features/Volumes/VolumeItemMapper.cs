@@ -57,7 +57,10 @@ internal static class VolumeItemMapper
         )
         {
             Drift = NodeNameMapper.IndexByName(state, NetworkAndVolumeDriftDetector.Detect(state, volume.Spec)),
-            Kept = volume is { Stack: null, Spec.External: false } && !HasPrefixOfStack(state, volume.Name),
+            IsStandalone = volume.IsStandalone,
+            Kept =
+                volume is { Stack: null, Spec.External: false, IsStandalone: false }
+                && !HasPrefixOfStack(state, volume.Name),
             Labels = volume.Spec.Labels,
             StaleNodes = GetNames(state, volume.StaleNodes),
             Problem = VolumeProblem.Find(state, volume) is { } problem ? $"{problem.Reason} {problem.Fix}" : null,

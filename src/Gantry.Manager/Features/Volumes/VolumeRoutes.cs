@@ -45,9 +45,17 @@ internal sealed class VolumeRoutes(
                 request.RejectPrecondition("A volume");
                 var (name, state) = (request.Http.GetRouteText("volume"), api.Store.Current);
                 var item = volumes.Find(state, name) ?? throw ApiProblemFactory.CreateFullNameNotFound("volume", name);
-                var nodes = VolumeLocator.ToRemove(state, name, request.Http.GetQueryText("node"));
+                var node = request.Http.GetQueryText("node");
+                var nodes = VolumeLocator.ToRemove(state, name, node);
                 var removed = ChangeResponseMapper.GetResultOrThrow(
-                    await removeVolume.RunAsync(name, nodes, request.Caller, request.IsDryRun, request.Aborted)
+                    await removeVolume.RunAsync(
+                        name,
+                        nodes,
+                        isEverywhere: node is null,
+                        request.Caller,
+                        request.IsDryRun,
+                        request.Aborted
+                    )
                 );
                 return ApiResponse.FromJson(
                     item with

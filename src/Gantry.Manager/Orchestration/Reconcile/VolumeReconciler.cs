@@ -191,7 +191,7 @@ internal static class VolumeReconciler
     // The record can be removed once every node has marked its copy, because a later stack finds the same home from the
     // markers.
     private static bool IsObsolete(Snapshot state, Volume volume, DateTimeOffset now) =>
-        volume.Stack is null
+        volume is { Stack: null, IsStandalone: false }
         && (volume.Move is null || now - volume.Move.EndedAt > MoveResultRetention)
         && !state.Services.Any(s => s.Spec.Container.MountsVolume(volume.Name))
         && state

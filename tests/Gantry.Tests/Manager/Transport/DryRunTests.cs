@@ -50,6 +50,7 @@ public sealed partial class DryRunTests
         ["POST /v1/tasks"] = """{"name":"once","image":"web:1"}""",
         ["POST /v1/tasks/{task}/stop"] = "",
         ["DELETE /v1/tasks/{task}"] = "",
+        ["POST /v1/volumes"] = """{"name":"files"}""",
         ["POST /v1/networks"] = """{"name":"front"}""",
         ["DELETE /v1/networks/{network}"] = "",
         ["POST /v1/nodes/{node}/update"] = """{"availability":"drain","labelAdd":{"zone":"eu"}}""",

@@ -289,7 +289,10 @@ internal static class StackReconciler
             var existing = tx.State.FindVolume(spec.Name);
 
             // As with networks, using a volume as external does not change its owner.
-            if (spec.External && existing is { Stack: { } owner } && owner != stack)
+            if (
+                existing is { IsStandalone: true }
+                || (spec.External && existing is { Stack: { } owner } && owner != stack)
+            )
                 continue;
             tx.Put(
                 (existing ?? new Volume(null, spec, [])) with

@@ -132,6 +132,33 @@ public sealed class StandaloneRouteTests
         Assert.Empty(rig.Store.Current.Networks);
     }
 
+    [Fact]
+    public async Task A_volume_keeps_its_options_and_outlives_the_stacks_that_share_it()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        const string Service = "services: {db: {image: db:1, volumes: ['files:/data']}}\n";
+        await ExpectAsync(
+            rig,
+            HttpStatusCode.OK,
+            HttpMethod.Post,
+            "/v1/volumes",
+            """{"name":"files","options":{"o":"size=1g"}}"""
+        );
+        await ExpectAsync(rig, HttpStatusCode.Conflict, HttpMethod.Post, "/v1/volumes", """{"name":"files"}""");
+        using (var owner = await rig.DeployAsync("shop", Service + "volumes: {files: {name: files}}"))
+            Assert.Equal(HttpStatusCode.UnprocessableEntity, owner.StatusCode);
+
+        (await rig.DeployAsync("shop", Service + "volumes: {files: {external: true}}"))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        await rig.WhenInServiceAsync("shop", 1);
+        await ExpectAsync(rig, HttpStatusCode.Accepted, HttpMethod.Delete, "/v1/stacks/shop?volumes=true");
+        await rig.WhenAsync(state => state.FindStack("shop") is null);
+
+        var volume = rig.Store.Current.FindVolume("files")!;
+        Assert.Equal(("size=1g", false, 1), (volume.Spec.Options["o"], volume.IsRemoved, volume.Homes.Count));
+    }
+
     /// <returns>The body of the response.</returns>
     private static async Task<string> ExpectAsync(
         ApiRig rig,

@@ -1,0 +1,71 @@
+using System.Text.RegularExpressions;
+using Gantry.Manager.Features.Volumes;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Volumes;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Standalone;
+
+/// <summary>The API route that creates a volume.</summary>
+internal sealed partial class StandaloneVolumeRoutes(ControlApiDependencies api, IdGenerator ids) : IApiRoutes
+{
+    public void Map(ApiRouteTable routes) =>
+        routes.MapMutation(
+            HttpMethods.Post,
+            "/v1/volumes",
+            new RouteMetadata(
+                AccessLevel.Operate,
+                "Creates a volume that belongs to no stack. Its data is on the node of the first task that mounts it."
+            )
+            {
+                Request = typeof(CreateVolumeRequest),
+                Response = typeof(VolumeItem),
+                NeedsCurrentState = true,
+            },
+            async request =>
+            {
+                request.RejectPrecondition("A new volume");
+                var spec = ToSpec(request.Read(StandaloneJsonContext.Default.CreateVolumeRequest));
+                var item = await api.Store.UpdateAsync(
+                    tx => Create(new ChangeContext(tx, request.Actor, api.Time.GetUtcNow(), ids), spec),
+                    request.IsDryRun,
+                    request.Aborted
+                );
+                return ApiResponse.FromJson(item, ApiJsonContext.Default.VolumeItem);
+            }
+        );
+
+    private static VolumeItem Create(ChangeContext change, VolumeSpec spec)
+    {
+        var state = change.Tx.State;
+        if (
+            state.Volumes.Any(volume => VolumeNameTemplate.Matches(volume.Name, spec.Name))
+            || VolumeItemMapper.Find(state, spec.Name) is not null
+            || state.Nodes.Any(node => node.ForeignVolumes.Contains(spec.Name))
+        )
+            throw ApiProblemFactory.CreateConflict(
+                $"Volume '{spec.Name}' already exists, in the cluster or on a node. Mount it as it is, or choose another name."
+            );
+        change.Tx.Put(new Volume(Stack: null, spec, []) { IsStandalone = true });
+        change.RecordEvent(StandaloneEventType.VolumeCreated, $"{change.Actor} created volume {spec.Name}.");
+        return VolumeItemMapper.Find(change.Tx.State, spec.Name)!;
+    }
+
+    private static VolumeSpec ToSpec(CreateVolumeRequest request) =>
+        NameRegex().IsMatch(request.Name) && request.Driver.Length > 0
+            ? new VolumeSpec(request.Name)
+            {
+                Driver = request.Driver,
+                Options = request.Options ?? new Dictionary<string, string>(),
+                Labels = request.Labels ?? new Dictionary<string, string>(),
+            }
+            : throw ApiProblemFactory.CreateRefused(
+                $"Cannot create volume '{request.Name}'. It needs a driver, and a name of 2 to 63 letters, digits, '_', '-' and '.' that starts with a letter or digit."
+            );
+
+    [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9_.-]{1,62}\z")]
+    private static partial Regex NameRegex();
+}
