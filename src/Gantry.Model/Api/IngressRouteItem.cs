@@ -26,4 +26,7 @@ public sealed record IngressRouteItem(
         get;
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>Its service has no compose file, so the API can change the route.</summary>
+    public bool IsStandalone { get; init; }
 }

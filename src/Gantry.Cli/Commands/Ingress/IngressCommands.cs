@@ -12,6 +12,9 @@ internal static class IngressCommands
         new Command("ingress", "Manage the ingress, which routes external HTTP requests to services").With(
             CreateLs(shared),
             CreateRoutes(shared),
+            IngressRouteCommands.CreateCreate(shared),
+            IngressRouteCommands.CreateUpdate(shared),
+            IngressRouteCommands.CreateRm(shared),
             CertificateCommands.CreateLs(shared, "certs"),
             CreatePause(
                 shared,

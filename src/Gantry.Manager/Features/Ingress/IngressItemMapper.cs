@@ -2,6 +2,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Certificates;
 using Gantry.Model.Services;
+using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Ingress;
 
@@ -26,6 +27,7 @@ internal static class IngressItemMapper
         select new IngressRouteItem(claim, service.FullName, service.IsIngressPaused, route, backends)
         {
             Stack = service.Stack,
+            IsStandalone = state.FindStack(service.Stack)?.Origin is StackOrigin.Service or StackOrigin.Task,
             Labels = service.Spec.Labels,
         };
 

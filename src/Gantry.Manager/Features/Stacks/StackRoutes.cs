@@ -188,7 +188,7 @@ internal sealed class StackRoutes(
         );
     }
 
-    private async Task<StackConfig> ReadConfigAsync(HttpContext http, CancellationToken ct)
+    private Task<StackConfig> ReadConfigAsync(HttpContext http, CancellationToken ct)
     {
         var name = http.GetRouteText("name");
         var format = http.GetQueryText("format") switch
@@ -197,22 +197,7 @@ internal sealed class StackRoutes(
             "json" => ComposeOutputFormat.Json,
             var other => throw ApiProblemFactory.CreateInvalidRequest($"'{other}' is not a format: use yaml or json."),
         };
-
-        // The services follow a deploy a moment later. A client that edits this text would otherwise undo that deploy.
-        for (var state = api.Store.Current; ; state = api.Store.Current)
-        {
-            var stack = state.ResolveStack(name);
-            if (stack.IsRemoved)
-                throw ApiProblemFactory.CreateConflict($"Stack '{name}' is being removed.");
-            if (stack.AppliedRevision == stack.Revision)
-                return new StackConfig(
-                    ComposeFileWriter.Write(DeployedStackReader.Read(state, name), format),
-                    stack.Origin,
-                    StackETag.Compute(stack)
-                );
-            ApiProblemFactory.ThrowIfRestoring(state);
-            await api.Store.WaitForChangeAsync(state.Revision, ct);
-        }
+        return StackConfigReader.ReadAsync(api.Store, name, format, ct);
     }
 
     private static StackRevisionDifference CompareRevisions(HttpContext http, Snapshot state)

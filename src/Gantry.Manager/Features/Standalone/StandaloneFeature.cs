@@ -11,6 +11,7 @@ internal static class StandaloneFeature
     public static IServiceCollection AddStandalone(this IServiceCollection services) =>
         services
             .AddOpenApiSchemas(StandaloneJsonContext.Default)
+            .AddSingleton<IApiRoutes, StandaloneIngressRoutes>()
             .AddSingleton<IApiRoutes, StandaloneNetworkRoutes>()
             .AddSingleton<IApiRoutes, StandaloneTaskRoutes>()
             .AddSingleton<IApiRoutes, StandaloneVolumeRoutes>();

@@ -51,6 +51,9 @@ public sealed partial class DryRunTests
         ["POST /v1/tasks/{task}/stop"] = "",
         ["DELETE /v1/tasks/{task}"] = "",
         ["POST /v1/volumes"] = """{"name":"files"}""",
+        ["POST /v1/services/{service}/ingress/create"] = """{"route":"a.test"}""",
+        ["POST /v1/services/{service}/ingress/update"] = """{"route":"a.test"}""",
+        ["POST /v1/services/{service}/ingress/remove"] = """{"route":"a.test"}""",
         ["POST /v1/networks"] = """{"name":"front"}""",
         ["DELETE /v1/networks/{network}"] = "",
         ["POST /v1/nodes/{node}/update"] = """{"availability":"drain","labelAdd":{"zone":"eu"}}""",
@@ -130,7 +133,10 @@ public sealed partial class DryRunTests
             Assert.True(
                 response.StatusCode
                     == (
-                        NeedsHistory(pattern) || NeedsTrouble(method, pattern) || NeedsManagers(pattern)
+                        NeedsHistory(pattern)
+                        || NeedsTrouble(method, pattern)
+                        || NeedsManagers(pattern)
+                        || NeedsStandaloneService(pattern)
                             ? HttpStatusCode.UnprocessableEntity
                         : pattern == "/v1/tasks" ? HttpStatusCode.NoContent
                         : HttpStatusCode.OK
@@ -205,6 +211,9 @@ public sealed partial class DryRunTests
         Assert.Equal(HttpStatusCode.UnprocessableEntity, invalid.StatusCode);
         Assert.Equal(0, tries);
     }
+
+    private static bool NeedsStandaloneService(string pattern) =>
+        pattern.Split('/') is [.., "ingress", "create" or "update" or "remove"];
 
     // No volume here has lost its data, or is moving, no binary was uploaded, and the cluster is not being restored.
     private static bool NeedsTrouble(HttpMethod method, string pattern) =>

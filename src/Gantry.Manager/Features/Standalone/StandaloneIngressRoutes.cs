@@ -1,0 +1,53 @@
+using Gantry.Compose;
+using Gantry.Manager.Features.Stacks;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Stacks;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Standalone;
+
+/// <summary>The API routes that change the ingress routes of a service without a compose file.</summary>
+internal sealed class StandaloneIngressRoutes(ControlApiDependencies api, DeployStackOperation deploy) : IApiRoutes
+{
+    public void Map(ApiRouteTable routes)
+    {
+        MapEdit(routes, "create", "Adds a route to", editor => editor.Create());
+        MapEdit(routes, "update", "Changes a route of", editor => editor.Update());
+        MapEdit(routes, "remove", "Removes a route from", editor => editor.Remove());
+    }
+
+    private void MapEdit(ApiRouteTable routes, string verb, string summary, Action<IngressRouteEditor> edit) =>
+        routes.MapChange<IngressRouteRequest>(
+            HttpMethods.Post,
+            $"/v1/services/{{service}}/ingress/{verb}",
+            $"{summary} a service that has no compose file. No container restarts.",
+            async request =>
+            {
+                request.RejectPrecondition("A route");
+                var body = request.Read(StandaloneJsonContext.Default.IngressRouteRequest);
+                var service = api.Store.Current.ResolveService(request.Http.GetRouteText("service"), request.Caller);
+                var current = await StackConfigReader.ReadAsync(
+                    api.Store,
+                    service.Stack,
+                    ComposeOutputFormat.Json,
+                    request.Aborted
+                );
+                if (current.Origin is not (StackOrigin.Service or StackOrigin.Task))
+                    throw ApiProblemFactory.CreateRefused(
+                        $"The routes of {service.FullName} come from the compose file of stack {service.Stack}. Edit x-gantry.ingress there, and deploy it."
+                    );
+                var file = SingleServiceFile.Parse(current.Text);
+                edit(new IngressRouteEditor(file, body));
+                return await deploy.RunAsync(
+                    service.Stack,
+                    new DeployRequest(file.ToBundle()) { Origin = current.Origin, KeepsFiles = true },
+                    new StackEtagPrecondition(current.Tag),
+                    request.Caller,
+                    request.IsDryRun,
+                    request.Aborted
+                );
+            }
+        );
+}
