@@ -357,7 +357,7 @@ internal sealed class ApiRouteTable(
             }));
     }
 
-    private static Task WriteAsync(HttpContext http, ApiResponse response)
+    public static Task WriteAsync(HttpContext http, ApiResponse response)
     {
         http.Response.StatusCode = response.Status;
         if (response.Body.Length == 0)

@@ -12,5 +12,7 @@ namespace Gantry.Model.Api;
 [JsonSerializable(typeof(CreateNetworkRequest))]
 [JsonSerializable(typeof(CreateVolumeRequest))]
 [JsonSerializable(typeof(IngressRouteRequest))]
+[JsonSerializable(typeof(IReadOnlyList<LocalTaskItem>))]
+[JsonSerializable(typeof(LocalNodeStats))]
 [JsonSerializable(typeof(RunTaskRequest))]
 public sealed partial class StandaloneJsonContext : JsonSerializerContext;

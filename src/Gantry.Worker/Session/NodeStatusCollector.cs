@@ -1,3 +1,4 @@
+using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
@@ -76,15 +77,46 @@ internal sealed class NodeStatusCollector(
         return report with { Inventory = new NodeInventory([.. containers], [.. peers]) };
     }
 
-    public NodeReport WithUsage(NodeReport report) =>
-        report with
+    /// <returns>Null if the engine does not respond.</returns>
+    public async Task<IReadOnlyList<LocalTaskItem>?> ListTasksAsync(CancellationToken ct)
+    {
+        var ours = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={context.ClusterId}");
+        if (
+            await QueryEngineAsync(token => context.Engine.Containers.ListAsync(ours, all: true, token), ct)
+            is not { } all
+        )
+            return null;
+        return
+        [
+            .. from container in all.OrderBy(c => c.Name, StringComparer.Ordinal)
+            let task = GantryObjectLabels.FindTaskId(container.Labels)
+            where task is not null
+            select new LocalTaskItem(
+                $"{task}",
+                container.Name,
+                container.Labels.GetValueOrDefault(GantryObjectLabels.Stack),
+                container.Labels.GetValueOrDefault(GantryObjectLabels.Service),
+                container.Image,
+                container.State,
+                container.Id
+            ),
+        ];
+    }
+
+    public async Task<LocalNodeStats> GetStatsAsync(WorkerIdentity node, CancellationToken ct)
+    {
+        var facts = await GetPropertiesAsync(ct);
+        var running = (await ListTasksAsync(ct))?.Count(task => task.State == "running") ?? 0;
+        return new LocalNodeStats(node.Name, facts.Cpus, facts.MemoryBytes, facts.DiskBytes, running, GetUsage());
+    }
+
+    private NodeResourceUsage GetUsage() =>
+        usage() with
         {
-            Usage = usage() with
-            {
-                DiskUsedBytes = _known is { } known ? HostDiskUsageReader.GetUsedBytes(known.Folder) : 0,
-            },
-            Tasks = tasks(),
+            DiskUsedBytes = _known is { } known ? HostDiskUsageReader.GetUsedBytes(known.Folder) : 0,
         };
+
+    public NodeReport WithUsage(NodeReport report) => report with { Usage = GetUsage(), Tasks = tasks() };
 
     /// <summary>
     /// Queries the engine once, and again after it was restarted. While it is down the last facts remain, at first

@@ -34,7 +34,7 @@ internal sealed class NodeOptions(NodeRole role)
 
     private readonly Option<string?> _socket = TextOption.Create(
         "--socket",
-        "Path of the Unix socket for the control API (default /run/gantry/gantry.sock)",
+        "Path of the Unix socket for the control API of a manager (default /run/gantry/gantry.sock). The local API of each node is at worker.sock in the same directory",
         "PATH"
     );
 
@@ -131,7 +131,7 @@ internal sealed class NodeOptions(NodeRole role)
         _machine.AddTo(command.With(_config, _join, _token));
         foreach (var option in ManagerOptions)
         {
-            if (role == NodeRole.Worker)
+            if (role == NodeRole.Worker && option != _socket)
                 option.Description += ". Used after 'gantry node promote'";
             command.Add(option);
         }

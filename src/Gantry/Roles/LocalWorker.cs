@@ -1,8 +1,10 @@
+using Gantry.Cli.Client;
 using Gantry.Model.Ids;
 using Gantry.Model.Wire;
 using Gantry.Worker.Networking.Mesh;
 using Gantry.Worker.Session.Https;
 using Gantry.Worker.Tasks;
+using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Roles;
@@ -31,6 +33,9 @@ internal sealed partial class LocalWorker(
 
     /// <summary>Null unless the node uses a certificate, as all but a single manager do.</summary>
     public HttpsManagerClient? Remote => _link.Target as HttpsManagerClient;
+
+    /// <summary>The control API of this process; null until it is a manager.</summary>
+    public RequestDelegate? ServeControl { get; set; }
 
     public NodeCredentialsStore CredentialsStore { get; } = new(settings.DataDirectory);
 
@@ -92,12 +97,14 @@ internal sealed partial class LocalWorker(
             return;
         var meshKey = await WireGuardKey.LoadAsync(settings.DataDirectory, settings.MeshPort, ct);
         Components = new WorkerComponents(settings.Worker, identity, clusterId, _link, meshKey, time, logs);
-        _running = RunAsync(Components);
+        var api = new WorkerApi(this, Components, clusterId, settings.DataDirectory, time.GetUtcNow());
+        _running = RunAsync(Components, api);
     }
 
-    private async Task RunAsync(WorkerComponents worker)
+    private async Task RunAsync(WorkerComponents worker, WorkerApi api)
     {
-        await using (new ComponentGroup(worker.Parts, [], time, logs))
+        using var socket = new WorkerSocketListener(ApiAddress.GetWorkerSocketPath(settings.SocketPath), api, logs);
+        await using (new ComponentGroup([.. worker.Parts, socket], [], time, logs))
             await Task.Delay(Timeout.InfiniteTimeSpan, time, _stopping.Token)
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 

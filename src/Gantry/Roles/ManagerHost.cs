@@ -43,6 +43,7 @@ internal sealed partial class ManagerHost(NodeContext node) : IAsyncDisposable
         ControlSocket.Prepare(node.Settings.SocketPath);
         await Listeners.StartAsync(ct);
         _isListening = true;
+        node.Worker.ServeControl = Router.ServeControlAsync;
         LogReady(
             node.Logs.CreateLogger<ManagerHost>(),
             node.Settings.Name,

@@ -40,6 +40,19 @@ internal static class ServerSelfChecks
             new("leader", leaderProblem),
         ];
 
+    public static IReadOnlyList<ServerSelfCheckResult> RunOnWorker(WorkerComponents worker, string dataDirectory) =>
+        [
+            new("data directory", FindDiskProblem(dataDirectory)),
+            new(
+                "manager",
+                worker.Contact.IsCutOff
+                    ? $"No manager has answered for {worker.Contact.Silence.TotalSeconds:0} s. Containers keep running."
+                    : null
+            ),
+            new("engine", worker.Engine.Problem),
+            new("published ports", worker.Routes.Problem),
+        ];
+
     private static ServerSelfCheckResult[] CheckWorker(WorkerComponents worker, bool hasConnected) =>
         [
             new("worker", hasConnected ? null : "The worker has not connected to the manager yet. Wait a moment."),

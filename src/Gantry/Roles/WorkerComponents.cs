@@ -150,13 +150,7 @@ internal sealed class WorkerComponents : IDisposable
         var host = new HostUsageSampler(new HostUsageReader(ProcFolder), new HostIoReader(ProcFolder, "/sys"), time);
         var usage = new TaskUsageSampler(() => Tasks.Current, usageReader, time);
         var imageWatch = new NodeImageWatcher(_engine, time, logs.CreateLogger<NodeImageWatcher>());
-        var statusCollector = new NodeStatusCollector(
-            _context,
-            Engine,
-            imageWatch,
-            () => host.NodeUsage,
-            usage.GetLoads
-        );
+        Status = new NodeStatusCollector(_context, Engine, imageWatch, () => host.NodeUsage, usage.GetLoads);
         Ingress = new IngressProcessSupervisor(
             settings.Ingress,
             new IngressRuntimeFolder($"{IngressFolders}/{firstId}"),
@@ -179,7 +173,7 @@ internal sealed class WorkerComponents : IDisposable
             time,
             logs.CreateLogger<ManagerStreamRequestHandler>()
         );
-        var contact = new ManagerContactTracker(time);
+        Contact = new ManagerContactTracker(time);
         Session = new WorkerSession(
             managerClient,
             Identity,
@@ -189,9 +183,9 @@ internal sealed class WorkerComponents : IDisposable
             mesh,
             Ingress,
             imageCollector,
-            statusCollector,
+            Status,
             streamHandler,
-            contact,
+            Contact,
             time,
             logs.CreateLogger<WorkerSession>()
         );
@@ -208,7 +202,7 @@ internal sealed class WorkerComponents : IDisposable
             usage,
             imageCollector,
             imageWatch,
-            new ManagerDisconnectMonitor(contact, Tasks, time),
+            new ManagerDisconnectMonitor(Contact, Tasks, time),
             new IdleMemoryTrimmer(time),
             Session,
         ];
@@ -236,6 +230,10 @@ internal sealed class WorkerComponents : IDisposable
     public IngressProcessSupervisor Ingress { get; }
 
     public WorkerSession Session { get; }
+
+    public NodeStatusCollector Status { get; }
+
+    public ManagerContactTracker Contact { get; }
 
     public IReadOnlyList<BackgroundService> Parts { get; }
 

@@ -96,6 +96,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
             new Dictionary<string, string>
             {
                 ["GANTRY_CONFIG"] = Path.Combine(_folder.FullName, "config.yaml"),
+                ["GANTRY_SOCKET"] = Path.Combine(_folder.FullName, "s"),
                 ["NOTIFY_SOCKET"] = NotifySocket ?? "",
                 [Failpoint.Variable] = _failpoint,
             }

@@ -13,7 +13,10 @@ internal static class HealthCommand
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(5);
 
     public static Command Create(SharedArguments shared) =>
-        new Command("health", "Check the health of the server: exits with 0 if it is healthy, otherwise with 1")
+        new Command(
+            "health",
+            "Check the health of the server, or of the worker on this machine: exits with 0 if it is healthy, otherwise with 1"
+        )
             .With(shared.Common.Silent, shared.Common.Output, shared.Common.Format)
             .WithAction(shared, async (context, ct) =>
             {
@@ -42,16 +45,25 @@ internal static class HealthCommand
             ? $"healthy: {report.Source}"
             : $"unhealthy: {TerminalTextSanitizer.Sanitize(report.Problem ?? "")}";
 
+    /// <returns>Null unless the target is the socket of a machine that runs only a worker.</returns>
+    private static ApiClient? FindWorker(CommandContext context) =>
+        context.Target.Addresses is [ApiAddress.UnixSocketAddress { Path: var control }]
+        && !File.Exists(control)
+        && ApiAddress.GetWorkerSocketPath(control) is var path
+        && File.Exists(path)
+            ? new ApiClient(new([new ApiAddress.UnixSocketAddress(path)]), context.Time)
+            : null;
+
     private static async Task<ServerHealthReport> FetchAsync(CommandContext context, CancellationToken ct)
     {
-        var source = context.Target.ToString();
+        var api = FindWorker(context) ?? context.Api;
+        var source = api.Target.ToString();
         try
         {
             var system = await TimeoutRunner.RunAsync(
                 RequestTimeout,
                 context.Time,
-                token =>
-                    context.Api.GetAsync(ApiPathBuilder.Build("system"), ApiJsonContext.Default.ServerStatus, token),
+                token => api.GetAsync(ApiPathBuilder.Build("system"), ApiJsonContext.Default.ServerStatus, token),
                 ct
             );
             var problems = system

@@ -1,10 +1,12 @@
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Features.Tasks;
 using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Stacks;
+using Gantry.Model.Tasks;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Standalone;
@@ -13,6 +15,8 @@ namespace Gantry.Manager.Features.Standalone;
 internal sealed class StandaloneTaskRoutes(ControlApiDependencies api, DeployStackOperation deploy, IdGenerator ids)
     : IApiRoutes
 {
+    private const string LocalTasksLabel = "gantry.local-tasks";
+
     public void Map(ApiRouteTable routes)
     {
         routes.MapMutation(
@@ -27,9 +31,12 @@ internal sealed class StandaloneTaskRoutes(ControlApiDependencies api, DeploySta
                 Response = typeof(TaskItem),
                 SuccessStatus = StatusCodes.Status201Created,
                 NeedsCurrentState = true,
+                Query = [("node", "Run the task on this node.")],
             },
-            RunAsync
+            request => RunAsync(request, request.Caller, FindNode(request))
         );
+        MapLocal(routes, HttpMethods.Post, "tasks", RunAsync);
+        MapLocal(routes, HttpMethods.Delete, "tasks/{task}", StopAsync);
         MapStop(routes, HttpMethods.Post, "/v1/tasks/{task}/stop", "Stops a task. The task of a service is replaced.");
         MapStop(
             routes,
@@ -43,36 +50,87 @@ internal sealed class StandaloneTaskRoutes(ControlApiDependencies api, DeploySta
         routes.MapMutation(
             method,
             pattern,
-            new RouteMetadata(AccessLevel.Write, summary) { Response = typeof(TaskItem), NeedsCurrentState = true },
-            async request =>
+            new RouteMetadata(AccessLevel.Write, summary)
             {
-                request.RejectPrecondition("A task");
-                var item = await api.Store.UpdateAsync(
-                    tx =>
-                    {
-                        var task = StopTaskOperation.Apply(
-                            new ChangeContext(tx, request.Actor, api.Time.GetUtcNow(), ids),
-                            tx.State.ResolveTask(request.Http.GetRouteText("task"), request.Caller),
-                            removes: HttpMethods.IsDelete(method)
-                        );
-                        return TaskItemMapper.ToItem(tx.State, task);
-                    },
-                    request.IsDryRun,
-                    request.Aborted
+                Response = typeof(TaskItem),
+                Query = [("node", "Fail unless the task is on this node.")],
+                NeedsCurrentState = true,
+            },
+            request => StopAsync(request, request.Caller, FindNode(request))
+        );
+
+    // A task can publish ports on all nodes, and its node gets the login for the registry that it names.
+    private void MapLocal(
+        ApiRouteTable routes,
+        string method,
+        string path,
+        Func<MutatingApiRequest, Caller, NodeId?, Task<ApiResponse>> change
+    ) =>
+        routes.MapWorkerRoute(
+            method,
+            $"/v1/link/{{node}}/{path}",
+            AccessLevel.Node,
+            "Serves the local API of a worker.",
+            async (http, _) =>
+            {
+                var state = api.Store.Current;
+                var node = state.ResolveNode(http.GetRouteText("node"));
+                if (node.Labels.GetValueOrDefault(LocalTasksLabel) != "true")
+                    throw ApiProblemFactory.CreateForbidden(
+                        $"Node {node.Name} may not create or remove tasks. To allow it, run: gantry node label {node.Name} {LocalTasksLabel}=true"
+                    );
+                ApiProblemFactory.ThrowIfRestoring(state);
+                var caller = new Caller($"node {node.Name}", AccessLevel.Write) { Address = http.Caller.Address };
+                await ApiRouteTable.WriteAsync(
+                    http,
+                    await change(await MutatingApiRequest.ReadAsync(http), caller, node.Id)
                 );
-                return ApiResponse.FromJson(item, ApiJsonContext.Default.TaskItem);
             }
         );
 
-    private async Task<ApiResponse> RunAsync(MutatingApiRequest request)
+    private NodeId? FindNode(MutatingApiRequest request) =>
+        request.Http.GetQueryText("node") is { } name ? api.Store.Current.ResolveNode(name).Id : null;
+
+    private async Task<ApiResponse> StopAsync(MutatingApiRequest request, Caller caller, NodeId? node)
+    {
+        request.RejectPrecondition("A task");
+        var item = await api.Store.UpdateAsync(
+            tx =>
+            {
+                var task = tx.State.ResolveTask(request.Http.GetRouteText("task"), caller);
+                if (node is { } id && !IsOnNode(tx.State, task, id))
+                    throw ApiProblemFactory.CreateNotFound(
+                        $"Task {task.Id} is not on node {tx.State.GetNodeName(id)}."
+                    );
+                var change = new ChangeContext(tx, caller.Actor, api.Time.GetUtcNow(), ids);
+                var stopped = StopTaskOperation.Apply(
+                    change,
+                    task,
+                    removes: HttpMethods.IsDelete(request.Http.Request.Method)
+                );
+                return TaskItemMapper.ToItem(tx.State, stopped);
+            },
+            request.IsDryRun,
+            request.Aborted
+        );
+        return ApiResponse.FromJson(item, ApiJsonContext.Default.TaskItem);
+    }
+
+    // A task that does not fit has no node yet.
+    private static bool IsOnNode(Snapshot state, ServiceTask task, NodeId node) =>
+        task.NodeId is { } assigned
+            ? assigned == node
+            : state.Find(task.ServiceId)?.Spec.Placement.Constraints.Contains(TaskFileBuilder.FormatPin(node)) == true;
+
+    private async Task<ApiResponse> RunAsync(MutatingApiRequest request, Caller caller, NodeId? node)
     {
         request.RejectPrecondition("A new task");
-        var file = TaskFileBuilder.Build(request.Read(StandaloneJsonContext.Default.RunTaskRequest));
+        var file = TaskFileBuilder.Build(request.Read(StandaloneJsonContext.Default.RunTaskRequest), node);
         var report = await deploy.RunAsync(
             file.StackName,
             new DeployRequest(file.ToBundle()) { Origin = StackOrigin.Task },
             new StackEtagPrecondition(MustBeNew: true),
-            request.Caller,
+            caller,
             request.IsDryRun,
             request.Aborted
         );

@@ -3,14 +3,18 @@ using System.Text.Json.Nodes;
 using Gantry.Compose;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Ids;
 
 namespace Gantry.Manager.Features.Standalone;
 
 /// <summary>Converts a request of the task API to a compose file. Pure.</summary>
 internal static class TaskFileBuilder
 {
+    public static string FormatPin(NodeId node) => $"node.id == {node}";
+
+    /// <param name="node">Null lets the scheduler choose.</param>
     /// <exception cref="ApiProblemException">The health check has no port.</exception>
-    public static SingleServiceFile Build(RunTaskRequest request)
+    public static SingleServiceFile Build(RunTaskRequest request, NodeId? node)
     {
         var file = SingleServiceFile.Create(request.Name);
         file.Set("image", SingleServiceFile.Quote(request.Image));
@@ -24,6 +28,8 @@ internal static class TaskFileBuilder
             file.Set($"{amounts}.memory", request.Memory?.ToString(CultureInfo.InvariantCulture));
         }
 
+        if (node is { } id)
+            file.Set("deploy.placement.constraints", ToList([FormatPin(id)]));
         file.Set("x-gantry.disk", request.Disk?.ToString(CultureInfo.InvariantCulture));
         if (request.HealthCheck is { Length: > 0 } path)
             file.Set(

@@ -126,6 +126,15 @@ internal sealed class ManagerConnection : IDisposable
         }
     }
 
+    /// <summary>Sends the request of another client, and returns the response whatever its status.</summary>
+    /// <exception cref="HttpRequestException">The connection failed.</exception>
+    public async Task<HttpResponseMessage> RelayAsync(HttpMethod method, string path, Stream body, CancellationToken ct)
+    {
+        using var request = CreateRequest(method, path);
+        request.Content = new StreamContent(body) { Headers = { ContentType = Json } };
+        return await _client.SendAsync(request, ct);
+    }
+
     public void Dispose() => _client.Dispose();
 
     private static string? GetHeader(HttpResponseMessage response, string header) =>
