@@ -104,6 +104,12 @@ internal sealed class NodeOptions(NodeRole role)
         "DURATION"
     );
 
+    private readonly Option<string?> _export = TextOption.Create(
+        "--export-dir",
+        "Keep the files 'hosts' (for CoreDNS or dnsmasq) and 'Caddyfile' in this directory up to date with the ready tasks",
+        "DIR"
+    );
+
     private readonly EtcdOptions _etcd = new();
     private readonly AccessOptions _access = new();
 
@@ -119,6 +125,7 @@ internal sealed class NodeOptions(NodeRole role)
             _directory,
             _email,
             _roots,
+            _export,
             _peer,
             _etcdBinary,
             _electionTimeout,
@@ -176,6 +183,7 @@ internal sealed class NodeOptions(NodeRole role)
             IsAdvertiseDetected = worker.IsAdvertiseDetected,
             Replication = ReadReplication(configuration),
             Etcd = _etcd.Read(configuration),
+            ExportDirectory = configuration.FindValue(_export),
             Join = join,
 
             // GANTRY_TOKEN is also the API token of the command line, which a server may inherit.

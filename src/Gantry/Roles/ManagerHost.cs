@@ -1,5 +1,6 @@
 using System.Net;
 using System.Security.Cryptography;
+using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
@@ -16,6 +17,7 @@ namespace Gantry.Roles;
 internal sealed partial class ManagerHost(NodeContext node) : IAsyncDisposable
 {
     private ServerListeners? _listeners;
+    private ComponentGroup? _exporter;
     private bool _isListening;
 
     public EncryptionKeyStore Keys { get; } = EncryptionKeyStore.FromDataDirectory(node.DataDirectory);
@@ -44,6 +46,7 @@ internal sealed partial class ManagerHost(NodeContext node) : IAsyncDisposable
         await Listeners.StartAsync(ct);
         _isListening = true;
         node.Worker.ServeControl = Router.ServeControlAsync;
+        _exporter = StartExporter();
         LogReady(
             node.Logs.CreateLogger<ManagerHost>(),
             node.Settings.Name,
@@ -102,11 +105,27 @@ internal sealed partial class ManagerHost(NodeContext node) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
+        if (_exporter is not null)
+            await _exporter.DisposeAsync();
         Router.Close();
         if (_listeners is null)
             return;
         await _listeners.StopAsync();
         await _listeners.DisposeAsync();
+    }
+
+    private ComponentGroup? StartExporter()
+    {
+        if (node.Settings.ExportDirectory is not { } directory)
+            return null;
+        var api = new ApiClient(new([new ApiAddress.UnixSocketAddress(node.Settings.SocketPath)]), node.Time);
+        var log = node.Logs.CreateLogger<DiscoveryFileExporter>();
+        return new ComponentGroup(
+            [new DiscoveryFileExporter(directory, api, node.Time, log)],
+            [],
+            node.Time,
+            node.Logs
+        );
     }
 
     [LoggerMessage(

@@ -77,6 +77,9 @@ internal sealed record ServerSettings(
     /// <summary>The address that the etcd members of other managers connect to.</summary>
     public string PeerUrl => $"https://{NetworkSubnetCalculator.JoinHostPort(Advertise, Replication.PeerListen.Port)}";
 
+    /// <summary>Null: no files are exported for other DNS servers and proxies.</summary>
+    public string? ExportDirectory { get; init; }
+
     public WorkerSettings Worker =>
         new(DataDirectory, Engine, Advertise, Name, DnsListen, MeshPort)
         {
