@@ -276,6 +276,12 @@ public sealed class PageActionTests
         await Button("Create").ClickAsync();
         await Button("Remove backend").ClickAsync();
         await GoneAsync(Button("Remove backend"));
+
+        await _browser.OpenAsync("volumes");
+        await Button("New volume").ClickAsync();
+        await Page.GetByLabel("Name", new() { Exact = true }).FillAsync("uploads");
+        await Button("Create").ClickAsync();
+        await Button("Remove uploads").WaitForAsync();
     }
 
     /// <summary>A canary on one task: it waits to be promoted, and then for ten minutes.</summary>

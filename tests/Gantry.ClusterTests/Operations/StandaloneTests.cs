@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Gantry.Cli.Output;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Managers;
@@ -41,6 +42,20 @@ public sealed class StandaloneTests
         var node = cluster.Nodes[0];
 
         await RunGuideAsync("Create a service");
+        var db = await cluster.ListContainersAsync("db");
+        await RunGuideAsync("Route requests to a service");
+        Assert.Equal(db, await cluster.ListContainersAsync("db"));
+        await WaitForAnswerAsync(cluster, node, "db.example.com/files/index.html", "200");
+        await WaitForAnswerAsync(cluster, node, "db.example.com/index.html", "404");
+        Assert.Contains("db-data", await RunGuideAsync("Find objects by label"), StringComparison.Ordinal);
+
+        await RunAsync("gantry cluster update --type-add tiny=0.1,16m; gantry service update --type tiny app");
+        Assert.Equal(
+            $"{16 << 20}",
+            await RunAsync(
+                "gantry exec app sh -c 'cd /sys/fs/cgroup; cat memory.max memory/memory.limit_in_bytes 2>/dev/null; true'"
+            )
+        );
         await RunAsync("gantry service scale app=3");
         await RunGuideAsync("Change a service");
         Assert.Equal("live", await RunAsync("gantry exec app sh -c 'echo $MODE'"));
@@ -75,14 +90,107 @@ public sealed class StandaloneTests
             "the generated stacks are gone"
         );
 
+        await RunAsync("gantry volume prune --yes");
         await RunAsync(
             "gantry service create --name reader --init --mount src=db-data,dst=/old busybox:1.36 sleep 600"
         );
         Assert.Equal("2", await RunAsync("gantry exec reader cat /old/index.html | wc -l"));
+        (await node.Admin.RunAsync(Ct, "volume", "rm", "--yes", "db-data")).Expect(ExitCode.Refused);
+        await RunAsync(
+            "gantry service rm --yes reader; gantry volume create unused; gantry volume rm --yes db-data unused"
+        );
+        Assert.Equal("", await RunAsync("gantry volume ls -q"));
 
         Task<string> RunAsync(string script) => cluster.RunAsync(node, script);
 
         Task<string> RunGuideAsync(string heading) => RunAsync(Guide.ReadScript("standalone.md", heading));
+    }
+
+    [Fact]
+    public async Task The_socket_of_a_node_runs_tasks_there_and_answers_without_a_manager()
+    {
+        await using var cluster = await ManagerCluster.CreateInLabAsync(size: 2, Ct);
+        await cluster.StartAsync();
+        var (manager, worker) = (cluster.Nodes[0], cluster.Nodes[1]);
+        Assert.Equal("403", await RunTaskAsync(worker, "there"));
+        await cluster.RunAsync(manager, "gantry node label m2 gantry.local-tasks=true");
+
+        Assert.Equal(("201", "201"), (await RunTaskAsync(manager, "here"), await RunTaskAsync(worker, "there")));
+
+        await cluster.RunAsync(manager, "gantry deployment watch here; gantry deployment watch there");
+        Assert.Equal("404", await CallAsync(worker, "/tasks/here.1 -X DELETE"));
+        Assert.Equal("200", await CallAsync(manager, "/tasks/here.1 -X DELETE"));
+        await cluster.RunAsync(worker, "gantry health");
+
+        await manager.Process.KillAsync(Ct);
+        await cluster.WaitUntilAsync(
+            async () =>
+                (await worker.Admin.RunAsync(Ct, "health")).Output.Contains("No manager", StringComparison.Ordinal),
+            "the worker is unhealthy"
+        );
+        Assert.Equal("200", await CallAsync(worker, "/tasks"));
+        var task = Assert.Single(ReadResponse(worker).AsArray());
+        Assert.Equal(("there", "running"), ($"{task!["stack"]}", $"{task["state"]}"));
+        Assert.Equal("200", await CallAsync(worker, "/stats"));
+        Assert.Equal(1, (int)ReadResponse(worker)["tasks"]!);
+        Assert.Equal("503", await RunTaskAsync(worker, "late"));
+
+        Task<string> RunTaskAsync(ManagerNode node, string name) =>
+            CallAsync(
+                node,
+                $$"""/tasks --json '{"name":"{{name}}","image":"busybox:1.36","command":["sleep","600"]}'"""
+            );
+
+        Task<string> CallAsync(ManagerNode node, string request) =>
+            cluster.RunAsync(
+                node,
+                $"curl -s -o response -w '%{{http_code}}' --noproxy '*' --unix-socket worker.sock http://node{request}"
+            );
+
+        static JsonNode ReadResponse(ManagerNode node) =>
+            JsonNode.Parse(File.ReadAllText(Path.Combine(node.Folder, "response")))!;
+    }
+
+    [Fact]
+    public async Task Caddy_follows_the_exported_files_when_a_task_is_replaced()
+    {
+        await using var cluster = await ManagerCluster.CreateInLabAsync(size: 1, Ct);
+        var node = cluster.Nodes[0];
+        node.Options = [$"--export-dir={node.Folder}/export", "--ingress-listen=off", "--ingress-tls-listen=off"];
+        await cluster.StartAsync();
+        await cluster.RunAsync(
+            node,
+            "gantry service create --name web --init busybox:1.36 httpd -f -h /etc; gantry ingress create web.test --service web --port 80"
+        );
+        await WaitForHostAsync();
+
+        // The lab stops the processes of its machines.
+        await cluster.RunAsync(
+            node,
+            $"HOME=. XDG_CONFIG_HOME=. {string.Join(' ', node.Machine.Network.Enter)} caddy run --watch --adapter caddyfile --config export/Caddyfile >caddy.log 2>&1 &"
+        );
+        await WaitForAnswerAsync(cluster, node, "web.test/hostname", "200");
+
+        await cluster.RunAsync(node, "gantry service update --force --update-order start-first web");
+
+        await WaitForHostAsync();
+        await WaitForAnswerAsync(cluster, node, "web.test/hostname", "200");
+
+        async Task WaitForHostAsync()
+        {
+            var address = (await node.Api.GetTasksAsync("web", all: false, Ct))
+                .Single(task => task.InService)
+                .Observed.Addresses[0]
+                .Address;
+            var file = Path.Combine(node.Folder, "export", "hosts");
+            await cluster.WaitUntilAsync(
+                () =>
+                    File.Exists(file)
+                    && File.ReadLines(file).Skip(1).ToList() is [var line]
+                    && line.StartsWith($"{address} 1.web.web.gantry.internal ", StringComparison.Ordinal),
+                $"the hosts file has only {address}"
+            );
+        }
     }
 
     [Fact]
@@ -117,6 +225,16 @@ public sealed class StandaloneTests
             Assert.True(swarm == gantry, $"{options}\n--- Swarm\n{swarm}\n--- Gantry\n{gantry}");
         }
     }
+
+    private static Task WaitForAnswerAsync(ManagerCluster cluster, ManagerNode node, string url, string status) =>
+        cluster.WaitUntilAsync(
+            async () =>
+                await cluster.RunAsync(
+                    node,
+                    $"{string.Join(' ', node.Machine.Network.Enter)} curl -s -m 5 -o /dev/null -w '%{{http_code}}' --noproxy '*' --connect-to ::127.0.0.1: http://{url} || true"
+                ) == status,
+            $"{url} answers {status}"
+        );
 
     private static async Task<string> ProbeAsync(ManagerCluster cluster, LabMachine machine, string name)
     {
