@@ -81,6 +81,7 @@ install() {
 install_conda_tools() {
   [[ "$(rclone serve --help 2>/dev/null)" == *" s3 "* ]] || install_from_conda rclone 1.73.3 rclone "the test of backups to S3"
   command -v docker-compose-5.5.1 >/dev/null || install_from_conda docker-compose 5.5.1 docker-compose-5.5.1 "the comparison with Compose"
+  command -v grpcurl >/dev/null || install_from_conda grpcurl 1.9.3 grpcurl "the test of the gRPC API"
   command -v actionlint >/dev/null || install_from_conda actionlint 1.7.12 actionlint "the workflow check"
 }
 

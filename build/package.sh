@@ -67,6 +67,7 @@ make_package() {
   command install -D -m 644 packaging/completions/gantry.fish "$root/usr/share/fish/vendor_completions.d/gantry.fish"
   command install -D -m 644 packaging/man/gantry.1 "$root/usr/share/man/man1/gantry.1"
   gzip -9n "$root/usr/share/man/man1/gantry.1"
+  command install -D -m 644 proto/gantry/v1/control.proto "$root/usr/share/gantry/proto/gantry/v1/control.proto"
   command install -D -m 644 LICENSE "$root/usr/share/doc/gantry/copyright"
   command install -D -m 755 -t "$root/DEBIAN" packaging/deb/postinst packaging/deb/prerm packaging/deb/postrm
   sed "s/@VERSION@/$version/; s/@ARCH@/$arch/; s/@SIZE@/$(du -sk "$root/usr" | cut -f1)/" packaging/deb/control >"$root/DEBIAN/control"

@@ -52,6 +52,8 @@ internal sealed class FollowerApi : IAsyncDisposable
 
     public RequestPipeline Telemetry { get; }
 
+    public bool HasLeader => _replica.Tracker.Leader is not null;
+
     public Task<string> ReadMetricsAsync(CancellationToken ct) =>
         ReplicationMetrics.ReadAsync(_replica.Etcd, _replica.Tracker, ct);
 

@@ -17,6 +17,8 @@ internal sealed class RequestRouter(TimeProvider time)
     /// <summary>Null unless this is one of several managers.</summary>
     public FollowerApi? Follower { get; set; }
 
+    public bool HasLeader => Term is not null || Follower is { HasLeader: true };
+
     /// <summary>Disconnects the clients whose requests are held, now and later.</summary>
     public void Close() => _isClosed = true;
 

@@ -4,6 +4,7 @@ using Gantry.Cli.Output;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Hosting;
+using Gantry.Manager.Transport.Grpc;
 using Gantry.Replication;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -20,6 +21,9 @@ internal sealed class ServerListeners : IAsyncDisposable
     private readonly ServerSettings _settings;
     private readonly WebApplication _control;
     private readonly WebApplication _telemetry;
+
+    // Created by the first call, because most servers never get one.
+    private readonly Lazy<RequestPipeline> _grpc;
     private bool _hasOwnPort;
     private bool _hasSocket;
     private Task? _stopped;
@@ -40,10 +44,23 @@ internal sealed class ServerListeners : IAsyncDisposable
             services => services.AddHttpForwarder()
         );
 
+        _grpc = new(() =>
+            new RequestPipeline(
+                logs,
+                services =>
+                    services.AddGrpcApi(
+                        new ControlServiceAdapter(router.ServeControlAsync),
+                        new GrpcHealthService(() => router.HasLeader, time, _control.Lifetime.ApplicationStopping)
+                    ),
+                app => app.MapGrpcApi()
+            )
+        );
+
         // The follower that forwards a request has checked the name, which is its own.
         var hosts = new HostHeaderCheck([.. GetOwnNames()]);
         _control.Use(next => http => ForwardedRequest.IsClaimed(http) ? router.ServeControlAsync(http) : next(http));
         _control.Use(next => http => http.Request.IsHttps ? hosts.InvokeAsync(http, next) : next(http));
+        _control.Use(next => http => GrpcApi.IsCall(http.Request) ? _grpc.Value.InvokeAsync(http) : next(http));
         _control.Use(next => http => WebUiFileServer.InvokeAsync(http, next));
         _control.Run(router.ServeControlAsync);
 
@@ -81,6 +98,8 @@ internal sealed class ServerListeners : IAsyncDisposable
     {
         await _control.DisposeAsync();
         await _telemetry.DisposeAsync();
+        if (_grpc.IsValueCreated)
+            await _grpc.Value.DisposeAsync();
     }
 
     public static WebApplication BuildApplication(

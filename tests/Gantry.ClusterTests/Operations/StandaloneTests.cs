@@ -95,7 +95,7 @@ public sealed class StandaloneTests
             "gantry service create --name reader --init --mount src=db-data,dst=/old busybox:1.36 sleep 600"
         );
         Assert.Equal("2", await RunAsync("gantry exec reader cat /old/index.html | wc -l"));
-        (await node.Admin.RunAsync(Ct, "volume", "rm", "--yes", "db-data")).Expect(ExitCode.Refused);
+        (await node.Admin.RunAsync(Ct, "volume", "rm", "--yes", "db-data")).Expect(ExitCode.Validation);
         await RunAsync(
             "gantry service rm --yes reader; gantry volume create unused; gantry volume rm --yes db-data unused"
         );

@@ -89,7 +89,7 @@ public sealed class AttackTests
             callers.Add(("Authorization", await UserTests.CreateTokenAsync(rig, $"a-{role}", role)));
 
         var table = new StringBuilder(
-            $"# Routes and roles\n\nWho may use which route of the API. A test asks a running server with a token of each role, and writes this table.\n\n| route | no login | {string.Join(" | ", roles)} |\n|---|---|---|---|---|---|\n"
+            $"# Routes and roles\n\nWho may use which route of the API, and the gRPC methods that stand for it. A test asks a running server with a token of each role, and writes this table.\n\n| route | no login | {string.Join(" | ", roles)} | gRPC |\n|---|---|---|---|---|---|---|\n"
         );
         foreach (
             var route in ApiRoute
@@ -113,7 +113,8 @@ public sealed class AttackTests
                 table.Append(response.StatusCode == HttpStatusCode.BadRequest ? " yes |" : " |");
             }
 
-            table.Append('\n');
+            var methods = GrpcContractTests.FindMethods(route.Method.Method, route.Pattern);
+            table.AppendJoin(',', methods.Select(method => $" {method}")).Append(" |\n");
         }
 
         GeneratedFile.AssertIsCurrent("docs/routes.md", table.ToString());

@@ -1,0 +1,138 @@
+using System.Net.ServerSentEvents;
+using System.Runtime.CompilerServices;
+using System.Text.Json;
+using Gantry.Model.Api;
+using Google.Protobuf;
+using Google.Protobuf.Reflection;
+using Grpc.Core;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Transport.Grpc;
+
+/// <summary>Answers each gRPC call with a request to the REST API, which authorizes, executes and records it.</summary>
+/// <param name="rest">Serves a REST request, through the leader if this manager is a follower.</param>
+internal sealed class ControlServiceAdapter(RequestDelegate rest)
+{
+    /// <summary>The trailer with the code of docs/problem-codes.md.</summary>
+    private const string ProblemCodeTrailer = "gantry-problem-code";
+
+    /// <summary>The message is sent as a trailer, and clients limit the size of those to a few kilobytes.</summary>
+    private const int MaxMessageLength = 2000;
+
+    private static readonly JsonParser Parser = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
+    private static readonly string[] CopiedHeaders = ["ETag", FailoverProtocol.StaleHeader];
+
+    public Task<IMessage> CallAsync(MethodDescriptor method, IMessage request, ServerCallContext call) =>
+        SendAsync(method, request, call, async (body, _) =>
+        {
+            using var reader = new StreamReader(body);
+            var json = await reader.ReadToEndAsync(call.CancellationToken);
+            return Parser.Parse(json.Length == 0 ? "{}" : json, method.OutputType);
+        });
+
+    public Task StreamAsync(
+        MethodDescriptor method,
+        IMessage request,
+        IServerStreamWriter<IMessage> responses,
+        ServerCallContext call
+    ) => SendAsync(method, request, call, async (body, isWatch) =>
+        {
+            var ct = call.CancellationToken;
+            await foreach (var json in isWatch ? ReadEventsAsync(body, ct) : ReadLinesAsync(body, ct))
+                await responses.WriteAsync(Parser.Parse(json, method.OutputType), ct);
+            return true;
+        });
+
+    /// <summary>Checks the credentials of a call whose message has not been read yet.</summary>
+    public async Task<bool> IsAuthenticatedAsync(HttpContext call)
+    {
+        await using var exchange = new RestExchange(rest, new(HttpMethods.Get, "/v1/me"), call, call.RequestAborted);
+        await (await exchange.WaitForResponseAsync(call.RequestAborted)).CopyToAsync(Stream.Null, call.RequestAborted);
+        return exchange.StatusCode == StatusCodes.Status200OK;
+    }
+
+    private async Task<T> SendAsync<T>(
+        MethodDescriptor method,
+        IMessage message,
+        ServerCallContext call,
+        Func<Stream, bool, Task<T>> read
+    )
+    {
+        var (request, ct) = (
+            RestRequest.FromMessage(GrpcRouteTable.Routes[method.Name], message),
+            call.CancellationToken
+        );
+        await using var exchange = new RestExchange(rest, request, call.GetHttpContext(), ct);
+        try
+        {
+            var body = await exchange.WaitForResponseAsync(ct);
+            if (exchange.StatusCode >= StatusCodes.Status400BadRequest)
+            {
+                var problem = await JsonSerializer.DeserializeAsync(body, ApiJsonContext.Default.ApiProblem, ct);
+                throw ToException(problem ?? throw new IOException("The error response is empty."));
+            }
+
+            foreach (var name in CopiedHeaders)
+                call.GetHttpContext().Response.Headers[name] = exchange.Headers[name];
+            return await read(body, exchange.Headers.ContentType == "text/event-stream");
+        }
+        catch (IOException)
+        {
+            throw new RpcException(
+                new Status(
+                    StatusCode.Unavailable,
+                    "The call was interrupted, because the leader changed or your permissions did. Call again."
+                )
+            );
+        }
+    }
+
+    private static async IAsyncEnumerable<string> ReadEventsAsync(
+        Stream body,
+        [EnumeratorCancellation] CancellationToken ct
+    )
+    {
+        await foreach (var item in SseParser.Create(body).EnumerateAsync(ct))
+            yield return $$"""{"{{item.EventType}}":{{item.Data}},"resumeAfter":"{{item.EventId}}"}""";
+    }
+
+    private static async IAsyncEnumerable<string> ReadLinesAsync(
+        Stream body,
+        [EnumeratorCancellation] CancellationToken ct
+    )
+    {
+        using var reader = new StreamReader(body);
+        while (await reader.ReadLineAsync(ct) is { } line)
+        {
+            if (line.Length > 0)
+                yield return line;
+        }
+    }
+
+    private static RpcException ToException(ApiProblem problem)
+    {
+        var message = string.Join('\n', [problem.Detail, .. problem.Problems ?? []]);
+        return new RpcException(
+            new Status(
+                ToStatusCode(problem.Status),
+                message.Length > MaxMessageLength ? $"{message[..MaxMessageLength]}..." : message
+            ),
+            new Metadata { { ProblemCodeTrailer, problem.Code } }
+        );
+    }
+
+    private static StatusCode ToStatusCode(int status) =>
+        status switch
+        {
+            400 => StatusCode.InvalidArgument,
+            401 => StatusCode.Unauthenticated,
+            403 => StatusCode.PermissionDenied,
+            404 => StatusCode.NotFound,
+            409 or 412 => StatusCode.Aborted,
+            410 => StatusCode.OutOfRange,
+            422 => StatusCode.FailedPrecondition,
+            413 or 429 or 507 => StatusCode.ResourceExhausted,
+            503 => StatusCode.Unavailable,
+            _ => StatusCode.Internal,
+        };
+}
