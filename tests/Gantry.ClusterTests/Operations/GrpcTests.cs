@@ -44,7 +44,7 @@ public sealed class GrpcTests
                 "gantry.v1.ControlService",
                 "SERVING",
                 "\"running\": 1",
-                "\"name\": \"once.1\"",
+                "\"name\": \"once_once.1\"",
                 "'replicas' is missing",
                 "robot deployed",
             ],
@@ -107,13 +107,13 @@ public sealed class GrpcTests
         var watch = follower.Admin.RunScriptAsync($"{Call(tokens[1], "WatchStacks", "{}")} > watched", Ct);
         var file = Path.Combine(follower.Folder, "watched");
         await cluster.WaitUntilAsync(
-            () => File.Exists(file) && File.ReadAllText(file).Contains("resumeAfter", StringComparison.Ordinal),
+            () => File.Exists(file) && File.ReadAllText(file).Contains("resume_after", StringComparison.Ordinal),
             "the watch has started"
         );
         await leader.Process.KillAsync(Ct);
         Assert.Equal(64 + 14, (await watch).ExitCode);
         await cluster.RunAsync(follower, "gantry service create -d --no-resolve-image --name later --replicas 0 web:1");
-        var since = JsonNode.Parse(await File.ReadAllTextAsync(file, Ct))!["resumeAfter"];
+        var since = JsonNode.Parse(await File.ReadAllTextAsync(file, Ct))!["resume_after"];
         var resumed = await cluster.RunAsync(
             follower,
             $"grep -m1 -E '\"list\"|\"id\"' <({Call(tokens[1], "WatchStacks", $$"""{"since":"{{since}}"}""")} 2>/dev/null)"

@@ -218,6 +218,10 @@ public sealed class StandaloneTests
 
         foreach (var (i, options) in Examples.Index())
         {
+            await cluster.RunAsync(
+                node,
+                $"gantry deployment watch --timeout 60s s{i} || {{ gantry explain s{i}; false; }}"
+            );
             var (swarm, gantry) = (
                 await ProbeAsync(cluster, node.Machine, $"^s{i}[.]"),
                 await ProbeAsync(cluster, node.Machine, $"^s{i}-s{i}[.]")

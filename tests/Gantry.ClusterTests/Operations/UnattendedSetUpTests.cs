@@ -34,7 +34,7 @@ public sealed class UnattendedSetUpTests
         await cluster.RunAsync(node, Request("first.pem"));
         await cluster.RunAsync(
             node,
-            $"unset GANTRY_HOST; export GANTRY_CONFIG={node.ConfigPath}; gantry login {node.Address} --user ann --password-stdin < password; gantry user ls"
+            $"unset GANTRY_HOST; export GANTRY_CONFIG={node.ConfigPath}; gantry login {node.Address} -u ann --password-stdin < password; gantry user ls"
         );
 
         await cluster.RunAsync(node, "echo damaged > tls.key");

@@ -63,13 +63,14 @@ public sealed class StandaloneRouteTests
     public async Task A_task_waits_until_the_disk_that_it_reserves_is_free()
     {
         await using var rig = await ApiRig.StartAsync();
-        var disk = rig.Store.Current.Nodes.Single().Facts.DiskBytes * 2 / 3;
+        var node = rig.Store.Current.Nodes.Single();
+        await rig.Store.UpdateAsync(tx => tx.Put(node with { Facts = node.Facts with { DiskBytes = 3000 } }), Ct);
         await ExpectAsync(
             rig,
             HttpStatusCode.Created,
             HttpMethod.Post,
             "/v1/tasks",
-            $$"""{"name":"a","image":"web:1","disk":{{disk}}}"""
+            """{"name":"a","image":"web:1","disk":2000}"""
         );
         await rig.WhenInServiceAsync("a", 1);
 
@@ -78,7 +79,7 @@ public sealed class StandaloneRouteTests
             HttpStatusCode.Created,
             HttpMethod.Post,
             "/v1/tasks",
-            $$"""{"name":"b","image":"web:1","disk":{{disk}}}"""
+            """{"name":"b","image":"web:1","disk":2000}"""
         );
 
         Assert.Contains(
