@@ -16,6 +16,7 @@ internal sealed class ExternalEtcd : IManagerEtcd
     private static readonly TimeSpan StatusInterval = TimeSpan.FromMilliseconds(500);
 
     private readonly EtcdSettings _settings;
+    private readonly ManagerFolder _folder;
     private readonly EtcdStoreMarker _marker;
     private readonly NodeId _node;
     private readonly EncryptionKeyStore _keys;
@@ -28,17 +29,18 @@ internal sealed class ExternalEtcd : IManagerEtcd
 
     public ExternalEtcd(
         EtcdSettings settings,
-        ManagerMembership membership,
+        ManagerFolder folder,
         EtcdStoreMarker marker,
         NodeId node,
         EncryptionKeyStore keys,
         TimeProvider time
     )
     {
-        (_settings, Membership, _marker, _node, _keys, _time) = (settings, membership, marker, node, keys, time);
+        (_settings, _folder, _marker, _node, _keys, _time) = (settings, folder, marker, node, keys, time);
+        (Membership, _newestRevision) = (folder.ReadMembership(), folder.ReadNewestRevision(marker.Epoch));
         var quick = settings with
         {
-            Timeout = EtcdSupervisor.ElectionTimeoutsPerRequest * membership.Group.ElectionTimeout,
+            Timeout = EtcdSupervisor.ElectionTimeoutsPerRequest * Membership.Group.ElectionTimeout,
         };
         _connection = new EtcdConnection(quick, time);
         Election = new EtcdElection(_connection, settings);
@@ -109,6 +111,15 @@ internal sealed class ExternalEtcd : IManagerEtcd
             throw new StoreOpenException(_settings.DescribeForeignStore());
     }
 
+    // On disk, or a restart would make this manager lead an etcd that was set back to a snapshot.
+    private void RememberRevision(EtcdHead head)
+    {
+        if (head.Revision <= _newestRevision)
+            return;
+        Interlocked.Exchange(ref _newestRevision, head.Revision);
+        _folder.SaveNewestRevision(new ClusterRevision(head.Epoch, head.Revision));
+    }
+
     private async Task WatchAsync(EtcdSettings readOnly, CancellationToken ct)
     {
         using var connection = new EtcdConnection(readOnly, _time);
@@ -119,10 +130,10 @@ internal sealed class ExternalEtcd : IManagerEtcd
                 var fence = new EtcdFence(connection, readOnly);
                 await fence.LoadAsync(ct);
                 ThrowIfForeign(fence.Head);
-                Interlocked.Exchange(ref _newestRevision, Math.Max(_newestRevision, fence.Head.Revision));
+                RememberRevision(fence.Head);
                 _status = new EtcdMemberStatus(EtcdMemberStatus.ExternalId, AppliedIndex: fence.Head.Revision);
             }
-            catch (Exception ex) when (ex is EtcdRequestException or StoreOpenException)
+            catch (Exception ex) when (ex is EtcdRequestException or StoreOpenException or IOException)
             {
                 _status = new EtcdMemberStatus(Problem: ex.Message);
             }

@@ -62,7 +62,9 @@ internal sealed class LeadershipMonitor : IAsyncDisposable
         }
         catch (Exception ex) when (ex is EtcdRequestException or TimeoutException or OperationCanceledException)
         {
-            return "it cannot reach a majority of the managers";
+            return etcd.Membership.Group.HasExternalEtcd
+                ? "it cannot reach a quorum of etcd"
+                : "it cannot reach a majority of the managers";
         }
     }
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Gantry.Manager.State;
 using Gantry.Model.Files;
@@ -18,6 +19,7 @@ internal sealed class ManagerFolder(string dataDirectory)
 
     private const string MembershipFile = "membership.json";
     private const string KeysFile = "keys.json";
+    private const string RevisionFile = "revision";
 
     public string FullPath { get; } = Path.Combine(dataDirectory, Name);
 
@@ -41,6 +43,17 @@ internal sealed class ManagerFolder(string dataDirectory)
 
     public void SaveKeys(SharedKeyFiles keys) =>
         DurableFile.Write(GetPath(KeysFile), JsonWithoutDefaults.WriteBytes(keys));
+
+    /// <summary>Returns the newest revision of this epoch that the manager has seen in a shared etcd; 0 if none.</summary>
+    public long ReadNewestRevision(long epoch) =>
+        File.Exists(GetPath(RevisionFile))
+        && ClusterRevision.TryParse(File.ReadAllText(GetPath(RevisionFile)), out var revision)
+        && revision.Epoch == epoch
+            ? revision.Number
+            : 0;
+
+    public void SaveNewestRevision(ClusterRevision revision) =>
+        DurableFile.Write(GetPath(RevisionFile), Encoding.ASCII.GetBytes($"{revision}"));
 
     /// <summary>Copies etcd's data into another folder. etcd must not be running.</summary>
     public void CopyEtcdDataTo(ManagerFolder target)

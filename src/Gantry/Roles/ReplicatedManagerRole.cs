@@ -34,7 +34,7 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
 
         var recovery = new QuorumRecovery(node, host, keys, client.Credentials.Id);
         long? dismissedInEpoch;
-        await using (var etcd = ConnectToEtcd(membership, client.Credentials.Id))
+        await using (var etcd = ConnectToEtcd(client.Credentials.Id))
         {
             using var tracker = new LeaderTracker(
                 client,
@@ -64,9 +64,9 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
             );
     }
 
-    private IManagerEtcd ConnectToEtcd(ManagerMembership membership, NodeId id) =>
+    private IManagerEtcd ConnectToEtcd(NodeId id) =>
         node.Settings.Etcd is { } external
-            ? new ExternalEtcd(external, membership, marker, id, host.Keys, node.Time)
+            ? new ExternalEtcd(external, node.ManagerFolder, marker, id, host.Keys, node.Time)
             : node.StartEtcd(node.ManagerFolder);
 
     private async Task RunMemberAsync(ManagerReplica replica, QuorumRecovery recovery, CancellationToken ct)

@@ -95,6 +95,33 @@ public sealed class SharedEtcdTests : IDisposable
         );
     }
 
+    [Fact]
+    public async Task A_restarted_follower_does_not_lead_an_etcd_that_was_set_back()
+    {
+        await using var cluster = CreateCluster(size: 2);
+        await cluster.StartAsync();
+        var (m1, m2) = (cluster.Nodes[0], cluster.Nodes[1]);
+        await m2.Process.TerminateAsync(Ct);
+        _etcd.Kill(0);
+        var restore = await _etcd.TakeSnapshotAsync(0, Ct);
+        _etcd.Start(0);
+        await cluster.WaitUntilAsync(
+            async () => (await m1.Admin.RunScriptAsync("echo 1 | gantry secret set later -", Ct)).ExitCode == 0,
+            "a change is saved"
+        );
+        m2.Start();
+        await cluster.WaitForManagersAsync(m2, 2);
+        await cluster.RunAsync(m2, "until gantry health; do :; done");
+
+        await Task.WhenAll(m1.Process.KillAsync(Ct), m2.Process.KillAsync(Ct));
+        _etcd.Kill(0);
+        restore();
+        _etcd.Start(0);
+        m2.Start();
+
+        await WaitForLogAsync(cluster, m2, "has lost changes of this manager");
+    }
+
     public void Dispose() => _etcd.Dispose();
 
     private static async Task RestartAsync(ManagerNode node, IReadOnlyList<string> options)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Gantry.DockerTests.Testing;
 using Gantry.Manager.State.Etcd;
 
 namespace Gantry.ClusterTests.Testing;
@@ -65,6 +66,19 @@ public sealed class EtcdCluster : IDisposable
         _processes.Remove(member);
         process.Kill();
         process.WaitForExit();
+    }
+
+    /// <summary>Copies the data of a member that was killed.</summary>
+    /// <returns>Puts the copy back, once the member is killed again.</returns>
+    public async Task<Action> TakeSnapshotAsync(int member, CancellationToken ct)
+    {
+        var path = Path.Combine(_folder.FullName, $"{member}");
+        await HostTool.RunAsync(ct, "cp", "-a", path, $"{path}.snapshot");
+        return () =>
+        {
+            Erase(member);
+            Directory.Move($"{path}.snapshot", path);
+        };
     }
 
     /// <summary>Deletes the data of a member that was killed.</summary>
