@@ -81,7 +81,7 @@ internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener
             existing is not null && state.IsLocal(existing)
                 ? state
                     .FindUses(volume)
-                    .Where(use => use.Service.Spec.Container.MountsVolume(volume) && NeedsAny(use, nodes))
+                    .Where(use => use.Service.Spec.Container.MountsVolume(volume) && NeedsAny(state, use, nodes))
                     .Select(use => use.Service)
                 : state.Services.Where(s => !s.IsRemoved && s.Spec.Container.MountsVolume(volume));
         var users = services
@@ -96,8 +96,9 @@ internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener
     }
 
     // While it is undecided which copy is the current one, any may be.
-    private static bool NeedsAny(VolumeUse use, IReadOnlyList<Node> nodes) =>
+    private static bool NeedsAny(Snapshot state, VolumeUse use, IReadOnlyList<Node> nodes) =>
         nodes.Count == 0
+        || state.FindNewerCopies(use.Volume).Intersect(nodes.Select(node => node.Id)).Any()
         || nodes.Any(node =>
             use.Volume.Homes.Count == 0
                 ? !use.Volume.StaleNodes.Contains(node.Id)

@@ -47,12 +47,15 @@ internal static class VolumeItemMapper
     private static VolumeItem ToItem(Snapshot state, Volume volume, ILookup<string, string> users)
     {
         var nodes = state.IsLocal(volume) ? volume.Homes.Select(home => home.Node) : volume.Nodes;
+
+        // After a restore, the store may take the copy with the newest data for a stale one.
+        var newer = state.FindNewerCopies(volume);
         return new VolumeItem(
             volume.Name,
             volume.Stack,
             volume.Spec.Driver,
             volume.Spec.External,
-            GetNames(state, nodes),
+            GetNames(state, nodes.Union(newer)),
             [.. users[volume.Name]]
         )
         {
@@ -62,7 +65,7 @@ internal static class VolumeItemMapper
                 volume is { Stack: null, Spec.External: false, IsStandalone: false }
                 && !HasPrefixOfStack(state, volume.Name),
             Labels = volume.Spec.Labels,
-            StaleNodes = GetNames(state, volume.StaleNodes),
+            StaleNodes = GetNames(state, volume.StaleNodes.Except(newer)),
             Problem = VolumeProblem.Find(state, volume) is { } problem ? $"{problem.Reason} {problem.Fix}" : null,
             Move = volume.Move is not { } move
                 ? null

@@ -1,5 +1,6 @@
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
@@ -131,6 +132,18 @@ internal sealed record VolumeProblem(string Reason, string? Fix)
             copies.Count == 0
                 ? ""
                 : $" Or use the copy on {string.Join(" or ", copies)}: gantry volume use {volume.Name} --node {copies[0]}.";
-        return $"Restore a backup: gantry volume restore {volume.Name} FILE --node {restoreOn}.{use} Or start with an empty volume: gantry volume reset {volume.Name}";
+
+        // The store does not know of a move that happened after its backup.
+        var absent = state.Settings.Restore is null
+            ? []
+            : state
+                .Nodes.Where(n => n is { HasNoWorker: false, State: not NodeState.Ready })
+                .Select(n => n.Name)
+                .ToList();
+        var first =
+            absent.Count == 0
+                ? ""
+                : $"The cluster was restored, so the newest data may be on {string.Join(" or ", absent)}: if you can, start that node first. ";
+        return $"{first}Restore a backup: gantry volume restore {volume.Name} FILE --node {restoreOn}.{use} Or start with an empty volume: gantry volume reset {volume.Name}";
     }
 }

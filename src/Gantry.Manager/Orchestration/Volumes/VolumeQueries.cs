@@ -113,6 +113,18 @@ internal static class VolumeQueries
                     t.HoldsResources && state.GetUses(t).Any(use => volumes.Any(v => v.Name == use.Volume.Name))
                 );
 
+        /// <summary>Returns the nodes whose copy became a home later than the store knows.</summary>
+        public List<NodeId> FindNewerCopies(Volume volume) =>
+            volume.Homes.Count == 0
+                ? []
+                :
+                [
+                    .. state
+                        .FindCopies(volume.Name)
+                        .Where(copy => copy.IsNewerThan(volume))
+                        .Select(copy => copy.Node.Id),
+                ];
+
         /// <summary>Returns the node's name, or its ID if it was removed.</summary>
         public string GetNodeName(NodeId node) => state.Find(node)?.Name ?? node.Value.Shown;
     }
