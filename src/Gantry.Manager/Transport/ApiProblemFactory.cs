@@ -26,6 +26,14 @@ internal static class ApiProblemFactory
     public static ApiProblemException CreateWrongPassword(string detail) =>
         Create(401, "Login failed", "login_failed", detail);
 
+    public static ApiProblemException CreateOtpRequired() =>
+        Create(
+            401,
+            "One-time password required",
+            LoginRequest.OtpRequired,
+            "Also enter the code of your authenticator app."
+        );
+
     public static ApiProblemException CreateForbidden(string detail) => Create(403, "Not allowed", "forbidden", detail);
 
     /// <param name="rejection">The result of a <see cref="Caller"/> permission check.</param>

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.Api;
 
 /// <summary>Body of <c>POST /v1/login</c>.</summary>
@@ -14,4 +16,11 @@ public sealed record LoginRequest(
 {
     /// <summary>A header of status 401 while the cluster has no user: logging in needs <see cref="Code"/>.</summary>
     public const string FirstUserHeader = "Gantry-First-User";
+
+    /// <summary>The problem code of a login that has the right password, and needs <see cref="Otp"/> too.</summary>
+    public const string OtpRequired = "otp_required";
+
+    /// <summary>The six digits of an authenticator app, if the user has set one up.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Otp { get; init; }
 }

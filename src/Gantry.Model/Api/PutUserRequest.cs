@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Users;
 
 namespace Gantry.Model.Api;
@@ -13,4 +14,9 @@ public sealed record PutUserRequest(
     string? Password = null,
     IReadOnlyList<string>? AllowAdd = null,
     IReadOnlyList<string>? AllowRemove = null
-);
+)
+{
+    /// <summary>Lets a user who has lost their authenticator log in with the password alone.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool RemoveTotp { get; init; }
+}

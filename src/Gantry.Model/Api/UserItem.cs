@@ -18,6 +18,9 @@ public sealed record UserItem(
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>Whether a login also needs a one-time password.</summary>
+    public bool HasTotp { get; init; }
 }
 
 /// <summary>The only response that contains the secret.</summary>

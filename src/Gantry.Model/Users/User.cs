@@ -1,8 +1,10 @@
+using Gantry.Model.Secrets;
+
 namespace Gantry.Model.Users;
 
 /// <summary>A user account of the cluster.</summary>
 /// <param name="Roles">The user's own roles, in addition to the roles of their groups.</param>
-public sealed record User(string Name, IReadOnlyList<RoleGrant> Roles, DateTimeOffset CreatedAt)
+public sealed record User(string Name, IReadOnlyList<RoleGrant> Roles, DateTimeOffset CreatedAt) : IEncryptedObject
 {
     public IReadOnlyList<string> Groups
     {
@@ -24,4 +26,22 @@ public sealed record User(string Name, IReadOnlyList<RoleGrant> Roles, DateTimeO
     /// The hash in the format of <c>PasswordHasher</c>; null if the user cannot log in with a password.
     /// </summary>
     public string? PasswordHash { get; init; }
+
+    /// <summary>The secret of the user's one-time passwords, encrypted; null if a password is enough.</summary>
+    public IReadOnlyList<byte>? TotpSecret { get; init; }
+
+    /// <summary>The time step of the last one-time password that was accepted. No earlier one is accepted again.</summary>
+    public long TotpStep { get; init; }
+
+    byte[] IEncryptedObject.Ciphertext => [.. TotpSecret ?? []];
+
+    string IEncryptedObject.Description => $"the one-time passwords of {Name}";
+
+    bool IEncryptedObject.IsNeededByTasks => false;
+
+    IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
+        this with
+        {
+            TotpSecret = ciphertext,
+        };
 }

@@ -20,7 +20,7 @@ internal static class LoginCommands
         var user = new Option<string?>("--username", "-u") { Description = "Username", HelpName = "NAME" };
         var passwordStdin = new Option<bool>("--password-stdin")
         {
-            Description = "Read the password from standard input",
+            Description = "Read the password from standard input, and a one-time password from its second line",
         };
         var fingerprint = new Option<string?>("--ca-fingerprint")
         {
@@ -42,23 +42,15 @@ internal static class LoginCommands
                     );
                 var authority = target.CertificateAuthority
                     ?? await EstablishTrustAsync(commandContext, server, commandContext.Get(fingerprint), ct);
-                var name = commandContext.Get(user)
-                    ?? await MissingArgumentPrompt.ReadTextAsync(commandContext, "Username: ", "--username NAME", ct);
-                var password = commandContext.Get(passwordStdin)
-                    ? await commandContext.Printer.ReadLineAsync(ct) ?? ""
-                    : await MissingArgumentPrompt.ReadSecretAsync(commandContext, "Password: ", "--password-stdin", ct);
-
                 var api = new ApiClient(
                     new ApiClientConfiguration([server], Token: null, authority),
                     commandContext.Time
                 );
-                var created = await api.CallAsync(
-                    ApiRequest.Post(
-                        ApiPathBuilder.Build("login"),
-                        new LoginRequest(name, password, Name: Environment.MachineName),
-                        ApiJsonContext.Default.LoginRequest
-                    ),
-                    ApiJsonContext.Default.LoginResponse,
+                var created = await LogInWithPasswordAsync(
+                    commandContext,
+                    api,
+                    commandContext.Get(user),
+                    commandContext.Get(passwordStdin),
                     ct
                 );
                 var contexts = file.Load();
@@ -116,6 +108,36 @@ internal static class LoginCommands
             context.Printer.WriteLine(found.Code is null ? found.Address : $"{found.Address}#code={found.Code}");
             return ExitCode.Ok;
         });
+
+    private static async Task<LoginResponse> LogInWithPasswordAsync(
+        CommandContext context,
+        ApiClient api,
+        string? user,
+        bool fromInput,
+        CancellationToken ct
+    )
+    {
+        user ??= await MissingArgumentPrompt.ReadTextAsync(context, "Username: ", "--username NAME", ct);
+        var password = fromInput
+            ? await context.Printer.ReadLineAsync(ct) ?? ""
+            : await MissingArgumentPrompt.ReadSecretAsync(context, "Password: ", "--password-stdin", ct);
+        var request = new LoginRequest(user, password, Name: Environment.MachineName);
+        try
+        {
+            return await SendAsync(request);
+        }
+        catch (CliException ex) when (ex.Code == LoginRequest.OtpRequired)
+        {
+            return await SendAsync(request with { Otp = await TotpCommands.ReadOtpAsync(context, fromInput, ct) });
+        }
+
+        Task<LoginResponse> SendAsync(LoginRequest body) =>
+            api.CallAsync(
+                ApiRequest.Post(ApiPathBuilder.Build("login"), body, ApiJsonContext.Default.LoginRequest),
+                ApiJsonContext.Default.LoginResponse,
+                ct
+            );
+    }
 
     private static async Task<string> EstablishTrustAsync(
         CommandContext context,

@@ -16,6 +16,7 @@ internal static class UserCommands
             CreateLs(shared),
             CreateInspect(shared),
             CreatePassword(shared),
+            TotpCommands.Create(shared),
             CreateRm(shared)
         );
 
@@ -120,8 +121,12 @@ internal static class UserCommands
             Description = "Remove an allow rule. Stacks that were deployed with it keep running; can be repeated",
             HelpName = "FIELD=VALUE",
         };
+        var removeTotp = new Option<bool>("--totp-rm")
+        {
+            Description = "Turn off the one-time passwords of a user who has lost their authenticator",
+        };
         return new Command("update", "Change the roles, groups, allow rules or password of a user")
-            .With(name, roles, groups, allowAdd, allowRemove, password, passwordStdin, shared.Common.DryRun)
+            .With(name, roles, groups, allowAdd, allowRemove, password, passwordStdin, removeTotp, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var request = new PutUserRequest(
@@ -132,7 +137,10 @@ internal static class UserCommands
                         : null,
                     context.IsGiven(allowAdd) ? context.GetAll(allowAdd) : null,
                     context.IsGiven(allowRemove) ? context.GetAll(allowRemove) : null
-                );
+                )
+                {
+                    RemoveTotp = context.Get(removeTotp),
+                };
                 if (request == new PutUserRequest())
                     throw CliException.CreateUsageError(
                         "Nothing to change.",

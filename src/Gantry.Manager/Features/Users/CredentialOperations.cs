@@ -3,6 +3,7 @@ using System.Text;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -154,37 +155,35 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
         );
     }
 
-    /// <summary>Checks a password, and creates a session or token.</summary>
-    /// <returns>Null when the name or the password is wrong.</returns>
-    public async ValueTask<(Credential, EncodedCredential)?> LogInAsync(
-        LoginRequest request,
-        string from,
+    /// <summary>Creates a session or token for a user who has been authenticated.</summary>
+    /// <param name="name">What the credential is for; null for the user's address.</param>
+    /// <param name="lifetime">Null for the default of the kind.</param>
+    /// <exception cref="ApiProblemException">The user has been removed meanwhile.</exception>
+    public async ValueTask<(Credential, EncodedCredential)> LogInAsync(
+        Actor user,
+        CredentialKind kind,
+        string? name,
+        TimeSpan? lifetime,
         CancellationToken ct
     )
     {
-        if (
-            !await Task.Run(
-                () => PasswordHasher.Matches(request.Password, store.Current.FindUser(request.User)?.PasswordHash),
+        lifetime ??=
+            kind == CredentialKind.Session
+                ? SessionLifetime
+                : TimeSpan.FromSeconds(CreateCredentialRequest.DefaultLifetimeSeconds);
+        return ChangeResponseMapper.GetResultOrThrow(
+            await AddAsync(
+                user.Name,
+                kind,
+                name ?? $"{user.Address}",
+                [],
+                lifetime.Value,
+                user,
+                EventType.UserLoggedIn,
+                dryRun: false,
                 ct
             )
-        )
-            return null;
-        var kind = request.Browser ? CredentialKind.Session : CredentialKind.Token;
-        var lifetime = request.Browser
-            ? SessionLifetime
-            : TimeSpan.FromSeconds(CreateCredentialRequest.DefaultLifetimeSeconds);
-        var created = await AddAsync(
-            request.User,
-            kind,
-            request.Name ?? from,
-            [],
-            lifetime,
-            new Actor(request.User, from),
-            EventType.UserLoggedIn,
-            dryRun: false,
-            ct
         );
-        return created is ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded(var result) ? result : null;
     }
 
     public ValueTask<ObjectChangeOutcome<Credential>> RevokeAsync(

@@ -51,6 +51,20 @@ internal sealed class CredentialRoutes(
                     ApiJsonContext.Default.UserItem
                 )
         );
+        routes.MapMutation(
+            HttpMethods.Post,
+            "/v1/me/totp",
+            new RouteMetadata(AccessLevel.Self, "Turns one-time passwords on or off for your own logins.")
+            {
+                Request = typeof(TotpRequest),
+                Response = typeof(UserItem),
+            },
+            async request =>
+                ApiResponse.FromJson(
+                    UserItemMapper.ToItem(await logins.ChangeTotpAsync(request)),
+                    ApiJsonContext.Default.UserItem
+                )
+        );
         routes.MapRead(
             AccessLevel.Self,
             StackScopedRoleAccess.None,

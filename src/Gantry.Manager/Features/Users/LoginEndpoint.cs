@@ -16,7 +16,8 @@ namespace Gantry.Manager.Features.Users;
 internal sealed class LoginEndpoint(
     ControlApiDependencies api,
     CredentialOperations credentialOperations,
-    UserOperations userOperations
+    UserOperations userOperations,
+    TotpOperations totp
 )
 {
     private readonly LoginRateLimiter _limits = new(api.Time);
@@ -27,21 +28,20 @@ internal sealed class LoginEndpoint(
         var address = Begin(http, request.User);
         if (request.Code is { } code)
             await CreateFirstAsync(request, code, address, ct);
-        if (await credentialOperations.LogInAsync(request, address, ct) is not var (credential, encoded))
+        if (!await MatchesAsync(request.User, request.Password, ct))
             throw ApiProblemFactory.CreateWrongPassword("Wrong user name or password.");
+        await totp.VerifyAsync(request.User, request.Otp, ct);
         _limits.RecordSuccess(http.Connection.RemoteIpAddress, request.User);
+        var kind = request.Browser ? CredentialKind.Session : CredentialKind.Token;
+        var (credential, encoded) = await credentialOperations.LogInAsync(
+            new Actor(request.User, address),
+            kind,
+            request.Name,
+            lifetime: null,
+            ct
+        );
         if (request.Browser)
-        {
-            // The browser forgets its old cookie, so nobody could log out of that session any more.
-            if (SessionCookie.Read(http.Request) is { } old && credentialOperations.Authenticate(old) is { } owner)
-                await credentialOperations.RevokeAsync(old.Id, new Actor(owner.Name, address), dryRun: false, ct);
-            http.Response.Cookies.Append(
-                SessionCookie.Name,
-                encoded.ToString(),
-                SessionCookie.CreateOptions(credential.ExpiresAt)
-            );
-        }
-
+            await SetCookieAsync(http, credential, encoded);
         await ApiRouteTable.WriteAsync(
             http,
             new LoginResponse(UserItemMapper.ToItem(credential), request.Browser ? null : encoded.ToString()),
@@ -61,10 +61,7 @@ internal sealed class LoginEndpoint(
             request.Http.Connection.RemoteIpAddress
         );
         Begin(request.Http, name);
-        if (
-            api.Store.Current.FindUser(name) is not { } user
-            || !await Task.Run(() => PasswordHasher.Matches(body.Current, user.PasswordHash), request.Aborted)
-        )
+        if (!await MatchesAsync(name, body.Current, request.Aborted))
             throw ApiProblemFactory.CreateWrongPassword("Wrong current password.");
         _limits.RecordSuccess(address, name);
         return ChangeResponseMapper.GetResultOrThrow(
@@ -79,6 +76,36 @@ internal sealed class LoginEndpoint(
         );
     }
 
+    /// <inheritdoc cref="ChangePasswordAsync"/>
+    public async Task<User> ChangeTotpAsync(MutatingApiRequest request)
+    {
+        request.RejectPrecondition("A one-time password");
+        var (body, name) = (request.Read(LoginJsonContext.Default.TotpRequest), request.Caller.Name);
+        Begin(request.Http, name);
+        if (!await MatchesAsync(name, body.Password, request.Aborted))
+            throw ApiProblemFactory.CreateWrongPassword("Wrong password.");
+        var user = await totp.ChangeAsync(body, request.Actor, request.IsDryRun, request.Aborted);
+        _limits.RecordSuccess(request.Http.Connection.RemoteIpAddress, name);
+        return user;
+    }
+
+    public async Task SetCookieAsync(HttpContext http, Credential session, EncodedCredential encoded)
+    {
+        // The browser forgets its old cookie, so nobody could log out of that session any more.
+        if (SessionCookie.Read(http.Request) is { } old && credentialOperations.Authenticate(old) is { } owner)
+            await credentialOperations.RevokeAsync(
+                old.Id,
+                new Actor(owner.Name, RouteAccessCheck.GetClientAddress(http)),
+                dryRun: false,
+                http.RequestAborted
+            );
+        http.Response.Cookies.Append(
+            SessionCookie.Name,
+            encoded.ToString(),
+            SessionCookie.CreateOptions(session.ExpiresAt)
+        );
+    }
+
     public async Task LogOutAsync(HttpContext http, CancellationToken ct)
     {
         var caller = http.Caller;
@@ -87,6 +114,10 @@ internal sealed class LoginEndpoint(
         http.Response.Cookies.Delete(SessionCookie.Name, SessionCookie.CreateOptions(api.Time.GetUtcNow()));
         http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
+
+    // Takes as long for an unknown user.
+    private Task<bool> MatchesAsync(string user, string password, CancellationToken ct) =>
+        Task.Run(() => PasswordHasher.Matches(password, api.Store.Current.FindUser(user)?.PasswordHash), ct);
 
     /// <returns>The caller's address, as text.</returns>
     private string Begin(HttpContext http, string user)

@@ -12,6 +12,7 @@ internal static class UserItemMapper
         new(user.Name, user.Roles, user.Groups, user.PasswordHash is not null, user.CreatedAt)
         {
             AllowRules = user.AllowRules,
+            HasTotp = user.TotpSecret is not null,
         };
 
     public static UserGroupItem ToItem(Snapshot state, UserGroup group) =>

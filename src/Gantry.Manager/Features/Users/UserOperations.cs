@@ -250,6 +250,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             Groups = request.Groups ?? user.Groups,
             AllowRules = [.. user.AllowRules.Except(request.AllowRemove ?? []).Union(request.AllowAdd ?? [])],
             PasswordHash = hash ?? user.PasswordHash,
+            TotpSecret = request.RemoveTotp ? null : user.TotpSecret,
         };
 
     // A rule that was misspelt when it was removed would stay in force unnoticed.

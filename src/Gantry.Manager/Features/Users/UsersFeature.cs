@@ -1,4 +1,6 @@
 using Gantry.Manager.Transport;
+using Gantry.Manager.Transport.OpenApi;
+using Gantry.Model.Api;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Manager.Features.Users;
@@ -10,6 +12,8 @@ internal static class UsersFeature
         services
             .AddSingleton<CredentialOperations>()
             .AddSingleton<LoginEndpoint>()
+            .AddOpenApiSchemas(LoginJsonContext.Default)
+            .AddSingleton<TotpOperations>()
             .AddSingleton<UserOperations>()
             .AddSingleton<IApiRoutes, CredentialRoutes>()
             .AddSingleton<IApiRoutes, UserRoutes>();

@@ -103,6 +103,7 @@ public sealed partial class DryRunTests
         ["POST /v1/cluster/transfer-leader"] = """{"nodes":["n2"]}""",
         ["POST /v1/cluster/recover"] = "",
         ["POST /v1/first-user-code"] = "",
+        ["POST /v1/me/totp"] = """{"password":"old password","otp":"000000"}""",
         ["POST /v1/me/password"] = """{"current":"old password","new":"new password"}""",
         ["POST /v1/credentials"] = """{"kind":"token","name":"ci","user":"ann"}""",
         ["DELETE /v1/credentials/{credential}"] = "",
@@ -215,10 +216,11 @@ public sealed partial class DryRunTests
     private static bool NeedsStandaloneService(string pattern) =>
         pattern.Split('/') is [.., "ingress", "create" or "update" or "remove"];
 
-    // No volume here has lost its data, or is moving, no binary was uploaded, and the cluster is not being restored.
+    // No volume here has lost its data, or is moving, no binary was uploaded, no user has an authenticator, and the cluster is not being restored.
     private static bool NeedsTrouble(HttpMethod method, string pattern) =>
         $"{method} {pattern}"
             is "POST /v1/volumes/{volume}/reset"
+                or "POST /v1/me/totp"
                 or "POST /v1/cluster/upgrade"
                 or "DELETE /v1/volumes/{volume}/move"
                 or "POST /v1/cluster/restore/confirm";
