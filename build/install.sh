@@ -85,6 +85,14 @@ install_conda_tools() {
   command -v actionlint >/dev/null || install_from_conda actionlint 1.7.12 actionlint "the workflow check"
 }
 
+install_oidc_provider() {
+  [ ! -d /opt/oidc-provider/node_modules/oidc-provider ] || return 0
+  command -v npm >/dev/null || install npm
+  say "installing oidc-provider"
+  npm install --silent --ignore-scripts --prefix /opt/oidc-provider oidc-provider@9.16.1 ||
+    say "the test of single sign-on is skipped: npm could not install oidc-provider"
+}
+
 install_etcd() {
   command -v etcd-3.5 >/dev/null && return 0
   local files

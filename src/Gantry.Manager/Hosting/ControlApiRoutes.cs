@@ -2,6 +2,7 @@ using Gantry.Backup.Storage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Events;
 using Gantry.Manager.Features.Nodes;
+using Gantry.Manager.Features.SingleSignOn;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Operations;
@@ -71,7 +72,8 @@ internal static class ControlApiRoutes
         var log = app.Services.GetRequiredService<ILoggerFactory>();
         var access = new AccessLog(api.Time, log.CreateLogger<AccessLog>());
         var problems = new ProblemResponseMiddleware(log.CreateLogger<ProblemResponseMiddleware>());
-        var deniedRequests = new DeniedRequestRecorder(api.Store, api.Time);
+        var deniedRequests = app.Services.GetRequiredService<DeniedRequestRecorder>();
+        var jwts = app.Services.GetRequiredService<JwtAuthenticator>();
         var refusals = new DeniedNodeRequestRecorder(
             api.Store,
             api.Time,
@@ -84,6 +86,7 @@ internal static class ControlApiRoutes
         app.Use(next => http => problems.InvokeAsync(http, next));
         app.UseWebSockets();
         app.Use(next => http => webhooks.InvokeAsync(http, next));
+        app.Use(next => http => jwts.InvokeAsync(http, next));
         app.Use(next => http => accessCheck.InvokeAsync(http, next));
 
         var table = new ApiRouteTable(

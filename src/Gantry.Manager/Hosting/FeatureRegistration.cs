@@ -12,6 +12,7 @@ using Gantry.Manager.Features.Registries;
 using Gantry.Manager.Features.Restore;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Services;
+using Gantry.Manager.Features.SingleSignOn;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Features.Standalone;
 using Gantry.Manager.Features.Tasks;
@@ -44,6 +45,7 @@ internal static class FeatureRegistration
             .AddRestore()
             .AddSecrets()
             .AddServices()
+            .AddSingleSignOn()
             .AddStacks()
             .AddStandalone()
             .AddTasks()

@@ -26,6 +26,9 @@ internal sealed record RouteMetadata(AccessLevel Access, string Summary)
     /// <summary>Whether the route can respond with server-sent events on request.</summary>
     public bool CanWatch { get; init; }
 
+    /// <summary>Whether another program chooses the query parameters, so that unknown ones are ignored.</summary>
+    public bool AcceptsAnyQuery { get; init; }
+
     /// <summary>Used only between workers and managers: omitted from the OpenAPI document.</summary>
     public bool IsLink { get; init; }
 

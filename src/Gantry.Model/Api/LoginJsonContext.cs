@@ -9,5 +9,7 @@ namespace Gantry.Model.Api;
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true
 )]
+[JsonSerializable(typeof(LoginMethods))]
+[JsonSerializable(typeof(SsoTokenRequest))]
 [JsonSerializable(typeof(TotpRequest))]
 public sealed partial class LoginJsonContext : JsonSerializerContext;

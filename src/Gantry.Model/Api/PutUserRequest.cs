@@ -19,4 +19,8 @@ public sealed record PutUserRequest(
     /// <summary>Lets a user who has lost their authenticator log in with the password alone.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool RemoveTotp { get; init; }
+
+    /// <summary>Replace the trust rules of the user.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<TrustRule>? TrustRules { get; init; }
 }

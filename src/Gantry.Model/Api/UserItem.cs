@@ -21,6 +21,12 @@ public sealed record UserItem(
 
     /// <summary>Whether a login also needs a one-time password.</summary>
     public bool HasTotp { get; init; }
+
+    /// <inheritdoc cref="User.ExternalId"/>
+    public string? ExternalId { get; init; }
+
+    /// <inheritdoc cref="User.TrustRules"/>
+    public IReadOnlyList<TrustRule>? TrustRules { get; init; }
 }
 
 /// <summary>The only response that contains the secret.</summary>

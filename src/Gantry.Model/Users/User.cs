@@ -33,6 +33,12 @@ public sealed record User(string Name, IReadOnlyList<RoleGrant> Roles, DateTimeO
     /// <summary>The time step of the last one-time password that was accepted. No earlier one is accepted again.</summary>
     public long TotpStep { get; init; }
 
+    /// <summary>The issuer and subject of a user who was created by single sign-on; null for a local user.</summary>
+    public string? ExternalId { get; init; }
+
+    /// <summary>Null: no JWT acts as this user.</summary>
+    public IReadOnlyList<TrustRule>? TrustRules { get; init; }
+
     byte[] IEncryptedObject.Ciphertext => [.. TotpSecret ?? []];
 
     string IEncryptedObject.Description => $"the one-time passwords of {Name}";

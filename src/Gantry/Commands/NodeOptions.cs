@@ -112,6 +112,7 @@ internal sealed class NodeOptions(NodeRole role)
 
     private readonly EtcdOptions _etcd = new();
     private readonly AccessOptions _access = new();
+    private readonly OidcOptions _oidc = new();
 
     private Option<string?>[] ManagerOptions =>
         [
@@ -130,6 +131,7 @@ internal sealed class NodeOptions(NodeRole role)
             _etcdBinary,
             _electionTimeout,
             .. _etcd.All,
+            .. _oidc.All,
             .. role == NodeRole.Manager ? _access.ForAdministrator : [],
         ];
 
@@ -184,6 +186,7 @@ internal sealed class NodeOptions(NodeRole role)
             Replication = ReadReplication(configuration),
             Etcd = _etcd.Read(configuration),
             ExportDirectory = configuration.FindValue(_export),
+            Oidc = _oidc.Read(configuration),
             Join = join,
 
             // GANTRY_TOKEN is also the API token of the command line, which a server may inherit.

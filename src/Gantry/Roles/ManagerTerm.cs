@@ -5,6 +5,7 @@ using Gantry.Manager.Features.Events;
 using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.Features.Managers;
 using Gantry.Manager.Features.Secrets;
+using Gantry.Manager.Features.SingleSignOn;
 using Gantry.Manager.Features.Telemetry;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Hosting;
@@ -105,6 +106,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
                         _cipher,
                         host.Listeners.GetReservedPorts(_feature.IsReplicated)
                     )
+                    .AddIdentityProvider(node.Settings.Oidc)
                     .AddSingleton(Components.Events)
                     .AddSingleton(FolderBackupStorage.FromDataDirectory(node.DataDirectory)),
             MapControlApi

@@ -1,6 +1,7 @@
 using System.Net;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Ingress;
+using Gantry.Manager.Features.SingleSignOn;
 using Gantry.Manager.State.Etcd;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
@@ -79,6 +80,9 @@ internal sealed record ServerSettings(
 
     /// <summary>Null: no files are exported for other DNS servers and proxies.</summary>
     public string? ExportDirectory { get; init; }
+
+    /// <summary>Null: no single sign-on.</summary>
+    public OidcSettings? Oidc { get; init; }
 
     public WorkerSettings Worker =>
         new(DataDirectory, Engine, Advertise, Name, DnsListen, MeshPort)

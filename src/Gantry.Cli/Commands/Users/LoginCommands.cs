@@ -27,10 +27,16 @@ internal static class LoginCommands
             Description = "SHA-256 fingerprint of the cluster's CA certificate, to trust a new server without a prompt",
             HelpName = "HEX",
         };
+        var sso = new Option<bool>("--sso")
+        {
+            Description = "Log in through the cluster's identity provider, with a browser on any machine",
+        };
         return new Command("login", "Log in to a cluster and make it the current context")
-            .With(address, user, passwordStdin, fingerprint)
+            .With(address, user, passwordStdin, sso, fingerprint)
             .WithAction(shared, async (commandContext, ct) =>
             {
+                if (commandContext.Get(sso) && (commandContext.IsGiven(user) || commandContext.IsGiven(passwordStdin)))
+                    throw CliException.CreateUsageError("--sso cannot be used with --username or --password-stdin.");
                 var file = CliContextFile.FromEnvironment(commandContext.Environment.Variable);
                 var target = commandContext.Get(address) is { } text
                     ? ApiClientConfigurationResolver.Resolve(text, context: null, commandContext.Environment.Variable)
@@ -46,13 +52,15 @@ internal static class LoginCommands
                     new ApiClientConfiguration([server], Token: null, authority),
                     commandContext.Time
                 );
-                var created = await LogInWithPasswordAsync(
-                    commandContext,
-                    api,
-                    commandContext.Get(user),
-                    commandContext.Get(passwordStdin),
-                    ct
-                );
+                var created = commandContext.Get(sso)
+                    ? await LogInWithBrowserAsync(commandContext, api, ct)
+                    : await LogInWithPasswordAsync(
+                        commandContext,
+                        api,
+                        commandContext.Get(user),
+                        commandContext.Get(passwordStdin),
+                        ct
+                    );
                 var contexts = file.Load();
                 var known = contexts.Contexts.FirstOrDefault(c => c.Addresses.Concat(c.Managers).Contains($"{server}"));
                 var context = (known ?? new CliContextFileEntry(server.Host, [$"{server}"])) with
@@ -108,6 +116,40 @@ internal static class LoginCommands
             context.Printer.WriteLine(found.Code is null ? found.Address : $"{found.Address}#code={found.Code}");
             return ExitCode.Ok;
         });
+
+    private static async Task<LoginResponse> LogInWithBrowserAsync(
+        CommandContext context,
+        ApiClient api,
+        CancellationToken ct
+    )
+    {
+        if (
+            !(
+                await api.GetAsync(ApiPathBuilder.Build("login", "methods"), LoginJsonContext.Default.LoginMethods, ct)
+            ).Sso
+        )
+            throw CliException.CreateUsageError($"{api.Target} has no single sign-on.", "Log in without --sso.");
+        var verifier = RandomNumberGenerator.GetHexString(64);
+        context.Printer.WriteLine(
+            $"Open {api.Target}/v1/login/sso?challenge={SsoTokenRequest.ComputeChallenge(verifier)}"
+        );
+        context.Printer.WriteRaw("Code: ");
+        context.Printer.Flush();
+        var request = new SsoTokenRequest(
+            await context.Printer.ReadLineAsync(ct) ?? "",
+            verifier,
+            Environment.MachineName
+        );
+        return await api.CallAsync(
+            ApiRequest.Post(
+                ApiPathBuilder.Build("login", "sso", "token"),
+                request,
+                LoginJsonContext.Default.SsoTokenRequest
+            ),
+            ApiJsonContext.Default.LoginResponse,
+            ct
+        );
+    }
 
     private static async Task<LoginResponse> LogInWithPasswordAsync(
         CommandContext context,

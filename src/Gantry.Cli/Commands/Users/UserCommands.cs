@@ -17,6 +17,8 @@ internal static class UserCommands
             CreateInspect(shared),
             CreatePassword(shared),
             TotpCommands.Create(shared),
+            CreateTrust(shared),
+            CreateUntrust(shared),
             CreateRm(shared)
         );
 
@@ -183,6 +185,70 @@ internal static class UserCommands
                 context.Printer.WriteLine("Password changed.");
                 return ExitCode.Ok;
             });
+    }
+
+    private static Command CreateTrust(SharedArguments shared)
+    {
+        var name = CreateUserArgument(shared);
+        var issuer = new Option<string>("--issuer")
+        {
+            Description = "Issuer of the tokens",
+            HelpName = "URL",
+            Required = true,
+        };
+        var audience = new Option<string>("--audience")
+        {
+            Description = "Audience that the tokens must name",
+            HelpName = "NAME",
+            Required = true,
+        };
+        var claims = new Option<string[]>("--claim")
+        {
+            Description = "Claim that the tokens must have; a value that ends with * is a prefix; can be repeated",
+            HelpName = "NAME=VALUE",
+            Required = true,
+        };
+        return new Command("trust", "Let JWTs of a CI system or another issuer act as a user")
+            .With(name, issuer, audience, claims, shared.Common.DryRun)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var user = await context.Api.GetAsync(
+                    ApiPathBuilder.Build("users", context.Get(name)),
+                    ApiJsonContext.Default.UserItem,
+                    ct
+                );
+                var rule = new TrustRule(
+                    context.Get(issuer) ?? "",
+                    context.Get(audience) ?? "",
+                    LabelOption.Parse(context.GetAll(claims)) ?? []
+                );
+                return await SetTrustAsync(
+                    context,
+                    user.Name,
+                    [.. (user.TrustRules ?? []).Append(rule).DistinctBy(r => $"{r}")],
+                    ct
+                );
+            });
+    }
+
+    private static Command CreateUntrust(SharedArguments shared)
+    {
+        var name = CreateUserArgument(shared);
+        return new Command("untrust", "Remove all trust rules of a user")
+            .With(name, shared.Common.DryRun)
+            .WithAction(shared, (context, ct) => SetTrustAsync(context, context.Get(name), [], ct));
+    }
+
+    private static async Task<int> SetTrustAsync(
+        CommandContext context,
+        string name,
+        IReadOnlyList<TrustRule> rules,
+        CancellationToken ct
+    )
+    {
+        var item = await StoreAsync(context, name, new PutUserRequest { TrustRules = rules }, isNew: false, ct);
+        context.Printer.WriteLine(context.IsDryRun ? $"Would change {item.Name}." : item.Name);
+        return ExitCode.Ok;
     }
 
     private static Command CreateLs(SharedArguments shared) =>

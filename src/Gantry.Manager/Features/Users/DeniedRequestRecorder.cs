@@ -42,7 +42,24 @@ internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
     }
 
     /// <param name="route">The method and pattern of the route.</param>
-    public async Task RecordAsync(Actor actor, string route, string method, string path)
+    public Task RecordAsync(Actor actor, string route, string method, string path) =>
+        RecordAsync(actor, route, $"{actor} is not allowed to {method} {Truncate(path)}: refused.");
+
+    /// <summary>Records that a credential of another system was refused.</summary>
+    /// <param name="reason">One of a few fixed texts, by which repeats are aggregated.</param>
+    /// <param name="detail">May come from the caller.</param>
+    public Task RecordLoginAsync(HttpContext http, string reason, string detail) =>
+        RecordAsync(
+            new Actor("anonymous", RouteAccessCheck.GetClientAddress(http)),
+            $"log in ({reason})",
+            $"A login was refused, because {reason}: {Truncate(detail)}"
+        );
+
+    private static string Truncate(string text) =>
+        string.Concat(text.Take(MaxPathLength).Where(c => !char.IsControl(c)))
+        + (text.Length > MaxPathLength ? "…" : "");
+
+    private async Task RecordAsync(Actor actor, string route, string message)
     {
         var key = (actor.Name, route);
         lock (_repeated)
@@ -56,10 +73,7 @@ internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
             _repeated.Add(key, (0, actor));
         }
 
-        await WriteAsync(
-            actor,
-            $"{actor} is not allowed to {method} {(path.Length > MaxPathLength ? path[..MaxPathLength] + "…" : path)}: refused."
-        );
+        await WriteAsync(actor, message);
         _ = CountAsync(key);
     }
 

@@ -79,7 +79,7 @@ internal sealed class RouteAccessCheck(
         http.Features.Set(caller);
         if (caller is null && http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
             limit.MaxRequestBodySize = MaxPublicBytes;
-        if (http.Request.QueryString.HasValue)
+        if (http.Request.QueryString.HasValue && !metadata.AcceptsAnyQuery)
             RejectUnknownParameters(http.Request, metadata);
         RejectUnsupportedPrecondition(http.Request, metadata);
         return caller?.Credential is { } credential ? InvokeAsync(http, next, credential, caller) : next(http);
@@ -113,7 +113,7 @@ internal sealed class RouteAccessCheck(
 
     private Caller Admit(HttpContext http, RouteMetadata metadata)
     {
-        var caller = http.Features.Get<WebhookCaller>()?.Caller
+        var caller = http.Features.Get<AuthenticatedCaller>()?.Caller
             ?? authenticate(http)
             ?? throw CreateUnauthenticatedError(http, metadata);
         caller = caller with { Address = GetClientAddress(http) };

@@ -12,17 +12,22 @@ internal static class UserAccessResolver
     {
         if (credential.ExpiresAt <= now || state.FindUser(credential.User) is not { } user)
             return null;
-        var groups = user.Groups.Select(state.FindUserGroup).OfType<UserGroup>().ToList();
-        var own = Resolve(user.Name, user.Roles.Concat(groups.SelectMany(g => g.Roles))) with
-        {
-            AllowRules = [.. user.AllowRules, .. groups.SelectMany(g => g.AllowRules)],
-        };
+        var own = Resolve(state, user);
         var limited = credential.Roles.Count == 0 ? own : Intersect(own, Resolve(user.Name, credential.Roles));
         return limited with
         {
             Credential = credential.Id,
             IsLimited = credential.Roles.Count > 0,
             IsBrowser = credential.Kind == CredentialKind.Session,
+        };
+    }
+
+    public static Caller Resolve(Snapshot state, User user)
+    {
+        var groups = user.Groups.Select(state.FindUserGroup).OfType<UserGroup>().ToList();
+        return Resolve(user.Name, user.Roles.Concat(groups.SelectMany(g => g.Roles))) with
+        {
+            AllowRules = [.. user.AllowRules, .. groups.SelectMany(g => g.AllowRules)],
         };
     }
 

@@ -12,6 +12,8 @@ internal static class UserItemMapper
         new(user.Name, user.Roles, user.Groups, user.PasswordHash is not null, user.CreatedAt)
         {
             AllowRules = user.AllowRules,
+            ExternalId = user.ExternalId,
+            TrustRules = user.TrustRules,
             HasTotp = user.TotpSecret is not null,
         };
 

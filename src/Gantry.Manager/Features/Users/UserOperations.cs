@@ -19,6 +19,8 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
     /// <summary>Names that events have used for the server's built-in callers.</summary>
     private static readonly string[] ReservedNames = ["local", "admin", "gantry"];
 
+    public static bool IsValidName(string name) => NameRegex().IsMatch(name) && !ReservedNames.Contains(name);
+
     public ValueTask<ObjectChangeOutcome<User>> StoreAsync(
         string name,
         PutUserRequest request,
@@ -68,7 +70,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         var (state, now) = (tx.State, time.GetUtcNow());
         if (state.FindUser(name) is not { } existing)
         {
-            if (!NameRegex().IsMatch(name) || ReservedNames.Contains(name))
+            if (!IsValidName(name))
                 return new ObjectChangeOutcome<User>.Rejected(
                     $"'{name}' is not a valid user name: use up to 63 letters, digits and . _ @ -, and none of the reserved names {string.Join(", ", ReservedNames)}."
                 );
@@ -93,7 +95,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             actor.CreateEvent(
                 now,
                 isNew ? EventType.UserCreated : EventType.UserUpdated,
-                $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}."
+                $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}{FormatTrust(next)}."
             )
         );
         return new ObjectChangeOutcome<User>.Succeeded(next);
@@ -198,6 +200,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
 
     private static string? FindProblem(Snapshot state, User before, User after, PutUserRequest request, Actor actor) =>
         ValidateRules(before, request)
+        ?? request.TrustRules?.Select(rule => rule.Validate()).FirstOrDefault(problem => problem is not null)
         ?? ValidateGrants(state, after)
         ?? FindLockout(state, state.Users.Except([before]).Append(after), state.UserGroups, actor);
 
@@ -250,6 +253,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             Groups = request.Groups ?? user.Groups,
             AllowRules = [.. user.AllowRules.Except(request.AllowRemove ?? []).Union(request.AllowAdd ?? [])],
             PasswordHash = hash ?? user.PasswordHash,
+            TrustRules = request.TrustRules ?? user.TrustRules,
             TotpSecret = request.RemoveTotp ? null : user.TotpSecret,
         };
 
@@ -263,6 +267,9 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         rules?.Select(r => Privilege.ValidateRule(r ?? "")).FirstOrDefault(p => p is not null);
 
     private static string FormatRules(IReadOnlyList<string> rules) => string.Concat(rules.Select(r => $", allow {r}"));
+
+    private static string FormatTrust(User user) =>
+        string.Concat((user.TrustRules ?? []).Select(rule => $", trust {rule}"));
 
     private static string FormatRoles(User user) =>
         string.Join(", ", user.Roles.Select(r => $"{r}").Concat(user.Groups.Select(g => $"group {g}")));

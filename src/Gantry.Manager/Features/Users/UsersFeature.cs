@@ -11,6 +11,7 @@ internal static class UsersFeature
     public static IServiceCollection AddUsers(this IServiceCollection services) =>
         services
             .AddSingleton<CredentialOperations>()
+            .AddSingleton<DeniedRequestRecorder>()
             .AddSingleton<LoginEndpoint>()
             .AddOpenApiSchemas(LoginJsonContext.Default)
             .AddSingleton<TotpOperations>()

@@ -44,7 +44,7 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials)
             throw ApiProblemFactory.CreateUnauthorized(
                 $"The signature of this webhook does not match access key '{key}'. Set the secret of the webhook to the complete text that 'gantry key create' printed. {Header} must contain the HMAC-SHA-256 of the body."
             );
-        http.Features.Set(new WebhookCaller(caller));
+        http.Features.Set(new AuthenticatedCaller(caller));
 
         // Senders repeat a delivery whose answer they did not get. It counts once.
         http.Request.Headers[FailoverProtocol.IdempotencyKeyHeader] = signature;
@@ -61,6 +61,3 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials)
         return body.ToArray();
     }
 }
-
-/// <summary>The caller that signed a webhook.</summary>
-internal sealed record WebhookCaller(Caller Caller);

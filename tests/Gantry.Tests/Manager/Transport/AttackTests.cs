@@ -107,10 +107,13 @@ public sealed class AttackTests
                     response.StatusCode
                         is HttpStatusCode.BadRequest
                             or HttpStatusCode.Unauthorized
-                            or HttpStatusCode.Forbidden,
+                            or HttpStatusCode.Forbidden
+                        || route.Rule.AcceptsAnyQuery,
                     $"{route} answered {(int)response.StatusCode}"
                 );
-                table.Append(response.StatusCode == HttpStatusCode.BadRequest ? " yes |" : " |");
+                table.Append(
+                    response.StatusCode is HttpStatusCode.Unauthorized or HttpStatusCode.Forbidden ? " |" : " yes |"
+                );
             }
 
             var methods = GrpcContractTests.FindMethods(route.Method.Method, route.Pattern);

@@ -1,0 +1,65 @@
+using Gantry.Manager.Features.Users;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.SingleSignOn;
+
+/// <summary>The API routes of a login through an identity provider.</summary>
+internal sealed class SingleSignOnRoutes(OidcLogin login) : IApiRoutes
+{
+    public void Map(ApiRouteTable routes)
+    {
+        routes.MapRead(
+            AccessLevel.Public,
+            StackScopedRoleAccess.None,
+            "/v1/login/methods",
+            "Returns whether single sign-on is set up.",
+            (_, _) => Task.FromResult(new LoginMethods(login.IsEnabled)),
+            LoginJsonContext.Default.LoginMethods
+        );
+        routes.MapStream(
+            "/v1/login/sso",
+            new RouteMetadata(AccessLevel.Public, "Redirects a browser to the identity provider.")
+            {
+                Query =
+                [
+                    (
+                        OidcLogin.ChallengeParameter,
+                        "SHA-256 of a random verifier, hexadecimal. The login then ends with a code instead of a session."
+                    ),
+                ],
+                Problems = [404],
+            },
+            (http, _) => login.BeginAsync(http)
+        );
+        routes.MapStream(
+            OidcLogin.CallbackPath,
+            new RouteMetadata(AccessLevel.Public, "Receives a browser from the identity provider.")
+            {
+                AcceptsAnyQuery = true,
+                Problems = [404],
+            },
+            (http, _) => login.ReceiveAsync(http)
+        );
+        routes.MapStream(
+            "/v1/login/sso/token",
+            new RouteMetadata(AccessLevel.Public, "Exchanges the code of a login for a token.")
+            {
+                Request = typeof(SsoTokenRequest),
+                Response = typeof(LoginResponse),
+            },
+            async (http, ct) =>
+            {
+                var request = (await MutatingApiRequest.ReadAsync(http)).Read(LoginJsonContext.Default.SsoTokenRequest);
+                await ApiRouteTable.WriteAsync(
+                    http,
+                    await login.RedeemAsync(request, RouteAccessCheck.GetClientAddress(http), ct),
+                    ApiJsonContext.Default.LoginResponse
+                );
+            },
+            HttpMethods.Post
+        );
+    }
+}
