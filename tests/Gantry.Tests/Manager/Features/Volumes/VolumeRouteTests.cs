@@ -44,6 +44,36 @@ public sealed class VolumeRouteTests
     }
 
     [Fact]
+    public async Task A_copy_that_is_newer_than_a_restored_store_is_neither_called_stale_nor_removed()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        (await rig.DeployAsync("shop", Web)).Dispose();
+        await rig.WhenInServiceAsync("shop", 1);
+        var other = rig.Store.Current.FindNode("n1")! with
+        {
+            Id = NodeId.Parse("bbbbbbbbbbbbbbbb"),
+            Name = "n2",
+            Index = 1,
+            MadeVolumes = [new VolumeSpec("shop_data")],
+            VolumeCopies = [new VolumeCopy("shop_data", 9, VolumeCopyState.Current)],
+        };
+        await rig.Store.UpdateAsync(
+            tx =>
+            {
+                tx.Put(other);
+                tx.Put(tx.State.FindVolume("shop_data")!.MarkStale(other.Id));
+            },
+            Ct
+        );
+
+        using var shown = await rig.SendAsync(HttpMethod.Get, "/v1/volumes/shop_data");
+        using var removal = await rig.SendAsync(HttpMethod.Delete, "/v1/volumes/shop_data?node=n2&dryRun=true");
+
+        Assert.Empty((await ApiRig.ReadAsync(shown, ApiJsonContext.Default.VolumeItem)).StaleNodes);
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, removal.StatusCode);
+    }
+
+    [Fact]
     public async Task A_removed_volume_is_forgotten_when_its_node_has_removed_it()
     {
         await using var rig = await ApiRig.StartAsync();
