@@ -1,7 +1,6 @@
 using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using Gantry.Cli.Output;
-using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Managers;
 using Gantry.ClusterTests.Testing;
 using Microsoft.Playwright;
@@ -54,7 +53,7 @@ public sealed class SingleSignOnTests : IDisposable
             () => File.Exists(prompt) && File.ReadAllText(prompt).Contains("Code:", StringComparison.Ordinal),
             "the command asks for a code"
         );
-        await browser.GotoAsync(File.ReadLines(prompt).First()["Open ".Length..]);
+        await browser.GotoAsync((await File.ReadAllLinesAsync(prompt, Ct))[0]["Open ".Length..]);
         var code = (await page.InnerTextAsync("body")).Trim().Split('\n')[^1];
         await cluster.RunAsync(node, $"echo {code} > code");
         await login;

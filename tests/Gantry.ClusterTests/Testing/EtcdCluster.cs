@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Gantry.DockerTests.Testing;
 using Gantry.Manager.State.Etcd;
 
 namespace Gantry.ClusterTests.Testing;
@@ -73,7 +72,8 @@ public sealed class EtcdCluster : IDisposable
     public async Task<Action> TakeSnapshotAsync(int member, CancellationToken ct)
     {
         var path = Path.Combine(_folder.FullName, $"{member}");
-        await HostTool.RunAsync(ct, "cp", "-a", path, $"{path}.snapshot");
+        using (var copy = Process.Start("cp", ["-a", path, $"{path}.snapshot"]))
+            await copy.WaitForExitAsync(ct);
         return () =>
         {
             Erase(member);

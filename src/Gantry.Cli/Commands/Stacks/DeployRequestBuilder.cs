@@ -2,7 +2,6 @@ using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Compose;
 using Gantry.Model.Api;
-using Gantry.Model.Services;
 
 namespace Gantry.Cli.Commands.Stacks;
 

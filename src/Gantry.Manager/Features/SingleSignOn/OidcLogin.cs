@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Security.Claims;
 using System.Security.Cryptography;
 using Gantry.Manager.Features.Users;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;

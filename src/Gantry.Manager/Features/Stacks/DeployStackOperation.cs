@@ -178,7 +178,7 @@ internal sealed class DeployStackOperation(
         // Check secrets separately: comparing services misses their labels and the secrets that only the ingress reads.
         if (
             !SecretVersionSelector.Put(context, spec.Name, request.Secrets)
-            && stack?.Origin == request.Origin
+            && stack is not null
             && UnchangedDeployDetector.IsSame(tx.State, stack, request with { Stack = spec })
         )
         {

@@ -185,6 +185,14 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
         && string.Equals(port.Protocol, own.Protocol, StringComparison.OrdinalIgnoreCase)
         && PublishedPort.SharesAddress(port.HostIp, own.HostIp);
 
+    private static string? DescribeOtherOwner(Network? existing, string stack) =>
+        existing switch
+        {
+            { Stack: { } owner, IsRemoved: false } when owner != stack => $"belongs to stack '{owner}'",
+            { Stack: null, Spec.External: false } => "was created with 'gantry network create'",
+            _ => null,
+        };
+
     private static IEnumerable<string> ValidateNetworks(Snapshot state, StackSpec stack)
     {
         // Other stacks get their subnets only with their first task. Evaluated only for a network with a fixed subnet.
@@ -194,10 +202,8 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
             .Where(n => !n.External);
         foreach (var network in stack.Networks.Where(n => !n.External))
         {
-            if (state.FindNetwork(network.Name) is { Stack: { } owner, IsRemoved: false } && owner != stack.Name)
-                yield return $"Network '{network.Name}' belongs to stack '{owner}'. Rename it, or mark it as external to share it.";
-            if (state.FindNetwork(network.Name) is { Stack: null, Spec.External: false })
-                yield return $"Network '{network.Name}' was created with 'gantry network create'. Rename it, or mark it as external to share it.";
+            if (DescribeOtherOwner(state.FindNetwork(network.Name), stack.Name) is { } owner)
+                yield return $"Network '{network.Name}' {owner}. Rename it, or mark it as external to share it.";
 
             // The stack's own networks that are no longer in the file are removed first.
             var others = state.Networks.Where(n =>

@@ -16,6 +16,7 @@ internal static class UnchangedDeployDetector
         if (
             stack.IsRemoved
             || stack.IsStopped
+            || stack.Origin != request.Origin
             || IsRolledBack(stack)
             || state.FindStackRevision(stack.Name, stack.Revision) is not { } deployed
         )

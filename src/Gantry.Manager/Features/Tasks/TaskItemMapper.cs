@@ -41,10 +41,7 @@ internal static class TaskItemMapper
                 task.IsLive && service is { Overrides.IsEmpty: false }
                     ? [.. ServiceOverrideFormatter.Format(service)]
                     : [],
-            Labels = MergeLabels(
-                service?.Spec.Labels,
-                state.FindRevision(task.ServiceId, task.Revision)?.Container.Labels
-            ),
+            Labels = GetLabels(state, task),
             LostAt = task.HasEnded ? null : task.LostAt,
             NodeProblem = NodeLossTracker.FindUnreachableNode(state, task)?.Problem,
         };
@@ -66,11 +63,11 @@ internal static class TaskItemMapper
 
     private static int CountRestarts(ServiceTask task) => task.RestartCount + (task.Observed.LocalRestarts?.Count ?? 0);
 
-    private static IReadOnlyDictionary<string, string> MergeLabels(
-        IReadOnlyDictionary<string, string>? service,
-        IReadOnlyDictionary<string, string>? container
-    ) =>
-        service is { Count: > 0 } && container is { Count: > 0 }
-            ? container.UnionBy(service, label => label.Key).ToDictionary()
-            : (service is { Count: > 0 } ? service : container) ?? ReadOnlyDictionary<string, string>.Empty;
+    private static IReadOnlyDictionary<string, string> GetLabels(Snapshot state, ServiceTask task)
+    {
+        var none = ReadOnlyDictionary<string, string>.Empty;
+        var service = state.Find(task.ServiceId)?.Spec.Labels ?? none;
+        var container = state.FindRevision(task.ServiceId, task.Revision)?.Container.Labels ?? none;
+        return service.Count == 0 ? container : container.UnionBy(service, label => label.Key).ToDictionary();
+    }
 }

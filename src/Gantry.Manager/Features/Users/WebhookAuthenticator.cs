@@ -1,4 +1,3 @@
-using Gantry.Manager.Operations;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
