@@ -95,7 +95,7 @@ public sealed class StandaloneTests
             "gantry service create --name reader --init --mount src=db-data,dst=/old busybox:1.36 sleep 600"
         );
         Assert.Equal("2", await RunAsync("gantry exec reader cat /old/index.html | wc -l"));
-        (await node.Admin.RunAsync(Ct, "volume", "rm", "--yes", "db-data")).Expect(ExitCode.Validation);
+        (await node.Admin.RunAsync(Ct, "volume", "rm", "--yes", "db-data")).Expect(ExitCode.Error);
         await RunAsync(
             "gantry service rm --yes reader; gantry volume create unused; gantry volume rm --yes db-data unused"
         );
@@ -196,38 +196,31 @@ public sealed class StandaloneTests
     [Fact]
     public async Task The_options_of_docker_service_create_give_the_same_container_as_under_Swarm()
     {
-        await using var cluster = await ManagerCluster.CreateInLabAsync(size: 1, Ct);
-        await cluster.StartAsync();
-        var (node, engine) = (cluster.Nodes[0], cluster.Nodes[0].Machine.Engine);
-        var docker = $"docker -H unix://{engine.SocketPath}";
-        await cluster.RunAsync(
-            node,
+        await using var cluster = await LabCluster.StartAsync(workers: 0, Ct);
+        await cluster.MountSecretFoldersAsync(Ct);
+        var machine = cluster.Lab.Machines[0];
+        var shell = new GantryCommand(cluster.Server.Folder)
+        {
+            ["GANTRY_HOST"] = $"unix://{cluster.Server.SocketPath}",
+        };
+        var docker = $"docker -H unix://{machine.Engine.SocketPath}";
+        await RunAsync(
             $"""
             echo T_C=from-file > vars
-            {docker} swarm init --advertise-addr {node.Machine.Address}; {docker} tag busybox:1.36 localhost/busybox
+            {docker} swarm init --advertise-addr {machine.Address}; {docker} tag busybox:1.36 localhost/busybox
             for tool in gantry '{docker}'; do echo s3cret | $tool secret create pw -; echo text | $tool config create conf -; done
             """
         );
 
         foreach (var (i, options) in Examples.Index())
         {
-            var create =
-                $"service create -d --name s{i} --no-resolve-image --stop-signal SIGKILL {options} localhost/busybox sleep 600";
-            await cluster.RunAsync(node, $"{docker} {create}; gantry {create}");
-        }
-
-        foreach (var (i, options) in Examples.Index())
-        {
-            await cluster.RunAsync(
-                node,
-                $"gantry deployment watch --timeout 60s s{i} || {{ gantry explain s{i}; false; }}"
-            );
-            var (swarm, gantry) = (
-                await ProbeAsync(cluster, node.Machine, $"^s{i}[.]"),
-                await ProbeAsync(cluster, node.Machine, $"^s{i}-s{i}[.]")
-            );
+            var create = $"--name s{i} --no-resolve-image --stop-signal SIGKILL {options} localhost/busybox sleep 600";
+            await RunAsync($"{docker} service create -d {create}; gantry service create {create}");
+            var (swarm, gantry) = (await ProbeAsync(machine, $"^s{i}[.]"), await ProbeAsync(machine, $"^s{i}-s{i}[.]"));
             Assert.True(swarm == gantry, $"{options}\n--- Swarm\n{swarm}\n--- Gantry\n{gantry}");
         }
+
+        async Task RunAsync(string script) => (await shell.RunScriptAsync(script, Ct)).Expect(ExitCode.Ok);
     }
 
     private static Task WaitForAnswerAsync(ManagerCluster cluster, ManagerNode node, string url, string status) =>
@@ -240,13 +233,16 @@ public sealed class StandaloneTests
             $"{url} answers {status}"
         );
 
-    private static async Task<string> ProbeAsync(ManagerCluster cluster, LabMachine machine, string name)
+    private static async Task<string> ProbeAsync(LabMachine machine, string name)
     {
-        var id = "";
-        await cluster.WaitUntilAsync(
-            async () =>
-                (id = await machine.Engine.RunDockerAsync(Ct, "ps", "-q", "--filter", $"name={name}")).Length > 0,
-            $"{name} runs"
+        var (id, _) = await Eventually.FindAsync(
+            async ct =>
+                await machine.Engine.RunDockerAsync(ct, "ps", "-q", "--filter", $"name={name}") is { Length: > 0 } found
+                    ? found
+                    : null,
+            2 * Eventually.WaitTimeout,
+            () => Task.FromResult($"{name} runs"),
+            Ct
         );
         return await machine.Engine.RunDockerAsync(Ct, "exec", id, "sh", "-c", Probe);
     }

@@ -56,7 +56,7 @@ public sealed class ParsingTests
     [InlineData("service update web", "error: No changes given.\nhint: See 'gantry service update --help'.\n")]
     [InlineData(
         "ps --filter colour=red",
-        "error: --filter colour: unknown key.\nhint: Valid keys: desired-state, id, name, node, service, stack, state.\n"
+        "error: --filter colour: unknown key.\nhint: Valid keys: desired-state, id, label, name, node, service, stack, state.\n"
     )]
     [InlineData(
         "ps --host http://x",

@@ -70,10 +70,10 @@ public sealed class FilterOptionTests
     {
         await using var server = new ScriptedServer();
 
-        var result = await new CliRun(server).RunAsync("stack", "ls", "--filter", "label=a");
+        var result = await new CliRun(server).RunAsync("stack", "ls", "--filter", "colour=a");
 
         Assert.Equal(
-            (2, "error: --filter label: unknown key.\nhint: Valid keys: name, state.\n"),
+            (2, "error: --filter colour: unknown key.\nhint: Valid keys: label, name, state.\n"),
             (result.ExitCode, result.Error)
         );
     }

@@ -84,8 +84,11 @@ public sealed class OpenApiDocumentTests
         int[] ofChanges = [404, 409, 412, 413, 422, 503, 507];
 
         Assert.All(operations, o => Assert.Empty(ofAnyRoute.Except(o.Statuses)));
-        Assert.All(operations.Where(o => o.Method != "GET" && o.Pattern is not ("/v1/login" or "/v1/logout")), o =>
-            Assert.Empty(ofChanges.Except(o.Statuses))
+        Assert.All(
+            operations.Where(o =>
+                o.Method != "GET" && o.Pattern is not ("/v1/login" or "/v1/login/sso/token" or "/v1/logout")
+            ),
+            o => Assert.Empty(ofChanges.Except(o.Statuses))
         );
         Assert.All(operations.Where(o => o.Headers.Contains("Last-Event-ID")), o => Assert.Contains(410, o.Statuses));
 
