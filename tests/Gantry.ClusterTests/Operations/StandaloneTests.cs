@@ -23,7 +23,7 @@ public sealed class StandaloneTests
     private static readonly string[] Examples =
     [
         "-e T_A=1 --env T_B='$x y' --env-file vars --hostname fixed -u 7:8 --group 9 -w /tmp --label a=b --container-label c=d",
-        "--secret pw --secret source=pw,target=other,uid=3,gid=4,mode=0400 --config source=conf,target=/t-conf,mode=0440",
+        "--secret pw --secret source=key,target=other,uid=3,gid=4,mode=0400 --config source=conf,target=/t-conf,mode=0440",
         "--mount type=volume,source=v1,destination=/t_v,volume-label=a=b --mount dst=/t_anon --mount type=bind,src=/etc,dst=/t_etc,ro "
             + "--mount type=tmpfs,dst=/t_tmp,tmpfs-size=2m,tmpfs-mode=1770 --read-only",
         "--limit-cpu 0.5 --limit-memory 64m --limit-pids 50 --reserve-memory 32m --ulimit nofile=1000:2000 --cap-drop ALL "
@@ -208,7 +208,7 @@ public sealed class StandaloneTests
             $"""
             echo T_C=from-file > vars
             {docker} swarm init --advertise-addr {machine.Address}; {docker} tag busybox:1.36 localhost/busybox
-            for tool in gantry '{docker}'; do echo s3cret | $tool secret create pw -; echo text | $tool config create conf -; done
+            for tool in gantry '{docker}'; do for name in pw key; do echo s3cret | $tool secret create $name -; done; echo text | $tool config create conf -; done
             """
         );
 
