@@ -92,7 +92,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
             secrets: {password: {file: ./password.txt}}
             """;
         await File.WriteAllTextAsync(Path.Combine(_project.FullName, "compose.yaml"), WithVariable, Ct);
-        foreach (var value in (string[])["canary {{.Task.Slot}} $x", "canary-two"])
+        foreach (var value in (string[])["v4r14ble {{.Task.Slot}} $x", "v4r14ble-two"])
         {
             await File.WriteAllTextAsync(Path.Combine(_project.FullName, "password.txt"), $"{value}\n", Ct);
             (await DeployAsync()).Expect(0);
@@ -105,11 +105,15 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         }
 
         Assert.DoesNotContain(
-            "canary",
+            "v4r14ble",
             (await RunAsync("stack", "config", "--deployed", _stack)).Expect(0).Output,
             StringComparison.Ordinal
         );
-        Assert.Equal("", await FilesWithAsync("canary"));
+
+        // Docker keeps the variables of a container. Gantry's own files must not have them.
+        Assert.All((await FilesWithAsync("v4r14ble")).Split('\n', StringSplitOptions.RemoveEmptyEntries), file =>
+            Assert.Equal("config.v2.json", Path.GetFileName(file))
+        );
     }
 
     [Fact]
