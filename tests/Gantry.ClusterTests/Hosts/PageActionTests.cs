@@ -75,6 +75,7 @@ public sealed class PageActionTests
         await ReplaceTasksAsync();
         await RollBackFromOverviewAsync();
         await RemoveStackAndVolumeAsync();
+        await UseStandaloneObjectsAsync();
         Assert.False(await Page.GetByText("This page has stopped working").IsVisibleAsync());
         await ChangePasswordAsync();
         Assert.True(browser.Errors.Count == 0, string.Join("\n", browser.Errors));
@@ -276,12 +277,6 @@ public sealed class PageActionTests
         await Button("Create").ClickAsync();
         await Button("Remove backend").ClickAsync();
         await GoneAsync(Button("Remove backend"));
-
-        await _browser.OpenAsync("volumes");
-        await Button("New volume").ClickAsync();
-        await Page.GetByLabel("Name", new() { Exact = true }).FillAsync("uploads");
-        await Button("Create").ClickAsync();
-        await Button("Remove uploads").WaitForAsync();
     }
 
     /// <summary>A canary on one task: it waits to be promoted, and then for ten minutes.</summary>
@@ -435,10 +430,35 @@ public sealed class PageActionTests
 
         await _browser.OpenAsync("services/shop_db");
         await Page.GetByRole(AriaRole.Link, new() { Name = "shop_db.1" }).First.ClickAsync();
-        await Heading("shop_db.1").WaitForAsync();
+        await Heading("Why shop_db.1 is running").WaitForAsync();
         await Button("Stop").ClickAsync();
         await ConfirmAsync("Stop");
         await State("shutdown").WaitForAsync();
+    }
+
+    private async Task UseStandaloneObjectsAsync()
+    {
+        await _browser.OpenAsync("volumes");
+        await Button("New volume").ClickAsync();
+        await Page.GetByLabel("Name", new() { Exact = true }).FillAsync("uploads");
+        await Button("Create").ClickAsync();
+        await Button("Remove uploads").WaitForAsync();
+
+        var gantry = new GantryCommand(Server.Folder) { ["GANTRY_HOST"] = $"unix://{Server.SocketPath}" };
+        (await gantry.RunScriptAsync("gantry service create --name alone --replicas 0 busybox:1.36", Ct)).Expect(0);
+        await _browser.OpenAsync("ingress");
+        await Button("New route").ClickAsync();
+        await Page.GetByLabel("Host and path").FillAsync("alone.test/api");
+        await Page.GetByLabel("Service", new() { Exact = true }).FillAsync("alone");
+        await Button("Save route").ClickAsync();
+        await GoneAsync(Button("Save route"));
+        await Button("Edit alone.test/api").ClickAsync();
+        await Page.GetByLabel("TLS: off").FillAsync("internal");
+        await Button("Save route").ClickAsync();
+        await _browser.RowAsync("alone.test/api", "internal");
+        await Button("Remove alone.test/api").ClickAsync();
+        await ConfirmAsync("Remove");
+        await GoneAsync(Button("Remove alone.test/api"));
     }
 
     private async Task RollBackFromOverviewAsync()

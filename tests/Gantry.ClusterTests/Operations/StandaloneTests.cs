@@ -24,7 +24,7 @@ public sealed class StandaloneTests
     [
         "-e T_A=1 --env T_B='$x y' --env-file vars --hostname fixed -u 7:8 --group 9 -w /tmp --label a=b --container-label c=d",
         "--secret pw --secret source=key,target=other,uid=3,gid=4,mode=0400 --config source=conf,target=/t-conf,mode=0440",
-        "--mount type=volume,source=v1,destination=/t_v,volume-label=a=b --mount dst=/t_anon --mount type=bind,src=/etc,dst=/t_etc,ro "
+        "--mount type=volume,source=$volume,destination=/t_v,volume-label=a=b --mount dst=/t_anon --mount type=bind,src=/etc,dst=/t_etc,ro "
             + "--mount type=tmpfs,dst=/t_tmp,tmpfs-size=2m,tmpfs-mode=1770 --read-only",
         "--limit-cpu 0.5 --limit-memory 64m --limit-pids 50 --reserve-memory 32m --ulimit nofile=1000:2000 --cap-drop ALL "
             + "--cap-add CHOWN --sysctl net.core.somaxconn=77 --init --entrypoint env",
@@ -215,7 +215,9 @@ public sealed class StandaloneTests
         foreach (var (i, options) in Examples.Index())
         {
             var create = $"--name s{i} --no-resolve-image --stop-signal SIGKILL {options} localhost/busybox sleep 600";
-            await RunAsync($"{docker} service create -d {create}; gantry service create {create}");
+            await RunAsync(
+                $"volume=theirs; timeout 60 {docker} service create -d {create}; volume=ours; gantry service create --timeout 90s {create} || {{ gantry explain s{i}; false; }}"
+            );
             var (swarm, gantry) = (await ProbeAsync(machine, $"^s{i}[.]"), await ProbeAsync(machine, $"^s{i}-s{i}[.]"));
             Assert.True(swarm == gantry, $"{options}\n--- Swarm\n{swarm}\n--- Gantry\n{gantry}");
         }
