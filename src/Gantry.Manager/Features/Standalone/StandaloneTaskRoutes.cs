@@ -99,9 +99,7 @@ internal sealed class StandaloneTaskRoutes(ControlApiDependencies api, DeploySta
             {
                 var task = tx.State.ResolveTask(request.Http.GetRouteText("task"), caller);
                 if (node is { } id && !IsOnNode(tx.State, task, id))
-                    throw ApiProblemFactory.CreateNotFound(
-                        $"Task {task.Id} is not on node {tx.State.Find(id)?.Name}."
-                    );
+                    throw ApiProblemFactory.CreateNotFound($"Task {task.Id} is not on node {tx.State.Find(id)?.Name}.");
                 var change = new ChangeContext(tx, caller.Actor, api.Time.GetUtcNow(), ids);
                 var stopped = StopTaskOperation.Apply(
                     change,
