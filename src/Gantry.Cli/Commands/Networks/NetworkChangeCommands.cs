@@ -63,16 +63,14 @@ internal static class NetworkChangeCommands
         };
         return command
             .With(networks, shared.Common.DryRun)
-            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(
+            .WithAction(shared, (context, ct) =>
+                PerObjectCommandRunner.DeleteAsync(
                     context,
+                    "networks",
                     context.Get(networks),
-                    async name =>
-                    {
-                        await context.Api.SendAsync(ApiRequest.Delete(context.BuildChangePath("networks", name)), ct);
-                        context.Printer.WriteLine(context.IsDryRun ? $"Would remove network {name}." : name);
-                        return ExitCode.Ok;
-                    },
+                    name => $"Would remove network {name}.",
                     ct
-                ));
+                )
+            );
     }
 }
