@@ -33,4 +33,18 @@ internal static class MissingArgumentPrompt
         context.Printer.WriteLine();
         return secret;
     }
+
+    /// <summary>Reads a secret from standard input, or asks for it with <see cref="ReadSecretAsync"/>.</summary>
+    /// <param name="fromInput">Whether <paramref name="option"/> was given.</param>
+    /// <returns>One line; empty at the end of the input.</returns>
+    public static async Task<string> ReadOrAskSecretAsync(
+        CommandContext context,
+        bool fromInput,
+        string question,
+        string option,
+        CancellationToken ct
+    ) =>
+        fromInput
+            ? await context.Printer.ReadLineAsync(ct) ?? ""
+            : await ReadSecretAsync(context, question, option, ct);
 }

@@ -29,9 +29,13 @@ internal static class RegistryCommands
             {
                 var name = context.Get(username)
                     ?? await MissingArgumentPrompt.ReadTextAsync(context, "Username: ", "--username NAME", ct);
-                var password = context.Get(passwordStdin)
-                    ? await context.Printer.ReadLineAsync(ct)
-                    : await MissingArgumentPrompt.ReadSecretAsync(context, "Password: ", "--password-stdin", ct);
+                var password = await MissingArgumentPrompt.ReadOrAskSecretAsync(
+                    context,
+                    context.Get(passwordStdin),
+                    "Password: ",
+                    "--password-stdin",
+                    ct
+                );
                 if (string.IsNullOrEmpty(password))
                     throw CliException.CreateUsageError("The password is empty.");
                 var item = await context.Api.CallAsync(

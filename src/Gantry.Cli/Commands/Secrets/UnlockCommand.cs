@@ -19,9 +19,13 @@ internal static class UnlockCommand
             .With(stdin, remove, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var passphrase = context.Get(stdin)
-                    ? await context.Printer.ReadLineAsync(ct) ?? ""
-                    : await MissingArgumentPrompt.ReadSecretAsync(context, "Passphrase: ", "--passphrase-stdin", ct);
+                var passphrase = await MissingArgumentPrompt.ReadOrAskSecretAsync(
+                    context,
+                    context.Get(stdin),
+                    "Passphrase: ",
+                    "--passphrase-stdin",
+                    ct
+                );
                 var state = await context.Api.CallAsync(
                     ApiRequest.Post(
                         context.BuildChangePath("unlock"),

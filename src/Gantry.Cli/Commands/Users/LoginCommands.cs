@@ -160,9 +160,13 @@ internal static class LoginCommands
     )
     {
         user ??= await MissingArgumentPrompt.ReadTextAsync(context, "Username: ", "--username NAME", ct);
-        var password = fromInput
-            ? await context.Printer.ReadLineAsync(ct) ?? ""
-            : await MissingArgumentPrompt.ReadSecretAsync(context, "Password: ", "--password-stdin", ct);
+        var password = await MissingArgumentPrompt.ReadOrAskSecretAsync(
+            context,
+            fromInput,
+            "Password: ",
+            "--password-stdin",
+            ct
+        );
         var request = new LoginRequest(user, password, Name: Environment.MachineName);
         try
         {

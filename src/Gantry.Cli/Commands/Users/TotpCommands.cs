@@ -31,9 +31,13 @@ internal static class TotpCommands
             .WithAction(shared, async (context, ct) =>
             {
                 var fromInput = context.Get(passwordStdin);
-                var password = fromInput
-                    ? await context.Printer.ReadLineAsync(ct) ?? ""
-                    : await MissingArgumentPrompt.ReadSecretAsync(context, "Password: ", "--password-stdin", ct);
+                var password = await MissingArgumentPrompt.ReadOrAskSecretAsync(
+                    context,
+                    fromInput,
+                    "Password: ",
+                    "--password-stdin",
+                    ct
+                );
                 var secret = isOn ? TotpRequest.CreateSecret() : null;
                 if (isOn)
                     context.Printer.WriteLine($"Add this key to your authenticator app: {secret}");

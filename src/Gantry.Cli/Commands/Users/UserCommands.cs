@@ -165,14 +165,13 @@ internal static class UserCommands
             .WithAction(shared, async (context, ct) =>
             {
                 var fromInput = context.Get(passwordStdin);
-                var current = fromInput
-                    ? await context.Printer.ReadLineAsync(ct) ?? ""
-                    : await MissingArgumentPrompt.ReadSecretAsync(
-                        context,
-                        "Current password: ",
-                        "--password-stdin",
-                        ct
-                    );
+                var current = await MissingArgumentPrompt.ReadOrAskSecretAsync(
+                    context,
+                    fromInput,
+                    "Current password: ",
+                    "--password-stdin",
+                    ct
+                );
                 var request = new ChangePasswordRequest(current, await ReadPasswordAsync(context, fromInput, ct));
                 await context.Api.SendAsync(
                     ApiRequest.Post(
