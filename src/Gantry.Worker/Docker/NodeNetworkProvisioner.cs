@@ -2,6 +2,7 @@ using System.Net;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
+using Gantry.Model.Threading;
 using Gantry.Model.Wire;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;

@@ -1,3 +1,4 @@
+using Gantry.Model.Threading;
 using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Worker.Docker;

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Net;
 using System.Runtime.InteropServices;
 using Gantry.Model.Ingress;
+using Gantry.Model.Threading;
 using Gantry.Model.Wire;
 using Gantry.Worker.Networking;
 using Microsoft.Extensions.Hosting;

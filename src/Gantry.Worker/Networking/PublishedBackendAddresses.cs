@@ -1,4 +1,5 @@
 using Gantry.Model.Tasks;
+using Gantry.Model.Threading;
 
 namespace Gantry.Worker.Networking;
 

@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Gantry.Model.Nodes;
+using Gantry.Model.Threading;
 using Gantry.Model.Wire;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Networking.Mesh;

@@ -1,3 +1,4 @@
+using Gantry.Model.Threading;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Microsoft.Extensions.Hosting;

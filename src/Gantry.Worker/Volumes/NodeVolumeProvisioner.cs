@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gantry.Model.Services;
+using Gantry.Model.Threading;
 using Gantry.Model.Volumes;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;

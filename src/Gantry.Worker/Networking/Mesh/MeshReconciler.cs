@@ -1,4 +1,5 @@
 using Gantry.Model.Ids;
+using Gantry.Model.Threading;
 using Gantry.Model.Wire;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -1,9 +1,9 @@
-namespace Gantry.Worker;
+namespace Gantry.Model.Threading;
 
 /// <summary>
 /// Wakes all waiters when something changes. It carries no data, so waiters must read the state again.
 /// </summary>
-internal sealed class ChangeSignal
+public sealed class ChangeSignal
 {
     private TaskCompletionSource _next = CreateSource();
 
