@@ -17,6 +17,7 @@ run_packages=(
 test_packages=(
   strace                  # sees what is flushed to the disk
   docker-registry         # private registries
+  skopeo                  # a client of the cluster's registry
   docker-compose          # the other tool that takes stacks down
   expect                  # terminals
   zsh fish                # their completion scripts
@@ -82,6 +83,8 @@ install_conda_tools() {
   [[ "$(rclone serve --help 2>/dev/null)" == *" s3 "* ]] || install_from_conda rclone 1.73.3 rclone "the test of backups to S3"
   command -v docker-compose-5.5.1 >/dev/null || install_from_conda docker-compose 5.5.1 docker-compose-5.5.1 "the comparison with Compose"
   command -v grpcurl >/dev/null || install_from_conda grpcurl 1.9.3 grpcurl "the test of the gRPC API"
+  command -v crane >/dev/null || install_from_conda crane 0.21.6 crane "the test of the registry"
+  command -v oras >/dev/null || install_from_conda oras 1.2.3 oras "the test of the registry"
   command -v actionlint >/dev/null || install_from_conda actionlint 1.7.12 actionlint "the workflow check"
 }
 

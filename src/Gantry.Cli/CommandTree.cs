@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using Gantry.Cli.Commands;
+using Gantry.Cli.Commands.Bundles;
 using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Commands.Contexts;
 using Gantry.Cli.Commands.Deployments;
@@ -80,6 +81,7 @@ internal static class CommandTree
                     JobCommands.Create(shared),
                     CronCommands.Create(shared),
                     DeploymentCommands.Create(shared),
+                    BundleCommands.Create(shared),
                 ]
             ),
             new(

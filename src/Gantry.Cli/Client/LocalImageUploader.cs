@@ -125,7 +125,7 @@ internal sealed class LocalImageUploader(ApiClient api)
     )
     {
         if (!isDryRun)
-            return (await PushAsync(image, users.First().Container.Image, node: null, ct)).Id;
+            return (await PushAsync(image, users.First().Container.Image, node: null, movesTag: false, ct)).Id;
         foreach (var service in users)
             _unsent[service.Name] = (service.Container.Image, image.Size);
         return image.Id;
@@ -168,50 +168,27 @@ internal sealed class LocalImageUploader(ApiClient api)
             is null;
     }
 
-    /// <summary>Sends an image to a node, without the layers that the node has.</summary>
-    /// <param name="name">The name to give the image on the node, or null for no name.</param>
+    /// <summary>Sends an image of the local Docker Engine, without the layers that the receiver has.</summary>
+    /// <param name="name">The name to give the image, or null for no name.</param>
     /// <param name="node">The target node, or null to let the server choose.</param>
-    /// <exception cref="CliException">The node does not accept the image, or docker cannot read it.</exception>
+    /// <param name="movesTag">Whether an image for the cluster's registry gets the tag of its name there.</param>
+    /// <exception cref="CliException">The cluster does not accept the image, or docker cannot read it.</exception>
     public async Task<ImageTransferResult> PushAsync(
         LocalImageDetails image,
         string? name,
         string? node,
+        bool movesTag,
         CancellationToken ct
     )
     {
-        var path = ApiPathBuilder.With(
-            ApiPathBuilder.Build("images", "upload"),
-            ("id", image.Id),
-            ("name", name),
-            ("node", node)
-        );
-        using var socket = await api.ConnectWebSocketAsync(path, ImageOffer.Protocol, ct);
-        await using var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
+        var offer = new ImageOffer(image.Id, image.Size, image.RootFS?.Layers ?? [])
+        {
+            Tags = movesTag && name is not null ? [name] : [],
+        };
         Process? docker = null;
         try
         {
-            await ImageArchiveSender.SendAsync(
-                stream,
-                new ImageOffer(image.Id, image.Size, image.RootFS?.Layers ?? []),
-                Save,
-                ct
-            );
-            var result = await stream.ReadMessageAsync<ImageTransferResult>(ct);
-            return result.Problem is null
-                ? result
-                : throw new CliException(
-                    ExitCode.Error,
-                    $"Node {result.Node} did not accept image {name ?? image.Id}: {result.Problem}"
-                );
-        }
-        catch (Exception ex) when (ex is WorkerConnectionException or IOException or WebSocketException)
-        {
-            throw new CliException(
-                ExitCode.Unreachable,
-                $"Sending image {name ?? image.Id} failed: {ex.Message}",
-                "Check the nodes with 'gantry node ls', then retry.",
-                ex
-            );
+            return await PushAsync(offer, name, node, Save, ct);
         }
         finally
         {
@@ -221,12 +198,78 @@ internal sealed class LocalImageUploader(ApiClient api)
 
         Task<Stream> Save(CancellationToken token)
         {
-            docker = Start(["save", image.Id])
-                ?? throw new CliException(ExitCode.Error, "Cannot run the docker command to read the image.");
+            docker = Start(["save", image.Id]) ?? throw CreateNoDockerError();
             docker.BeginErrorReadLine();
             return Task.FromResult(docker.StandardOutput.BaseStream);
         }
     }
+
+    /// <summary>Sends an archive of <c>docker save</c> to a node, or to the cluster's registry if its name is there.</summary>
+    /// <param name="open">Opens the archive; called only if something must be sent.</param>
+    /// <exception cref="CliException">The cluster does not accept the image.</exception>
+    public async Task<ImageTransferResult> PushAsync(
+        ImageOffer offer,
+        string? name,
+        string? node,
+        Func<CancellationToken, Task<Stream>> open,
+        CancellationToken ct
+    )
+    {
+        var path = ApiPathBuilder.With(
+            ApiPathBuilder.Build("images", "upload"),
+            ("id", offer.Id),
+            ("name", name),
+            ("node", node)
+        );
+        using var socket = await api.ConnectWebSocketAsync(path, ImageOffer.Protocol, ct);
+        await using var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
+        try
+        {
+            await ImageArchiveSender.SendAsync(stream, offer, open, ct);
+            var result = await stream.ReadMessageAsync<ImageTransferResult>(ct);
+            var receiver = result.Node is null ? "The cluster's registry" : $"Node {result.Node}";
+            return result.Problem is null
+                ? result
+                : throw new CliException(
+                    ExitCode.Error,
+                    $"{receiver} did not accept image {name ?? offer.Id}: {result.Problem}"
+                );
+        }
+        catch (Exception ex) when (ex is WorkerConnectionException or IOException or WebSocketException)
+        {
+            throw new CliException(
+                ExitCode.Unreachable,
+                $"Sending image {name ?? offer.Id} failed: {ex.Message}",
+                "Check the nodes with 'gantry node ls', then retry.",
+                ex
+            );
+        }
+    }
+
+    /// <summary>Runs the docker command, and copies its standard output.</summary>
+    /// <exception cref="CliException">Docker is not installed, or the command failed.</exception>
+    public static async Task RunDockerAsync(IReadOnlyList<string> arguments, Stream output, CancellationToken ct)
+    {
+        using var docker = Start(arguments) ?? throw CreateNoDockerError();
+        try
+        {
+            var errors = docker.StandardError.ReadToEndAsync(ct);
+            await docker.StandardOutput.BaseStream.CopyToAsync(output, ct);
+            await docker.WaitForExitAsync(ct);
+            if (docker.ExitCode != 0)
+                throw new CliException(
+                    ExitCode.Error,
+                    $"'docker {string.Join(' ', arguments)}' failed: {(await errors).Trim()}"
+                );
+        }
+        finally
+        {
+            docker.Kill();
+        }
+    }
+
+    private static CliException CreateNoDockerError() =>
+        new(ExitCode.Error, "Cannot run the docker command to read the image.");
 
     /// <returns>Null if docker is not installed.</returns>
     private static Process? Start(IReadOnlyList<string> arguments)
@@ -261,6 +304,8 @@ internal sealed record LocalImageDetails(string Id, long Size)
     public IReadOnlyList<string>? RepoTags { get; init; }
 
     public IReadOnlyList<string>? RepoDigests { get; init; }
+
+    public string? Architecture { get; init; }
 
     public LocalImageLayers? RootFS { get; init; }
 

@@ -2,8 +2,8 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Dispatch;
 
-/// <summary>Paces the reads of any number of streams, so that together they stay below a rate.</summary>
-/// <param name="mbits">Returns the rate in Mbit/s, or zero for no limit. Called for every read.</param>
+/// <summary>Paces the reads and writes of any number of streams, so that together they stay below a rate.</summary>
+/// <param name="mbits">Returns the rate in Mbit/s, or zero for no limit. Called for every block.</param>
 internal sealed class BandwidthLimiter(Func<int> mbits, TimeProvider time)
 {
     /// <summary>
@@ -18,7 +18,7 @@ internal sealed class BandwidthLimiter(Func<int> mbits, TimeProvider time)
     private readonly long _start = time.GetTimestamp();
     private TimeSpan _busyUntil;
 
-    /// <returns>A stream for reading; disposing it leaves <paramref name="source"/> open.</returns>
+    /// <returns>A stream whose disposal leaves <paramref name="source"/> open.</returns>
     public Stream Throttle(Stream source) => new LimitedStream(this, source);
 
     private async ValueTask<int> ReadAsync(Stream source, Memory<byte> buffer, CancellationToken ct)
@@ -26,6 +26,25 @@ internal sealed class BandwidthLimiter(Func<int> mbits, TimeProvider time)
         if (mbits() is not (> 0 and var rate))
             return await source.ReadAsync(buffer, ct);
         var count = await source.ReadAsync(buffer[..Math.Min(buffer.Length, BlockBytes)], ct);
+        await PauseAsync(count, rate, ct);
+        return count;
+    }
+
+    private async ValueTask WriteAsync(Stream target, ReadOnlyMemory<byte> buffer, CancellationToken ct)
+    {
+        for (; buffer.Length > 0 && mbits() is > 0 and var rate; buffer = buffer[Math.Min(buffer.Length, BlockBytes)..])
+        {
+            var block = buffer[..Math.Min(buffer.Length, BlockBytes)];
+            await target.WriteAsync(block, ct);
+            await PauseAsync(block.Length, rate, ct);
+        }
+
+        if (buffer.Length > 0)
+            await target.WriteAsync(buffer, ct);
+    }
+
+    private Task PauseAsync(int count, int rate, CancellationToken ct)
+    {
         TimeSpan wait;
         lock (_lock)
         {
@@ -35,14 +54,19 @@ internal sealed class BandwidthLimiter(Func<int> mbits, TimeProvider time)
             wait = _busyUntil - now;
         }
 
-        if (wait > TimeSpan.Zero)
-            await Task.Delay(wait, time, ct);
-        return count;
+        return wait > TimeSpan.Zero ? Task.Delay(wait, time, ct) : Task.CompletedTask;
     }
 
     private sealed class LimitedStream(BandwidthLimiter limiter, Stream source) : UnseekableStream
     {
         public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
             limiter.ReadAsync(source, buffer, cancellationToken);
+
+        public override ValueTask WriteAsync(
+            ReadOnlyMemory<byte> buffer,
+            CancellationToken cancellationToken = default
+        ) => limiter.WriteAsync(source, buffer, cancellationToken);
+
+        public override Task FlushAsync(CancellationToken cancellationToken) => source.FlushAsync(cancellationToken);
     }
 }

@@ -1,14 +1,16 @@
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
+using Gantry.Model.Images;
 using Gantry.Model.Wire;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Dispatch;
 
 /// <summary>
-/// Passes images from nodes that have them to nodes that need them, so that no registry is necessary.
+/// Gives nodes the images that they need, from other nodes or from the cluster's registry.
 /// </summary>
-internal sealed partial class ImageRelay(StateStore store, TimeProvider time, ILogger<ImageRelay> log)
+internal sealed partial class ImageRelay(StateStore store, BlobStore blobs, TimeProvider time, ILogger<ImageRelay> log)
 {
     /// <summary>
     /// Transfers from one node at a time, so that its containers keep some of its network. Further nodes wait; they are
@@ -47,7 +49,9 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
                 return;
             }
 
-            await ServeAsync(node, request, receiver, open);
+            // A node may have anything under a name of the registry. For an ID, it checks what it receives.
+            if (ClusterRegistry.Contains(request.Image) || !await TryRelayAsync(node, request, receiver, open))
+                await SendFromRegistryAsync(node, request.Image, receiver);
         }
         catch (Exception ex)
         {
@@ -56,7 +60,8 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
         }
     }
 
-    private async Task ServeAsync(
+    /// <returns>False if no other node can send the image.</returns>
+    private async Task<bool> TryRelayAsync(
         NodeId node,
         ImageTransferRequest request,
         Stream receiver,
@@ -78,13 +83,20 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
                 if (offer.Problem is null)
                 {
                     LogSending(request.Image, source, node);
-                    await receiver.WriteMessageAsync(offer with { From = source }, CancellationToken.None);
+                    await receiver.WriteMessageAsync(
+                        offer with
+                        {
+                            From = source,
+                            IsFromRegistry = false,
+                        },
+                        CancellationToken.None
+                    );
                     await DuplexStream.JoinAsync(
                         new DuplexStream(_bandwidth.Throttle(sender), sender),
                         receiver,
                         CancellationToken.None
                     );
-                    return;
+                    return true;
                 }
             }
             catch (WorkerConnectionException ex)
@@ -99,7 +111,40 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
             failed.Add(source);
         }
 
-        await receiver.WriteMessageAsync(ImageOffer.FromProblem("no other node has the image"), CancellationToken.None);
+        return false;
+    }
+
+    private async Task SendFromRegistryAsync(NodeId node, string image, Stream receiver)
+    {
+        var (state, ct) = (store.Current, CancellationToken.None);
+        if (state.FindRegistryImage(image) is not { } manifest || state.Find(node)?.Facts is not { } facts)
+        {
+            var problem = ClusterRegistry.Contains(image)
+                ? "it is not there. Push it, or see 'gantry image ls'"
+                : "no other node has the image";
+            await receiver.WriteMessageAsync(ImageOffer.FromProblem(problem), ct);
+            return;
+        }
+
+        RegistryImageArchive archive;
+        try
+        {
+            var platform = new ImagePlatform(facts.Os, facts.Architecture);
+            archive = await RegistryImageArchive.OpenAsync(state, blobs, manifest, platform, time, ct);
+        }
+        catch (RegistryException ex)
+        {
+            await receiver.WriteMessageAsync(ImageOffer.FromProblem(ex.Message.TrimEnd('.')), ct);
+            return;
+        }
+
+        await receiver.WriteMessageAsync(archive.Offer, ct);
+        if (await receiver.ReadMessageAsync<ImageOfferResponse>(ct) is not { IsKnown: false } accepted)
+            return;
+        LogSendingFromRegistry(image, node);
+        var blocks = new ChunkedStreamWriter(_bandwidth.Throttle(receiver));
+        await archive.WriteAsync(blocks, accepted.KnownLayers, ct);
+        await blocks.EndAsync(ct);
     }
 
     /// <summary>Waits until a node that has the image may send it.</summary>
@@ -150,6 +195,9 @@ internal sealed partial class ImageRelay(StateStore store, TimeProvider time, IL
 
     [LoggerMessage(LogLevel.Information, "Sending image {Image} from node {From} to node {To}")]
     private partial void LogSending(string image, NodeId from, NodeId to);
+
+    [LoggerMessage(LogLevel.Information, "Sending image {Image} from the registry to node {To}")]
+    private partial void LogSendingFromRegistry(string image, NodeId to);
 
     [LoggerMessage(LogLevel.Warning, "An image transfer with node {Node} ended early: {Reason}")]
     private partial void LogBroken(NodeId node, string reason);

@@ -1,5 +1,6 @@
 using Gantry.Backup.Storage;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Distribution;
 using Gantry.Manager.Features.Events;
 using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.Features.SingleSignOn;
@@ -21,7 +22,7 @@ internal static class ControlApiRoutes
 {
     /// <summary>
     /// Registers the services of the control API, with all features. The host also registers an
-    /// <see cref="EventIntegrityVerifier"/> and a <see cref="FolderBackupStorage"/>.
+    /// <see cref="EventIntegrityVerifier"/>, a <see cref="FolderBackupStorage"/> and a <see cref="ImageStore.BlobStore"/>.
     /// </summary>
     /// <param name="reservedPorts">Ports that this server listens on, and that stacks therefore cannot publish.</param>
     public static IServiceCollection AddControlApi(
@@ -84,6 +85,7 @@ internal static class ControlApiRoutes
         app.Use(next => http => access.InvokeAsync(http, next));
         app.Use(next => http => deniedRequests.InvokeAsync(http, next));
         app.Use(next => http => problems.InvokeAsync(http, next));
+        app.Use(next => http => DistributionMiddleware.InvokeAsync(http, next));
         app.UseWebSockets();
         app.Use(next => http => webhooks.InvokeAsync(http, next));
         app.Use(next => http => jwts.InvokeAsync(http, next));

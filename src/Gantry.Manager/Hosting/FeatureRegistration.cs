@@ -1,6 +1,7 @@
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Cluster;
 using Gantry.Manager.Features.Deployments;
+using Gantry.Manager.Features.Distribution;
 using Gantry.Manager.Features.Events;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.Ingress;
@@ -34,6 +35,7 @@ internal static class FeatureRegistration
             .AddBackups()
             .AddCluster()
             .AddDeployments()
+            .AddDistribution()
             .AddEvents()
             .AddImages()
             .AddIngress()

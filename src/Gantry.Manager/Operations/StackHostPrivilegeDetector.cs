@@ -1,5 +1,6 @@
 using System.Globalization;
 using Gantry.Manager.State;
+using Gantry.Model.Images;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
@@ -108,7 +109,10 @@ internal static class StackHostPrivilegeDetector
         if (ImageReferenceParser.IsOnLoopbackHost(image))
             return [Privilege.Create($"{field}: registry {host} on the node", PrivilegeField.ImageRegistry, host)];
         return
-            host is ImageReferenceParser.DefaultHost or $"index.{ImageReferenceParser.DefaultHost}"
+            host
+                is ClusterRegistry.Host
+                    or ImageReferenceParser.DefaultHost
+                    or $"index.{ImageReferenceParser.DefaultHost}"
             || state.Services.Any(s => !s.IsRemoved && ImageReferenceParser.GetRegistryHost(s.Container.Image) == host)
             ? []
             :

@@ -29,7 +29,7 @@ internal sealed record RouteMetadata(AccessLevel Access, string Summary)
     /// <summary>Whether another program chooses the query parameters, so that unknown ones are ignored.</summary>
     public bool AcceptsAnyQuery { get; init; }
 
-    /// <summary>Used only between workers and managers: omitted from the OpenAPI document.</summary>
+    /// <summary>Part of another protocol, the worker link or the registry: omitted from the OpenAPI document.</summary>
     public bool IsLink { get; init; }
 
     /// <summary>Whether this route's change must not run concurrently with any other change.</summary>

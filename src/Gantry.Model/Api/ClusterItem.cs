@@ -32,6 +32,9 @@ public sealed record ClusterItem(
     /// <inheritdoc cref="ClusterSettings.ImageRateMbits"/>
     public int ImageRateMbits { get; init; }
 
+    /// <inheritdoc cref="ClusterSettings.RegistryMaxBytes"/>
+    public long RegistryMaxBytes { get; init; }
+
     /// <inheritdoc cref="ClusterSettings.RunAsNonRoot"/>
     public bool RunAsNonRoot { get; init; }
 

@@ -21,6 +21,7 @@ namespace Gantry.Model.Api;
 /// </param>
 /// <param name="RunAsNonRoot">Whether root in a container needs the role operator or an allow rule.</param>
 /// <param name="TypeAdd">Defines or replaces types. Existing services keep their amounts.</param>
+/// <param name="RegistryMaxBytes">The disk space that the cluster's registry may use on each manager. Zero: no limit.</param>
 public sealed record ClusterUpdateRequest(
     SchedulingStrategy? Strategy = null,
     string? AddressPool = null,
@@ -34,5 +35,6 @@ public sealed record ClusterUpdateRequest(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] int? ImageRateMbits = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? RunAsNonRoot = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<InstanceType>? TypeAdd = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? TypeRemove = null
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? TypeRemove = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? RegistryMaxBytes = null
 );

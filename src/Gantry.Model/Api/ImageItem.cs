@@ -11,6 +11,9 @@ public sealed record ImageItem(string Reference, string? Identity, bool IsLocal,
     /// <summary>Size on disk, including layers shared with other images; 0 if no node has it.</summary>
     public long Bytes { get; init; }
 
+    /// <summary>Whether the cluster's registry has it. Its size is then the compressed size of all its platforms.</summary>
+    public bool IsInRegistry { get; init; }
+
     /// <summary>Names of the nodes that have it.</summary>
     public IReadOnlyList<string> Nodes { get; init; } = [];
 }

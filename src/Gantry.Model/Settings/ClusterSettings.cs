@@ -38,6 +38,9 @@ public sealed record ClusterSettings(
     /// <summary>The bandwidth of all image transfers between nodes together, in Mbit/s. Zero: no limit.</summary>
     public int ImageRateMbits { get; init; }
 
+    /// <summary>The disk space that the cluster's registry may use on each manager, in bytes. Zero: no limit.</summary>
+    public long RegistryMaxBytes { get; init; }
+
     /// <summary>Whether root in a container needs the role operator or the allow rule <c>user=root</c>.</summary>
     public bool RunAsNonRoot { get; init; }
 

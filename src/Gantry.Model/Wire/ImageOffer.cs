@@ -11,7 +11,7 @@ public sealed record ImageOffer(string Id, long Bytes, IReadOnlyList<string> Lay
     /// <summary>Why there is no image to send; null when there is one.</summary>
     public string? Problem { get; init; }
 
-    /// <summary>The names that it has on the sending node, as the engine lists them.</summary>
+    /// <summary>The names that it has at the sender, as the engine lists them.</summary>
     public IReadOnlyList<string> Tags
     {
         get;
@@ -20,6 +20,11 @@ public sealed record ImageOffer(string Id, long Bytes, IReadOnlyList<string> Lay
 
     /// <summary>The node that sends it; set by the manager.</summary>
     public NodeId? From { get; init; }
+
+    /// <summary>
+    /// Whether the manager sends it from the cluster's registry. Unlike a node, it is trusted to send the right image.
+    /// </summary>
+    public bool IsFromRegistry { get; init; }
 
     /// <summary>Name of the WebSocket sub-protocol over which clients send images.</summary>
     public const string Protocol = "gantry.image.v1";

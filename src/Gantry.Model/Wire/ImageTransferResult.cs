@@ -5,7 +5,7 @@ namespace Gantry.Model.Wire;
 /// </summary>
 public sealed record ImageTransferResult(string Id, string? Problem = null)
 {
-    /// <summary>The node's name; set by the manager.</summary>
+    /// <summary>The node's name, set by the manager; null if the image is in the cluster's registry.</summary>
     public string? Node { get; init; }
 
     /// <summary>Why the image did not get the name that was asked for; set by the manager.</summary>

@@ -31,6 +31,8 @@ namespace Gantry.Model.Wire;
 [JsonSerializable(typeof(ManagerMember))]
 [JsonSerializable(typeof(ManagerJoinRequest))]
 [JsonSerializable(typeof(ManagerJoinResponse))]
+[JsonSerializable(typeof(BlobInventory))]
+[JsonSerializable(typeof(BlobSyncPlan))]
 [JsonSerializable(typeof(ManagerPing))]
 [JsonSerializable(typeof(ManagerPingResponse))]
 [JsonSerializable(typeof(Stack))]

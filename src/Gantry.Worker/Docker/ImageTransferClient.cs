@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gantry.Model.Ids;
+using Gantry.Model.Images;
 using Gantry.Model.Services;
 using Gantry.Model.Wire;
 using Gantry.Worker.Docker.Wire;
@@ -28,7 +29,7 @@ internal sealed class ImageTransferClient(
     private readonly Dictionary<string, Task> _receiving = [];
     private readonly SharedImageArchives _archives = new(engine.Images.SaveAsync, folder);
 
-    /// <summary>Gets an image from another node, and from the next one if that fails.</summary>
+    /// <summary>Gets an image from another node, from the next one if that fails, or from the cluster's registry.</summary>
     /// <param name="image">The image reference or ID.</param>
     /// <param name="name">
     /// The tag to give the image on this node, unless another image has it. An image requested by ID is tagged only if
@@ -59,10 +60,9 @@ internal sealed class ImageTransferClient(
                 // Any deployer can write a name beside the id of an image of their own.
                 var isNamed =
                     !ImageReferenceParser.IsId(image) || offer.Tags.Contains(ImageReferenceParser.ToFamiliarName(name));
-                return new ImageFetchResult(
-                    await ReceiveAsync(stream, offer, isNamed ? name : null, takesName: false, progress, ct),
-                    null
-                );
+                var takesName = offer.IsFromRegistry && ClusterRegistry.Contains(name);
+                var id = await ReceiveAsync(stream, offer, isNamed ? name : null, takesName, progress, ct);
+                return new ImageFetchResult(id, null, offer.IsFromRegistry);
             }
             catch (WorkerConnectionException) when (offer.From is { } source && !failed.Contains(source))
             {
@@ -172,7 +172,10 @@ internal sealed class ImageTransferClient(
             IdleTimeout,
             progress,
             time
-        );
+        )
+        {
+            Source = offer.IsFromRegistry ? "the cluster's registry" : "another node",
+        };
         try
         {
             return (await engine.Images.InspectAsync(await engine.Images.LoadAsync(archive, ct), ct)).Id;
@@ -204,4 +207,5 @@ internal sealed class ImageTransferClient(
 /// <summary>The result of fetching an image from another node.</summary>
 /// <param name="Id">The image's id here; null when no node can send it.</param>
 /// <param name="Problem">The reason why the image was not fetched.</param>
-internal sealed record ImageFetchResult(string? Id, string? Problem);
+/// <param name="IsFromRegistry">See <see cref="ImageOffer.IsFromRegistry"/>.</param>
+internal sealed record ImageFetchResult(string? Id, string? Problem, bool IsFromRegistry = false);

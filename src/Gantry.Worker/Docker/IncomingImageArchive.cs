@@ -20,6 +20,9 @@ internal sealed class IncomingImageArchive(
     private long _received;
     private long _reported = -1;
 
+    /// <summary>Who sends the image, for progress messages.</summary>
+    public required string Source { get; init; }
+
     /// <summary>
     /// Why the archive is incomplete. The engine, which reads it, would only report an invalid archive.
     /// </summary>
@@ -37,7 +40,7 @@ internal sealed class IncomingImageArchive(
             {
                 _reported = _received / Mebibyte;
                 progress(
-                    $"Pulling image {name} from another node: {_reported} of {Math.Max(bytes, _received) / Mebibyte} MiB."
+                    $"Pulling image {name} from {Source}: {_reported} of {Math.Max(bytes, _received) / Mebibyte} MiB."
                 );
             }
 

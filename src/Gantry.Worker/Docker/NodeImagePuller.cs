@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Gantry.Model.Images;
 using Gantry.Model.Services;
 using Gantry.Model.Wire;
 using Gantry.Worker.Docker.Wire;
@@ -22,7 +23,8 @@ internal sealed partial class NodeImagePuller(
     private readonly Lock _lock = new();
     private readonly Dictionary<(string Image, PullPolicy Policy), SharedImagePull> _pulls = [];
 
-    // Images that are here under another id than on the node that decided which one runs.
+    // Images that are here under another id than on the node that decided which one runs, and those of the cluster's
+    // registry, whose digests the engine does not know.
     private readonly ConcurrentDictionary<string, string> _own = new();
 
     public ImageTransferClient Transfers => transfers;
@@ -44,7 +46,7 @@ internal sealed partial class NodeImagePuller(
     {
         var isId = ImageReferenceParser.IsId(image);
         var present =
-            container.PullPolicy == PullPolicy.Always && !isId
+            (container.PullPolicy == PullPolicy.Always && !isId) || IsClusterTag(image)
                 ? null
                 : await engine.Images.FindAsync(_own.GetValueOrDefault(image, image), ct)
                     ?? await FindSameContentAsync(container.Image, content, ct);
@@ -67,6 +69,10 @@ internal sealed partial class NodeImagePuller(
                 ct
             );
     }
+
+    // Only the manager knows what such a tag stands for. Asking costs little if the image is here.
+    private static bool IsClusterTag(string image) =>
+        ClusterRegistry.Contains(image) && !ImageReferenceParser.HasDigest(image);
 
     private async Task<ImageDetails?> FindSameContentAsync(string name, string? content, CancellationToken ct) =>
         content is not null
@@ -146,7 +152,11 @@ internal sealed partial class NodeImagePuller(
     {
         var (image, container, _) = request;
         var before = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
-        if (ImageReferenceParser.IsId(image) || container.PullPolicy is PullPolicy.Never or PullPolicy.Build)
+        if (
+            ImageReferenceParser.IsId(image)
+            || ClusterRegistry.Contains(image)
+            || container.PullPolicy is PullPolicy.Never or PullPolicy.Build
+        )
         {
             if (await FetchAsync(request, isOnlyIfLocal: false, progress, ct) is { } problem)
                 throw CreateMissingImageError(image, container, problem);
@@ -167,6 +177,12 @@ internal sealed partial class NodeImagePuller(
 
     private static EngineException CreateMissingImageError(string image, ContainerSpec container, string problem)
     {
+        if (ClusterRegistry.Contains(image))
+            return EngineException.CreateRefused(
+                null,
+                new EngineCallDescription("use the image", container.Image),
+                $"the cluster's registry cannot send it: {problem}"
+            );
         var fix = ImageReferenceParser.IsId(image)
             ? "A newer build may have replaced the image. Send it again with 'gantry image push', or push it to a registry and use its registry name in the compose file"
             : $"The pull_policy is '{(container.PullPolicy is PullPolicy.Never ? "never" : "build")}', so the image is not pulled from a registry";
@@ -207,23 +223,24 @@ internal sealed partial class NodeImagePuller(
                 progress,
                 ct
             );
-            if (
-                fetched.Id is not { } id
-                || id == request.Image
-                || !(ImageReferenceParser.IsId(request.Image) || ImageReferenceParser.HasDigest(request.Image))
-            )
+            var isExact = ImageReferenceParser.IsId(request.Image) || ImageReferenceParser.HasDigest(request.Image);
+            if (fetched.Id is not { } id || id == request.Image || !(isExact || fetched.IsFromRegistry))
                 return fetched.Problem;
 
             // Engines with another image store give the same image another id. But the sender may be compromised: only
             // an image with the content that the cluster has on record may run in place of the one that was asked for.
-            if (ImageContentHash.Compute(await engine.Images.InspectAsync(id, ct)) != request.Content)
+            if (
+                !fetched.IsFromRegistry
+                && ImageContentHash.Compute(await engine.Images.InspectAsync(id, ct)) != request.Content
+            )
                 return "the image that another node sent has different content";
             _own[request.Image] = id;
             return null;
         }
         catch (WorkerConnectionException ex)
         {
-            return $"no other node can send it right now: {ex.Message.TrimEnd('.')}";
+            var reason = ex.Message.TrimEnd('.');
+            return ClusterRegistry.Contains(request.Image) ? reason : $"no other node can send it right now: {reason}";
         }
     }
 

@@ -1,4 +1,5 @@
 using Gantry.Model.Faults;
+using Gantry.Model.Images;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
@@ -184,6 +185,9 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
 
     private static string GetImageIdentity(string reference, ImageDetails image)
     {
+        // The engine does not know the digests of the cluster's registry, and the ID differs between platforms.
+        if (ClusterRegistry.Contains(reference) && ImageReferenceParser.GetDigest(reference) is { } digest)
+            return ImageReferenceParser.WithDigest(reference, digest);
         var name = ImageReferenceParser.GetRepository(reference);
         return image.RepoDigests.FirstOrDefault(d => ImageReferenceParser.GetRepository(d) == name) ?? image.Id;
     }

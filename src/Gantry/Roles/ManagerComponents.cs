@@ -3,6 +3,7 @@ using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Events;
 using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.Features.Registries;
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Schedule;
@@ -17,6 +18,7 @@ internal sealed class ManagerComponents
 {
     public ManagerComponents(
         StateStore store,
+        BlobStore blobs,
         DataKeyCipher cipher,
         EventSealSigner seals,
         ClusterCertificateAuthority authority,
@@ -44,7 +46,7 @@ internal sealed class ManagerComponents
             value => cipher.Open(value),
             managers,
             authority,
-            new ImageRelay(store, time, logs.CreateLogger<ImageRelay>()),
+            new ImageRelay(store, blobs, time, logs.CreateLogger<ImageRelay>()),
             time
         );
         var placer = new TaskPlacerCache();

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Wire;
@@ -26,6 +27,8 @@ internal sealed partial class ManagerHost(NodeContext node) : IAsyncDisposable
     public ClusterCertificateAuthority Authority =>
         field ??= ClusterCertificateAuthority.Open(Keys, node.Time.GetUtcNow());
 
+    public BlobStore Blobs { get; } = new(node.DataDirectory);
+
     public RequestRouter Router { get; } = new(node.Time);
 
     public ServerListeners Listeners =>
@@ -43,6 +46,7 @@ internal sealed partial class ManagerHost(NodeContext node) : IAsyncDisposable
         if (_isListening)
             return;
         ControlSocket.Prepare(node.Settings.SocketPath);
+        Blobs.DeleteDrafts();
         await Listeners.StartAsync(ct);
         _isListening = true;
         node.Worker.ServeControl = Router.ServeControlAsync;

@@ -2,6 +2,7 @@ using Gantry.Backup.Storage;
 using Gantry.Cli.Client;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Events;
+using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.Features.Managers;
 using Gantry.Manager.Features.Secrets;
@@ -57,6 +58,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
         _nodes = new NodeAuthenticator(host.Authority, store, clock);
         Components = new ManagerComponents(
             store,
+            host.Blobs,
             _cipher,
             EventSealSigner.Open(host.Keys),
             host.Authority,
@@ -99,6 +101,8 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
                             HasExternalEtcd = node.Settings.Etcd is not null,
                         }
                     )
+                    .AddSingleton(host.Blobs)
+                    .AddSingleton(new RegistryAddresses(host.Listeners.GetApiAddresses(), ListManagers))
                     .AddControlApi(
                         api,
                         Components.Ids,

@@ -80,7 +80,14 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
         await replica.Tracker.ScanAsync(following.Token);
         var background = Task.WhenAll(
             replica.Tracker.RunAsync(following.Token),
-            new FollowerLoop(node, host, replica).RunAsync(following.Token)
+            new FollowerLoop(node, host, replica).RunAsync(following.Token),
+            new BlobReplicator(
+                host.Blobs,
+                replica.Tracker,
+                replica.Client,
+                node.Time,
+                node.Logs.CreateLogger<BlobReplicator>()
+            ).RunAsync(following.Token)
         );
         using var candidacy = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var leading = replica.Tracker.Dismissed.IsCompleted

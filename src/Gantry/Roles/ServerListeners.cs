@@ -211,6 +211,13 @@ internal sealed class ServerListeners : IAsyncDisposable
             yield return _settings.ApiListen.Address;
     }
 
+    /// <summary>Returns each <c>HOST:PORT</c> for which the certificate of the control API is valid.</summary>
+    public List<string> GetApiAddresses() =>
+        [
+            .. GetOwnNames().Select(name => $"{name}:{_settings.ApiListen.Port}"),
+            .. GetOwnAddresses().Select(address => $"{new IPEndPoint(address, _settings.ApiListen.Port)}"),
+        ];
+
     public List<ServerListeningPort> GetReservedPorts(bool isReplicated) =>
         [
             new(_settings.ApiListen.Port, "tcp", GetHostIp(_settings.ApiListen), "the control API"),

@@ -1,5 +1,6 @@
 using System.IO.Compression;
 using System.Security.Cryptography;
+using Gantry.Manager.Features.Distribution;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Roles;
@@ -43,6 +44,7 @@ internal static class WebUiFileServer
             http.Connection.LocalIpAddress is null
             || http.Request.Method != HttpMethods.Get
             || http.Request.Path.StartsWithSegments("/v1")
+            || http.Request.Path.StartsWithSegments(DistributionRoutes.Root)
         )
             return next(http);
         if (path != $"/{Index}" && Open(path[1..]) is { } file)

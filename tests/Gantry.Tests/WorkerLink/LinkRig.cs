@@ -10,6 +10,7 @@ using Gantry.Manager.Features.Events;
 using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Hosting;
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
@@ -68,7 +69,7 @@ internal sealed class LinkRig : IAsyncDisposable
             value => value,
             () => Managers,
             Authority,
-            new ImageRelay(store, time, NullLogger<ImageRelay>.Instance),
+            new ImageRelay(store, new BlobStore(Path.GetTempPath()), time, NullLogger<ImageRelay>.Instance),
             time
         );
         Tokens = new JoinTokenOperations(store, _ids, Authority, time);
@@ -284,6 +285,7 @@ internal sealed class LinkRig : IAsyncDisposable
         );
         builder
             .Services.AddControlApi(api, _ids, keys, new DataKeyCipher(new byte[32]), [])
+            .AddSingleton(new BlobStore(Path.GetTempPath()))
             .AddSingleton(FolderBackupStorage.FromDataDirectory(keys.Path))
             .AddSingleton(new EventIntegrityVerifier(store, EventSealSigner.Open(keys)));
         var presented = new ServerCertificateProvider(Authority, ["localhost"], [IPAddress.Loopback], shownTime);

@@ -100,6 +100,12 @@ internal static class ClusterCommands
                 "Limit the bandwidth of all image transfers between nodes together, in Mbit/s (default 0: no limit). Also applies to transfers in progress",
             HelpName = "MBITS",
         };
+        var registrySize = new Option<string?>("--registry-size")
+        {
+            Description =
+                "Limit the disk space of the cluster's registry on each manager, for example 50g (default 0: no limit)",
+            HelpName = "SIZE",
+        };
         var nonRoot = new Option<bool?>("--run-as-non-root")
         {
             Description =
@@ -126,6 +132,7 @@ internal static class ClusterCommands
                 mesh,
                 lifetime,
                 imageRate,
+                registrySize,
                 nonRoot,
                 typeAdd,
                 typeRemove,
@@ -146,7 +153,8 @@ internal static class ClusterCommands
                     context.Get(imageRate),
                     context.Get(nonRoot),
                     context.IsGiven(typeAdd) ? [.. context.GetAll(typeAdd).Select(ParseType)] : null,
-                    context.IsGiven(typeRemove) ? context.GetAll(typeRemove) : null
+                    context.IsGiven(typeRemove) ? context.GetAll(typeRemove) : null,
+                    ParseRegistrySize(context.Get(registrySize))
                 );
                 if (request == new ClusterUpdateRequest())
                     throw CliException.CreateUsageError(
@@ -168,6 +176,14 @@ internal static class ClusterCommands
                 return ExitCode.Ok;
             });
     }
+
+    private static long? ParseRegistrySize(string? text) =>
+        text is null
+            ? null
+            : ByteSizeParser.Parse(text)
+                ?? throw CliException.CreateUsageError(
+                    $"--registry-size must be a size such as 50g, but it is '{text}'."
+                );
 
     private static SchedulingStrategy? ParseStrategy(string? text)
     {
@@ -219,6 +235,8 @@ internal static class ClusterCommands
             );
         if (cluster.ImageRateMbits > 0)
             printer.WriteLine($"image transfers at most {cluster.ImageRateMbits} Mbit/s");
+        if (cluster.RegistryMaxBytes > 0)
+            printer.WriteLine($"registry size at most {ByteSizeFormatter.Format(cluster.RegistryMaxBytes)}");
         if (cluster.RunAsNonRoot)
             printer.WriteLine("run as non-root required");
         foreach (var type in cluster.Types ?? [])

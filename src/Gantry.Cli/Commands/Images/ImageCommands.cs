@@ -12,6 +12,7 @@ internal static class ImageCommands
         new Command("image", "Manage images").With(
             CreateLs(shared),
             CreatePush(shared),
+            CreateRm(shared),
             ImagePruneCommand.Create(shared)
         );
 
@@ -25,6 +26,7 @@ internal static class ImageCommands
                     new("IMAGE", (image, _) => image.Reference),
                     new("DIGEST", (image, _) => image.Identity ?? ""),
                     new("SIZE", (image, _) => image.Bytes == 0 ? "-" : ByteSizeFormatter.Format(image.Bytes)),
+                    new("REGISTRY", (image, _) => image.IsInRegistry ? "yes" : "-"),
                     new("NODES", (image, _) => string.Join(", ", image.Nodes)),
                     new("USED BY", (image, _) => string.Join(", ", image.UsedBy)),
                 ],
@@ -41,9 +43,40 @@ internal static class ImageCommands
     private static Command CreateLs(SharedArguments shared)
     {
         return SharedArguments
-            .CreateListCommand("List the images on the nodes")
+            .CreateListCommand("List the images on the nodes and in the cluster's registry")
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("images"), DefineList, ct));
+    }
+
+    private static Command CreateRm(SharedArguments shared)
+    {
+        var images = SharedArguments.ToVariadic(
+            shared.CreateNameArgument(
+                "IMAGE",
+                "Name with a tag or a digest",
+                new CompletionSource("images", "reference")
+            )
+        );
+        return new Command(
+            "rm",
+            "Remove tags from the cluster's registry, and their images unless another tag or a stack needs them"
+        )
+            .With(images, shared.Common.DryRun)
+            .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(
+                    context,
+                    context.Get(images),
+                    async name =>
+                    {
+                        var path = context.BuildChangePath("images", "remove");
+                        await context.Api.SendAsync(
+                            ApiRequest.Post(path, new ImageSelection(name), ApiJsonContext.Default.ImageSelection),
+                            ct
+                        );
+                        context.Printer.WriteLine(context.IsDryRun ? $"Would remove {name}." : name);
+                        return ExitCode.Ok;
+                    },
+                    ct
+                ));
     }
 
     private static Command CreatePush(SharedArguments shared)
@@ -58,7 +91,7 @@ internal static class ImageCommands
         );
         return new Command(
             "push",
-            "Send images from this machine to a node, without a registry. Other nodes copy them from that node when they need them"
+            "Send images from this machine to the cluster: to its registry if the name begins with gantry.internal or a manager's address, otherwise to a node. Nodes copy them from there when they need them"
         )
             .With(images, node, shared.Common.Quiet)
             .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(
@@ -76,14 +109,16 @@ internal static class ImageCommands
                             image,
                             Model.Services.ImageReferenceParser.IsId(name) ? null : name,
                             context.Get(node),
+                            movesTag: true,
                             ct
                         );
                         if (result.Warning is { } warning)
                             context.Printer.WriteWarning(warning);
+                        var place = result.Node is null ? "in the cluster's registry" : $"on node {result.Node}";
                         context.Printer.WriteLine(
                             context.IsQuiet
                                 ? result.Id
-                                : $"{(result.Warning is null ? name : result.Id)} is now on node {result.Node}."
+                                : $"{(result.Warning is null ? name : result.Id)} is now {place}."
                         );
                         return ExitCode.Ok;
                     },

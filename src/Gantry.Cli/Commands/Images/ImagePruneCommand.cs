@@ -9,7 +9,10 @@ namespace Gantry.Cli.Commands.Images;
 internal static class ImagePruneCommand
 {
     public static Command Create(SharedArguments shared) =>
-        new Command("prune", "Remove the images that Gantry put on the nodes and that no container or rollback needs")
+        new Command(
+            "prune",
+            "Remove the images that no container or rollback needs: those that Gantry put on the nodes, and those without a tag in the cluster's registry"
+        )
             .With(shared.Common.Yes, shared.Common.DryRun)
             .WithAction(shared, RunAsync);
 
@@ -34,7 +37,7 @@ internal static class ImagePruneCommand
             context.Printer.WriteLine($"{verb} {Format(image)}.");
         if (response.Items.Count == 0)
             context.Printer.WriteNote(
-                "Nothing to remove: every image is in use, kept for a rollback, or was not put there by Gantry."
+                "Nothing to remove: every image is in use, kept for a rollback, tagged in the registry, or was not put there by Gantry."
             );
         if (response.Missing.Count > 0)
             context.Printer.WriteWarning(

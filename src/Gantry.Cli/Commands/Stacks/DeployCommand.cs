@@ -87,7 +87,18 @@ internal static class DeployCommand
     {
         new ChangeSubmitter(context).CheckOptions();
         var (stack, request) = await requestBuilder.GatherAsync(isDryRun: false, ct);
-        request = request with { AllowEmptyVolumes = allowsEmptyVolumes };
+        return await SubmitAsync(context, stack, request with { AllowEmptyVolumes = allowsEmptyVolumes }, ct);
+    }
+
+    /// <summary>Asks for confirmation if needed, sends the deploy, and follows it.</summary>
+    /// <returns>The exit code.</returns>
+    public static async Task<int> SubmitAsync(
+        CommandContext context,
+        string stack,
+        DeployRequest request,
+        CancellationToken ct
+    )
+    {
         var path = ApiPathBuilder.Build("stacks", stack);
         List<(string, string)> headers = [];
         if (!context.Get(context.Common.Yes))

@@ -17,7 +17,7 @@ internal sealed class DeployRequestBuilder(
     bool builds = false
 )
 {
-    private readonly LocalImageUploader _images = new(context.Api);
+    private LocalImageUploader Images => field ??= new(context.Api);
 
     private ComposeFileOptions Source =>
         new(
@@ -32,23 +32,14 @@ internal sealed class DeployRequestBuilder(
     /// <param name="isDryRun">If true, images are not sent to the cluster.</param>
     public async Task<(string Stack, DeployRequest Request)> GatherAsync(bool isDryRun, CancellationToken ct)
     {
-        var gathered = PrintNotes(await new ComposeBundleGatherer(context.Environment).GatherWholeAsync(Source, ct));
-        if (
-            builds
-            && gathered is { Reading: ComposeReadResult.ValidStack(var stack, _), Bundle.ProjectDirectory: { } folder }
-        )
-        {
-            var images = await new ImageBuilder(context.Environment, context.IsQuiet).RunAsync(stack, folder, ct);
-            gathered = gathered with { Bundle = gathered.Bundle with { BuiltImages = images } };
-        }
-
+        var gathered = await GatherAndBuildAsync(ct);
         if (gathered.Reading is ComposeReadResult.ValidStack read)
         {
             var desired = read.Stack.Services.Where(s =>
                 gathered.Bundle.BuiltImages.ContainsKey(s.Name)
                 || (resolveImage == ImageTagResolutionMode.Changed && LocalImageUploader.MayBeLocal(s))
             );
-            gathered = gathered with { Bundle = await _images.AddToAsync(gathered.Bundle, [.. desired], isDryRun, ct) };
+            gathered = gathered with { Bundle = await Images.AddToAsync(gathered.Bundle, [.. desired], isDryRun, ct) };
         }
 
         var name = gathered.StackName
@@ -59,11 +50,27 @@ internal sealed class DeployRequestBuilder(
         return (name, new DeployRequest(gathered.Bundle, prune, strict, message, resolveImage));
     }
 
+    /// <summary>Reads the files with their secrets, and builds the images if requested. It needs no server.</summary>
+    public async Task<GatheredComposeBundle> GatherAndBuildAsync(CancellationToken ct)
+    {
+        var gathered = PrintNotes(await new ComposeBundleGatherer(context.Environment).GatherWholeAsync(Source, ct));
+        if (
+            builds
+            && gathered is { Reading: ComposeReadResult.ValidStack(var stack, _), Bundle.ProjectDirectory: { } folder }
+        )
+        {
+            var images = await new ImageBuilder(context.Environment, context.IsQuiet).RunAsync(stack, folder, ct);
+            gathered = gathered with { Bundle = gathered.Bundle with { BuiltImages = images } };
+        }
+
+        return gathered;
+    }
+
     /// <inheritdoc cref="LocalImageUploader.WithUnsent"/>
     public StackChangeResponse WithUnsentImages(StackChangeResponse plan) =>
         plan with
         {
-            Plan = _images.WithUnsent(plan.Plan),
+            Plan = Images.WithUnsent(plan.Plan),
         };
 
     /// <summary>

@@ -27,6 +27,7 @@ internal static class ClusterItemMapper
             Mesh = settings.Mesh,
             NodeCertificateLife = settings.NodeCertificateLife,
             ImageRateMbits = settings.ImageRateMbits,
+            RegistryMaxBytes = settings.RegistryMaxBytes,
             RunAsNonRoot = settings.RunAsNonRoot,
             Types = settings.Types,
         };

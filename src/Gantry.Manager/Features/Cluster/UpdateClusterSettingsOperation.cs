@@ -76,6 +76,7 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
             Mesh = request.Mesh ?? settings.Mesh,
             ChosenNodeCertificateLife = request.NodeCertificateLife ?? settings.ChosenNodeCertificateLife,
             ImageRateMbits = request.ImageRateMbits ?? settings.ImageRateMbits,
+            RegistryMaxBytes = request.RegistryMaxBytes ?? settings.RegistryMaxBytes,
             RunAsNonRoot = request.RunAsNonRoot ?? settings.RunAsNonRoot,
             Types = InstanceTypeChanges.Merge(settings.Types, request),
         };
@@ -90,6 +91,8 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
             return "The lifetime of node certificates must be from 1 hour to 825 days.";
         if (request.ImageRateMbits < 0)
             return "The image transfer rate must be a number of Mbit/s, or 0 for no limit.";
+        if (request.RegistryMaxBytes < 0)
+            return "The size of the registry must be a number of bytes, or 0 for no limit.";
         if (request.Mesh is NodeTrafficEncryptionMode.Unrecognized)
             return "The mesh must be wireguard or off.";
         return request.Rebalance is RebalanceMode.Unrecognized ? "The rebalancing mode must be manual or auto." : null;
@@ -135,11 +138,21 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
             yield return $"mesh {after.Mesh.ToString().ToLowerInvariant()}";
         if (before.NodeCertificateLife != after.NodeCertificateLife)
             yield return $"node certificate lifetime {after.NodeCertificateLife.TotalHours:0.##} h";
+        foreach (var change in ListImageChanges(before, after))
+            yield return change;
+        if (before.RunAsNonRoot != after.RunAsNonRoot)
+            yield return $"run as non-root {(after.RunAsNonRoot ? "required" : "not required")}";
+    }
+
+    private static IEnumerable<string> ListImageChanges(ClusterSettings before, ClusterSettings after)
+    {
         if (before.ImageRateMbits != after.ImageRateMbits)
             yield return after.ImageRateMbits == 0
                 ? "no limit for image transfers"
                 : $"image transfers at most {after.ImageRateMbits} Mbit/s";
-        if (before.RunAsNonRoot != after.RunAsNonRoot)
-            yield return $"run as non-root {(after.RunAsNonRoot ? "required" : "not required")}";
+        if (before.RegistryMaxBytes != after.RegistryMaxBytes)
+            yield return after.RegistryMaxBytes == 0
+                ? "no size limit for the registry"
+                : $"registry size at most {ByteSizeFormatter.Format(after.RegistryMaxBytes)}";
     }
 }

@@ -2,8 +2,10 @@ using System.Collections.ObjectModel;
 using System.Text.Json;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Registries;
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
+using Gantry.Model.Images;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
@@ -89,6 +91,10 @@ internal sealed class ImageDigestLookup(
         CancellationToken ct
     )
     {
+        if (ClusterRegistry.Contains(image))
+            return store.Current.FindRegistryImage(image) is { } manifest
+                ? new ResolvedImage(manifest.Descriptor.Digest)
+                : new ResolvedImage(Digest: null, "It is not in the cluster's registry.");
         if (await WorkerStreamOpener.WaitForReachableNodeAsync(store, time, ct) is not { } node)
             return new ResolvedImage(
                 Digest: null,

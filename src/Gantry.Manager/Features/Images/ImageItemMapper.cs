@@ -1,5 +1,7 @@
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Images;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 
@@ -8,7 +10,7 @@ namespace Gantry.Manager.Features.Images;
 /// <summary>Converts images to their API representation. Pure.</summary>
 internal static class ImageItemMapper
 {
-    /// <summary>The images that services run, then the others that nodes have.</summary>
+    /// <summary>The images that services run, then the others in the cluster's registry, then the others that nodes have.</summary>
     public static IEnumerable<ImageItem> GetAll(Snapshot state)
     {
         var onNodes = (
@@ -20,21 +22,56 @@ internal static class ImageItemMapper
         ).ToList();
         var used = GetUsedImages(state)
             .Select(i =>
-                WithNodes(
-                    i,
-                    onNodes.FindAll(n => n.Image.Is(ImageReferenceParser.ToFamiliarName(i.Identity ?? i.Reference)))
-                )
+                state.FindRegistryImage(i.Identity ?? i.Reference) is { } manifest
+                    ? WithRegistry(state, i, manifest, onNodes)
+                    : WithNodes(
+                        i,
+                        onNodes.FindAll(n => n.Image.Is(ImageReferenceParser.ToFamiliarName(i.Identity ?? i.Reference)))
+                    )
             )
             .ToList();
+        var stored =
+            from manifest in state.GetAll<RegistryManifest>()
+            from name in manifest.GetNames()
+            where
+                !used.Exists(u =>
+                    ImageReferenceParser.WithTag(u.Reference) == name
+                    && state.FindRegistryImage(u.Identity ?? name) == manifest
+                )
+            orderby name
+            select WithRegistry(
+                state,
+                new ImageItem(name, manifest.GetIdentity(), IsLocal: false, []),
+                manifest,
+                onNodes
+            );
         var others =
             from onNode in onNodes
             from tag in onNode.Image.Tags
+            where !ClusterRegistry.Contains(tag)
             group onNode by (tag, onNode.Image.Id) into same
             let image = same.First().Image
             where !used.Exists(u => image.Is(ImageReferenceParser.ToFamiliarName(u.Identity ?? u.Reference)))
             orderby same.Key
             select WithNodes(new ImageItem(same.Key.tag, image.Identity, image.Digests.Count == 0, []), [.. same]);
-        return used.Concat(others);
+        return used.Concat(stored).Concat(others);
+    }
+
+    // Depending on its image store, an engine uses the digest of the configuration or of the manifest as the ID.
+    private static ImageItem WithRegistry(
+        Snapshot state,
+        ImageItem item,
+        RegistryManifest manifest,
+        List<(string Name, NodeImage Image)> onNodes
+    )
+    {
+        var ids = state.Expand(manifest).SelectMany(m => (string?[])[m.Config?.Digest, m.Descriptor.Digest]).ToList();
+        return WithNodes(item, onNodes.FindAll(n => ids.Contains(n.Image.Id))) with
+        {
+            Bytes = state.GetStoredSize(manifest),
+            IsLocal = false,
+            IsInRegistry = true,
+        };
     }
 
     private static ImageItem WithNodes(ImageItem item, List<(string Name, NodeImage Image)> onNodes) =>

@@ -1,6 +1,7 @@
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Images;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 
@@ -19,6 +20,7 @@ internal static class ImageLists
                     is ObjectChange.Of<Service>
                         or ObjectChange.Of<ServiceRevision>
                         or ObjectChange.Of<ImageInventory>
+                        or ObjectChange.Of<RegistryManifest>
                     ? GetPreviousIds(change).Concat(ImageItemMapper.GetAll(state).Select(GetId))
                     : [],
             ApiJsonContext.Default.ListResponseImageItem,
@@ -30,7 +32,14 @@ internal static class ImageLists
                     .Services.Where(s => item.UsedBy.Contains(s.FullName) && caller.CanSee(s.Stack))
                     .Select(s => s.FullName)
                     .ToList()
-                    is { Count: > 0 } users
+                    is var users
+                && (
+                    users.Count > 0
+                    || (
+                        ClusterRegistry.Contains(item.Reference)
+                        && caller.CanPull(ClusterRegistry.Parse(item.Reference).Repository)
+                    )
+                )
                     ? item with
                     {
                         UsedBy = users,
@@ -48,6 +57,8 @@ internal static class ImageLists
             ObjectChange.Of<ImageInventory> { Old: { } old } => old.Images.SelectMany(i =>
                 i.Tags.Select(t => $"{t} {i.Identity}")
             ),
+            ObjectChange.Of<RegistryManifest> { Old: { } old } => old.GetNames()
+                .Select(name => $"{name} {old.GetIdentity()}"),
             _ => [],
         };
 }

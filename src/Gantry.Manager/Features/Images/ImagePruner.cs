@@ -5,8 +5,8 @@ using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Images;
 
-/// <summary>Asks all nodes to remove their unused images. Safe to repeat.</summary>
-internal sealed class ImagePruner(ControlApiDependencies api)
+/// <summary>Removes the unused images of all nodes and of the cluster's registry. Safe to repeat.</summary>
+internal sealed class ImagePruner(ControlApiDependencies api, RemoveManifestOperation registry)
 {
     private const int MaxResponseBytes = 1 << 20;
 
@@ -32,7 +32,10 @@ internal sealed class ImagePruner(ControlApiDependencies api)
         }
 
         return new ImagePruneResponse(
-            [.. results.All.SelectMany(r => r.Answer.Select(i => i with { Node = r.Node.Name }))],
+            [
+                .. results.All.SelectMany(r => r.Answer.Select(i => i with { Node = r.Node.Name })),
+                .. await registry.PruneAsync(actor, isDryRun, ct),
+            ],
             results.Missing
         );
     }

@@ -7,19 +7,27 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Images;
 
 /// <summary>The API routes for images.</summary>
-internal sealed class ImageRoutes(ControlApiDependencies api, ImageDigestLookup digests) : IApiRoutes
+internal sealed class ImageRoutes(
+    ControlApiDependencies api,
+    ImageDigestLookup digests,
+    ImagePruner pruner,
+    ImageUploadRelay uploads,
+    RegistryAddresses addresses
+) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.MapList("/v1/images", "Returns all images that services use or that are on a node.", _ =>
-            ImageLists.Create()
+        routes.MapList(
+            "/v1/images",
+            "Returns all images that services use, or that are on a node or in the cluster's registry.",
+            _ => ImageLists.Create()
         );
         routes.MapMutation(
             HttpMethods.Post,
             "/v1/images/prune",
             new RouteMetadata(
                 AccessLevel.Operate,
-                "Removes the images that Gantry put on the nodes and that no container or stored revision uses."
+                "Removes the images that no container or stored revision uses: those that Gantry put on the nodes, and those without a tag in the cluster's registry."
             )
             {
                 NeedsCurrentState = true,
@@ -28,7 +36,7 @@ internal sealed class ImageRoutes(ControlApiDependencies api, ImageDigestLookup 
             async request =>
             {
                 request.RejectPrecondition("An image");
-                var pruned = await new ImagePruner(api).PruneAsync(request.Actor, request.IsDryRun, request.Aborted);
+                var pruned = await pruner.PruneAsync(request.Actor, request.IsDryRun, request.Aborted);
                 return ApiResponse.FromJson(pruned, ApiJsonContext.Default.ImagePruneResponse);
             }
         );
@@ -42,8 +50,9 @@ internal sealed class ImageRoutes(ControlApiDependencies api, ImageDigestLookup 
             "Returns the digest that an image's tag points to in its registry, or why it is unknown.",
             async (http, ct) =>
             {
-                var image = http.GetQueryText("name")
-                    ?? throw ApiProblemFactory.CreateInvalidRequest("name is missing.");
+                var image = addresses.Normalize(
+                    http.GetQueryText("name") ?? throw ApiProblemFactory.CreateInvalidRequest("name is missing.")
+                );
                 ApiProblemFactory.ThrowIfForbidden(
                     http.Caller.CheckHostAccess(
                         StackHostPrivilegeDetector.InspectImage(api.Store.Current, $"image {image}", image)
@@ -59,7 +68,7 @@ internal sealed class ImageRoutes(ControlApiDependencies api, ImageDigestLookup 
             "/v1/images/upload",
             new RouteMetadata(
                 AccessLevel.Write,
-                $"Stores an image on a node. Send the image over a WebSocket with sub-protocol {ImageOffer.Protocol}."
+                $"Stores an image on a node, or in the cluster's registry if its name is there. Send the image over a WebSocket with sub-protocol {ImageOffer.Protocol}."
             )
             {
                 ForStacks = StackScopedRoleAccess.Any,
@@ -75,7 +84,7 @@ internal sealed class ImageRoutes(ControlApiDependencies api, ImageDigestLookup 
                     ("node", "Node that receives the image (default: the one with the most free disk space)."),
                 ],
             },
-            new ImageUploadRelay(api).RunAsync,
+            uploads.RunAsync,
             HttpMethods.Get,
             HttpMethods.Connect
         );

@@ -2,18 +2,23 @@ using System.Net.WebSockets;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
+using Gantry.Model.Images;
 using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Images;
 
-/// <summary>Passes an image from a client to a node; other nodes get it from there when they need it.</summary>
-internal sealed class ImageUploadRelay(ControlApiDependencies api)
+/// <summary>Passes an image from a client to a node or to the cluster's registry. Nodes get it from there when they need it.</summary>
+internal sealed class ImageUploadRelay(
+    ControlApiDependencies api,
+    RegistryAddresses addresses,
+    ImageArchiveImporter importer
+)
 {
     private static readonly TimeSpan ListingTimeout = TimeSpan.FromSeconds(5);
 
-    public async Task RunAsync(HttpContext http, CancellationToken ct)
+    public Task RunAsync(HttpContext http, CancellationToken ct)
     {
         if (
             !http.WebSockets.IsWebSocketRequest
@@ -22,7 +27,32 @@ internal sealed class ImageUploadRelay(ControlApiDependencies api)
             throw ApiProblemFactory.CreateInvalidRequest(
                 $"Images are sent over a WebSocket with sub-protocol {ImageOffer.Protocol}: use 'gantry image push'."
             );
-        var requested = http.GetQueryText("name");
+        var name = http.GetQueryText("name") is { } text ? addresses.Normalize(text) : null;
+        return name is not null && ClusterRegistry.Contains(name)
+            ? ImportAsync(http, name, ct)
+            : RelayAsync(http, name, ct);
+    }
+
+    private async Task ImportAsync(HttpContext http, string image, CancellationToken ct)
+    {
+        var (repository, tag) = ClusterRegistry.Parse(image);
+        if (!ClusterRegistry.IsRepository(repository) || !ClusterRegistry.IsTag(tag))
+            throw ApiProblemFactory.CreateInvalidRequest(
+                $"'{image}' is not a valid name. Use a form such as {ClusterRegistry.Host}/shop/web:1.2."
+            );
+        if (http.GetQueryText("node") is not null)
+            throw ApiProblemFactory.CreateInvalidRequest(
+                $"Image {image} is stored in the cluster's registry, so you cannot choose a node for it."
+            );
+        http.Caller.RequireAccess(repository, isChange: true);
+        using var socket = await http.WebSockets.AcceptWebSocketAsync(ImageOffer.Protocol);
+        await using var client = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
+        await client.WriteMessageAsync(await importer.ReceiveAsync(client, repository, tag, http.Caller.Actor, ct), ct);
+        await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
+    }
+
+    private async Task RelayAsync(HttpContext http, string? requested, CancellationToken ct)
+    {
         var unnamed = requested is null ? null : http.Caller.CheckImageName(requested);
         var name = unnamed is null ? requested : null;
         var node = http.GetQueryText("node") is { } wanted

@@ -1,3 +1,4 @@
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -12,6 +13,7 @@ internal sealed class ManagerRoutes(
     ControlApiDependencies api,
     LocalManager local,
     ManagerHealthTracker health,
+    BlobReplicas blobs,
     IdGenerator ids
 ) : IApiRoutes
 {
@@ -27,7 +29,9 @@ internal sealed class ManagerRoutes(
             (changes, nodes) => changes.Promote(nodes),
             local.FindPromotionProblem
         );
-        MapChange(routes, "demote", "Starts to turn managers into workers.", (changes, nodes) => changes.Demote(nodes));
+        MapChange(routes, "demote", "Starts to turn managers into workers.", (changes, nodes) =>
+            changes.Demote(nodes) ?? FindUncopiedImages(nodes)
+        );
         MapChange(routes, "transfer-leader", "Asks the leader to hand over to another manager.", (changes, nodes) =>
             nodes is not [var node] ? "Name exactly one node."
             : node.Id == api.System.NodeId() ? null
@@ -49,6 +53,12 @@ internal sealed class ManagerRoutes(
             }
         );
     }
+
+    // A manager that is lost can be demoted in any case: waiting would not bring its copies back.
+    private string? FindUncopiedImages(List<Node> demoted) =>
+        blobs.HaveOnlyCopy([.. demoted.Select(node => node.Id).Where(health.IsReachable)], api.System.NodeId())
+            ? "The remaining managers have not yet copied all images of the cluster's registry. Retry in a moment. If that does not help, check their disk space and their logs."
+            : null;
 
     private void MapChange(
         ApiRouteTable routes,

@@ -1,4 +1,6 @@
+using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.Registries;
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Volumes;
@@ -7,6 +9,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
+using Gantry.Model.Images;
 using Gantry.Model.Services;
 
 namespace Gantry.Manager.Features.Services;
@@ -15,7 +18,11 @@ namespace Gantry.Manager.Features.Services;
 /// Changes the image, environment or number of replicas of a service until the next deploy, or recreates its containers
 /// unchanged.
 /// </summary>
-internal sealed class UpdateServiceOperation(ControlOperationExecutor executor, EncryptedRegistryLoginWriter logins)
+internal sealed class UpdateServiceOperation(
+    ControlOperationExecutor executor,
+    EncryptedRegistryLoginWriter logins,
+    RegistryAddresses addresses
+)
 {
     public ValueTask<StackChangeReport> RunAsync(
         ServiceId id,
@@ -26,7 +33,13 @@ internal sealed class UpdateServiceOperation(ControlOperationExecutor executor, 
         CancellationToken ct
     )
     {
-        var specified = logins.Encrypt(executor.State, request.RegistryLogins ?? [], caller);
+        var specified = logins.Encrypt(
+            executor.State,
+            addresses.WithoutOwnLogins(request.RegistryLogins ?? []),
+            caller
+        );
+        if (request.Image is { } image)
+            request = request with { Image = addresses.Normalize(image) };
         return executor.RunAsync(
             context =>
             {
@@ -49,12 +62,13 @@ internal sealed class UpdateServiceOperation(ControlOperationExecutor executor, 
         ServiceEtagPrecondition condition
     ) => context.ChangeService(id, condition, service =>
         {
-            if (Validate(service, request) is { } reason)
+            var state = context.Tx.State;
+            if ((Validate(service, request) ?? state.DescribeIfMissing(request.Image ?? "")) is { } reason)
                 return new StackChangeOutcome.Rejected(reason);
 
             var next = service with
             {
-                Overrides = MergeOverrides(service, request),
+                Overrides = MergeOverrides(service, request with { Image = PinImage(state, service, request.Image) }),
                 Generation = service.Generation + (request.Force ? 1 : 0),
                 UpdatedAt = context.Now,
             };
@@ -99,6 +113,15 @@ internal sealed class UpdateServiceOperation(ControlOperationExecutor executor, 
                         request.Image ?? ""
                     )
                 );
+
+    /// <summary>Adds the digest to a name in the cluster's registry, because an override has no other place for it.</summary>
+    private static string? PinImage(Snapshot state, Service service, string? image)
+    {
+        if (image is null || !ClusterRegistry.Contains(image) || ImageReferenceParser.HasDigest(image))
+            return image;
+        var (file, digest) = (service.FileSpec.Container, state.FindRegistryImage(image)?.Descriptor.Digest);
+        return (file.Image, file.ImageDigest) == (image, digest) ? image : $"{image}@{digest}";
+    }
 
     private static string DescribeChanges(Service service, Service next)
     {

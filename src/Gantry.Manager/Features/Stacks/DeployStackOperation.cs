@@ -5,6 +5,7 @@ using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.Registries;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Volumes;
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Volumes;
@@ -25,6 +26,7 @@ internal sealed class DeployStackOperation(
     DataKeyCipher cipher,
     EncryptedRegistryLoginWriter logins,
     ImageDigestLookup images,
+    RegistryAddresses addresses,
     VolumeCopyInspector volumes
 )
 {
@@ -49,6 +51,7 @@ internal sealed class DeployStackOperation(
             return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(invalid.Problems), dryRun);
         if (outcome is not ComposeReadOutcome.ParsedCompose read)
             throw new UnreachableException($"Unexpected result of reading the compose files: {outcome}.");
+        read = read with { Stack = addresses.Normalize(read.Stack) };
         await volumes.RefreshHomelessAsync(read.Stack, ct);
         if (
             (
@@ -276,6 +279,12 @@ internal sealed class DeployStackOperation(
             );
         var found = checks
             .Validate(state, spec)
+            .Concat(
+                spec.Services.SelectMany(s => RegistryQueries.GetPinnedImages(s.Container))
+                    .Distinct()
+                    .Select(state.DescribeIfMissing)
+                    .OfType<string>()
+            )
             .Concat(SecretVersionSelector.Validate(state, spec, request.Secrets))
             .Concat(
                 spec.Services.SelectMany(s => SecretTemplateChecks.ValidateService(state, cipher, s, request.Secrets))
@@ -356,7 +365,7 @@ internal sealed class DeployStackOperation(
         return new PreparedStackDeployment(
             stack,
             EncryptBundle(request.Bundle),
-            logins.Encrypt(executor.State, request.Bundle.RegistryLogins, caller),
+            logins.Encrypt(executor.State, addresses.WithoutOwnLogins(request.Bundle.RegistryLogins), caller),
             request.Prune,
             condition,
             message

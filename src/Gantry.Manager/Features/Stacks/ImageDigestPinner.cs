@@ -1,5 +1,7 @@
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Images;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Wire;
@@ -69,7 +71,7 @@ internal static class ImageDigestPinner
         PreparedStackDeployment request
     )
     {
-        var retained = ReuseDigest(state, service, previousSpec, spec, request);
+        var retained = PinToClusterRegistry(state, ReuseDigest(state, service, previousSpec, spec, request));
         if (
             retained.Container.BuiltImage is not null
             || !NeedsLookup(spec, request.ResolveImage, request.BuiltImages)
@@ -88,6 +90,17 @@ internal static class ImageDigestPinner
                 Container = retained.Container with { ImageDigest = digest },
             };
     }
+
+    // The first node cannot pin such an image as it does others, because its engine does not learn the digest.
+    private static ServiceSpec PinToClusterRegistry(Snapshot state, ServiceSpec spec) =>
+        spec is { ImageByName: false, Container: { BuiltImage: null, ImageDigest: null, Image: var image } }
+        && ClusterRegistry.Contains(image)
+        && state.FindRegistryImage(image) is { } manifest
+            ? spec with
+            {
+                Container = spec.Container with { ImageDigest = manifest.Descriptor.Digest },
+            }
+            : spec;
 
     // A resolved digest is kept until the image name changes, so deploying the same file again changes nothing.
     private static ServiceSpec ReuseDigest(

@@ -1,6 +1,7 @@
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Images;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
@@ -105,14 +106,18 @@ internal static class UploadedImageSelector
                 : state.FindRevision(service.Id, service.Revision)?.ImageIdentity;
         if (runningImage is not null)
             return runningImage == localId ? previousContainer?.BuiltImage : localId;
+        return IsNameSufficient(state, spec.Container.Image, localId) ? null : localId;
+    }
 
-        // A deployer's upload is stored without its name, so it must be pinned by ID. An image that no node has yet
-        // occurs only in a plan, and is not pinned.
-        var idsOnNodes = state.Images.Select(i => i.Find(spec.Container.Image)?.Id).OfType<string>().ToList();
-        var isNameSufficient =
-            idsOnNodes.Count > 0
-                ? idsOnNodes.TrueForAll(id => id == localId)
-                : state.Images.All(i => i.Find(localId) is null);
-        return isNameSufficient ? null : localId;
+    // A deployer's upload is stored without its name, and a deploy moves no tag in the cluster's registry, so both must
+    // be pinned by ID. An image that no node has yet occurs only in a plan, and is not pinned.
+    private static bool IsNameSufficient(Snapshot state, string name, string localId)
+    {
+        if (ClusterRegistry.Contains(name))
+            return false;
+        var idsOnNodes = state.Images.Select(i => i.Find(name)?.Id).OfType<string>().ToList();
+        return idsOnNodes.Count > 0
+            ? idsOnNodes.TrueForAll(id => id == localId)
+            : state.Images.All(i => i.Find(localId) is null);
     }
 }

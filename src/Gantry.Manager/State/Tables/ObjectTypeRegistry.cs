@@ -5,6 +5,7 @@ using Gantry.Model.Certificates;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
+using Gantry.Model.Images;
 using Gantry.Model.Jobs;
 using Gantry.Model.Managers;
 using Gantry.Model.Networks;
@@ -209,6 +210,7 @@ internal static class ObjectTypeRegistry
         DescribeNamed<SharedKeyFiles>(24, "shared keys", ModelJsonContext.Default, _ => SharedKeyFiles.Name),
         DescribeNamed<ClusterUpgrade>(25, "upgrade", UpgradeJsonContext.Default, _ => ClusterUpgrade.Name),
         DescribeNamed<IdempotencyRecord>(26, "idempotency key", IdempotencyJsonContext.Default, key => key.Name),
+        DescribeNamed<RegistryManifest>(27, "image", RegistryManifestJsonContext.Default, image => image.GetIdentity()),
     ];
 
     private static readonly ObjectTypeDescriptor?[] ByKind =

@@ -122,7 +122,7 @@ public sealed class ResourceCommandTests
         );
 
         Assert.Contains(
-            "50MiB   n1, n2   shop_web",
+            "50MiB   -          n1, n2   shop_web",
             (await new CliRun(server).RunAsync("image", "ls")).Out,
             StringComparison.Ordinal
         );

@@ -1,5 +1,6 @@
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
 using Gantry.Model.Ids;
@@ -63,7 +64,7 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
                 value => value,
                 () => [],
                 authority,
-                new ImageRelay(_store, _time, NullLogger<ImageRelay>.Instance),
+                new ImageRelay(_store, new BlobStore(Path.GetTempPath()), _time, NullLogger<ImageRelay>.Instance),
                 _time
             )
         );

@@ -1,4 +1,5 @@
 using Gantry.Manager.Dispatch;
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
 using Gantry.Model.Ids;
@@ -50,7 +51,12 @@ public sealed class ImageRelayTests : IAsyncLifetime
         var receivers = new List<Node>();
         for (var i = 1; i <= 5; i++)
             receivers.Add(await AddAsync($"n{i}", hasImage: false, needsImage: true));
-        var relay = new ImageRelay(Store, TimeProvider.System, NullLogger<ImageRelay>.Instance);
+        var relay = new ImageRelay(
+            Store,
+            new BlobStore(Path.GetTempPath()),
+            TimeProvider.System,
+            NullLogger<ImageRelay>.Instance
+        );
         var offers = receivers.ConvertAll(r => RequestAsync(relay, r));
 
         await Task.WhenAll(await FirstAsync(offers, 3));
@@ -77,7 +83,12 @@ public sealed class ImageRelayTests : IAsyncLifetime
         _mayFinish.Release();
 
         var offer = await RequestAsync(
-            new ImageRelay(Store, TimeProvider.System, NullLogger<ImageRelay>.Instance),
+            new ImageRelay(
+                Store,
+                new BlobStore(Path.GetTempPath()),
+                TimeProvider.System,
+                NullLogger<ImageRelay>.Instance
+            ),
             receiver,
             failed.Id
         );
@@ -93,7 +104,12 @@ public sealed class ImageRelayTests : IAsyncLifetime
         var curious = await AddAsync("n1", hasImage: false, needsImage: false);
 
         var offer = await RequestAsync(
-            new ImageRelay(Store, TimeProvider.System, NullLogger<ImageRelay>.Instance),
+            new ImageRelay(
+                Store,
+                new BlobStore(Path.GetTempPath()),
+                TimeProvider.System,
+                NullLogger<ImageRelay>.Instance
+            ),
             curious
         );
 
@@ -107,7 +123,7 @@ public sealed class ImageRelayTests : IAsyncLifetime
         // A tenth of a second at 1 Mbit/s.
         const int ImageBytes = 12_500;
         var time = new ManualTime();
-        var relay = new ImageRelay(Store, time, NullLogger<ImageRelay>.Instance);
+        var relay = new ImageRelay(Store, new BlobStore(Path.GetTempPath()), time, NullLogger<ImageRelay>.Instance);
         await Store.UpdateAsync(tx => tx.Put(tx.State.Settings with { ImageRateMbits = 1 }), Ct);
         await AddAsync("n0", hasImage: true, needsImage: false);
 

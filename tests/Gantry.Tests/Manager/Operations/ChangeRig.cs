@@ -45,6 +45,7 @@ internal sealed class ChangeRig(StateStore store) : IAsyncDisposable
             cipher,
             new EncryptedRegistryLoginWriter(cipher, TimeProvider.System),
             null!,
+            null!,
             null!
         );
     }

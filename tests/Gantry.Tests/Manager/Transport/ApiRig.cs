@@ -11,6 +11,7 @@ using Gantry.Manager.Features.Events;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Hosting;
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning;
@@ -49,6 +50,8 @@ internal sealed class ApiRig : IAsyncDisposable
     public NodeResourceUsageCache Usages { get; } = new();
 
     public StateStore Store { get; }
+
+    public BlobStore Blobs => field ??= new BlobStore(_folder.FullName);
 
     /// <summary>The cipher of the next API that starts.</summary>
     public DataKeyCipher Cipher { get; set; } = new([new byte[32]], _ => { });
@@ -255,7 +258,7 @@ internal sealed class ApiRig : IAsyncDisposable
             value => value,
             () => Managers,
             authority,
-            new ImageRelay(Store, TimeProvider.System, NullLogger<ImageRelay>.Instance),
+            new ImageRelay(Store, Blobs, TimeProvider.System, NullLogger<ImageRelay>.Instance),
             TimeProvider.System
         );
         var seals = EventSealSigner.Open(EncryptionKeyStore.FromDataDirectory(_folder.FullName));
@@ -286,6 +289,7 @@ internal sealed class ApiRig : IAsyncDisposable
                 Cipher,
                 [new ServerListeningPort(4000, "tcp", null, "the control API")]
             )
+            .AddSingleton(Blobs)
             .AddSingleton(FolderBackupStorage.FromDataDirectory(_folder.FullName))
             .AddSingleton(new EventIntegrityVerifier(Store, seals));
         App = builder.Build();

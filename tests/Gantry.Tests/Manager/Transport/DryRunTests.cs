@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
@@ -50,6 +51,7 @@ public sealed partial class DryRunTests
         ["POST /v1/tasks"] = """{"name":"once","image":"web:1"}""",
         ["POST /v1/tasks/{task}/stop"] = "",
         ["DELETE /v1/tasks/{task}"] = "",
+        ["POST /v1/images/remove"] = """{"image":"gantry.internal/shop/web:1"}""",
         ["POST /v1/volumes"] = """{"name":"files"}""",
         ["POST /v1/services/{service}/ingress/create"] = """{"route":"a.test"}""",
         ["POST /v1/services/{service}/ingress/update"] = """{"route":"a.test"}""",
@@ -244,6 +246,8 @@ public sealed partial class DryRunTests
         (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", """{"username":"ann","password":"old"}"""))
             .EnsureSuccessStatusCode()
             .Dispose();
+        var index = $$"""{"schemaVersion":2,"mediaType":"{{ManifestDocument.OciIndex}}"}""";
+        (await rig.SendAsync(HttpMethod.Put, "/v2/shop/web/manifests/1", index)).EnsureSuccessStatusCode().Dispose();
         (await rig.SendAsync(HttpMethod.Post, "/v1/networks", """{"name":"back"}"""))
             .EnsureSuccessStatusCode()
             .Dispose();

@@ -127,7 +127,10 @@ public sealed class ProblemTests
                 response.StatusCode == HttpStatusCode.Unauthorized,
                 $"{method} {path} answered {(int)response.StatusCode}"
             );
-            Assert.Equal("Bearer", response.Headers.WwwAuthenticate.ToString());
+            Assert.Equal(
+                path.StartsWith("/v2", StringComparison.Ordinal) ? "Basic realm=\"gantry\"" : "Bearer",
+                response.Headers.WwwAuthenticate.ToString()
+            );
         }
     }
 

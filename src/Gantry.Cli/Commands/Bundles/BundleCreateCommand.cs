@@ -1,0 +1,130 @@
+using System.CommandLine;
+using Gantry.Cli.Client;
+using Gantry.Cli.Commands.Stacks;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Images;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Cli.Commands.Bundles;
+
+/// <summary><c>gantry bundle create</c></summary>
+/// <param name="architecture">Null for that of each local image, or of this machine's Docker.</param>
+internal sealed class BundleCreateCommand(CommandContext context, string? architecture)
+{
+    public static Command Create(SharedArguments shared)
+    {
+        var file = new Argument<string>("FILE") { Description = "The bundle to write" };
+        var files = new StackFileOptions();
+        var build = new Option<bool>("--build")
+        {
+            Description = "First build the images of services that have `build:`, using Docker on this machine",
+        };
+        var architecture = new Option<string?>("--arch")
+        {
+            Description = "Architecture of the nodes at the site, for example arm64 (default: that of the images here)",
+            HelpName = "ARCH",
+        };
+        return files
+            .AddTo(new Command("create", "Write a stack's files and images into one file. Missing images are pulled"))
+            .With(file, build, architecture)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var builder = new DeployRequestBuilder(
+                    context,
+                    files,
+                    stack: null,
+                    prune: true,
+                    strict: false,
+                    builds: context.Get(build)
+                );
+                var gathered = await builder.GatherAndBuildAsync(ct);
+                var stack = new OfflineComposeReader(context, files, stack: null).GetValidStack(gathered).Stack;
+                await new BundleCreateCommand(context, context.Get(architecture)).RunAsync(
+                    context.Get(file),
+                    stack,
+                    gathered.Bundle with
+                    {
+                        RegistryLogins = [],
+                    },
+                    ct
+                );
+                return ExitCode.Ok;
+            });
+    }
+
+    private async Task RunAsync(string file, StackSpec stack, Bundle files, CancellationToken ct)
+    {
+        var images = ListImages(stack);
+        try
+        {
+            await using var writer = new BundleFileWriter(Path.GetFullPath(file, context.Environment.WorkingDirectory));
+            foreach (var image in images)
+            {
+                context.Printer.WriteNote($"Adding {image.Name}");
+                await writer.AddCompressedAsync(image.Path, archive => SaveAsync(image.Name, archive, ct), ct);
+            }
+
+            var index = new BundleIndex(BundleIndex.CurrentVersion, stack.Name, files, images);
+            var (checksum, bytes) = await writer.CompleteAsync(index, ct);
+            context.Printer.WriteNote($"Wrote stack {stack.Name} to {file} ({ByteSizeFormatter.Format(bytes)}).");
+            context.Printer.WriteLine($"{checksum}  {file}");
+        }
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
+        {
+            throw new CliException(ExitCode.Error, $"Cannot write {file}: {ex.Message}", cause: ex);
+        }
+
+        if (stack.Secrets.Where(secret => !secret.External).Select(secret => secret.Name).ToList() is [_, ..] secrets)
+            context.Printer.WriteWarning(
+                $"The bundle is not encrypted, and contains these secrets: {string.Join(", ", secrets)}. To leave them out, declare them with 'external: true'."
+            );
+    }
+
+    private static List<BundledImage> ListImages(StackSpec stack) =>
+        [
+            .. stack
+                .Services.SelectMany(service => service.Container.GetImages())
+                .Distinct()
+                .Select(
+                    (name, i) =>
+                        new BundledImage(
+                            name,
+                            $"images/{i + 1}.tar.gz",
+                            [.. stack.Services.Where(s => s.Container.Image == name).Select(s => s.Name)],
+                            stack.Services.Any(s => s.Container.GetAuxiliaryImages().Contains(name))
+                        )
+                ),
+        ];
+
+    private async Task SaveAsync(string name, Stream archive, CancellationToken ct)
+    {
+        var local = await FindLocalAsync(name, ct);
+        if (local is null && ClusterRegistry.Contains(name))
+        {
+            var path = ApiPathBuilder.Build("images", "export");
+            await using var export = await context.Api.OpenAsync(
+                ApiRequest.Get(ApiPathBuilder.With(path, ("name", name), ("architecture", architecture))),
+                ct
+            );
+            await export.Body.CopyToAsync(archive, ct);
+            return;
+        }
+
+        if (local is null)
+        {
+            string[] platform = architecture is null ? [] : ["--platform", $"linux/{architecture}"];
+            await LocalImageUploader.RunDockerAsync(["pull", .. platform, name], Stream.Null, ct);
+            local = await FindLocalAsync(name, ct)
+                ?? throw new CliException(ExitCode.Error, $"Image {name} is not available for {architecture}.");
+        }
+
+        // A name without a tag would mean all tags of its repository.
+        await LocalImageUploader.RunDockerAsync(["save", local.Id], archive, ct);
+    }
+
+    private async Task<LocalImageDetails?> FindLocalAsync(string name, CancellationToken ct) =>
+        (await LocalImageUploader.FindAsync([name], ct)).FirstOrDefault(image =>
+            architecture is null || image.Architecture == architecture
+        );
+}

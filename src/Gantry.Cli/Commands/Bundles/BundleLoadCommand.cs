@@ -1,0 +1,100 @@
+using System.CommandLine;
+using Gantry.Cli.Client;
+using Gantry.Cli.Commands.Deployments;
+using Gantry.Cli.Commands.Stacks;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Images;
+using Gantry.Model.Services;
+using Gantry.Model.Wire;
+
+namespace Gantry.Cli.Commands.Bundles;
+
+/// <summary><c>gantry bundle load</c></summary>
+internal sealed class BundleLoadCommand(CommandContext context, BundleFileReader bundle)
+{
+    public static Command Create(SharedArguments shared)
+    {
+        var file = new Argument<string>("FILE") { Description = "A file of 'gantry bundle create'" };
+        var allowEmpty = AllowEmptyVolumesOption.Create();
+        return new Command("load", "Verify a bundle, store its images in the cluster's registry, and deploy its stack")
+            .With(file, allowEmpty, shared.Common.Yes)
+            .WithChangeOptions(shared)
+            .WithAction(shared, async (context, ct) =>
+            {
+                new ChangeSubmitter(context).CheckOptions();
+                await using var content = Open(context, context.Get(file));
+                var bundle = new BundleFileReader(content, context.Get(file));
+                return await new BundleLoadCommand(context, bundle).RunAsync(context.Get(allowEmpty), ct);
+            });
+    }
+
+    private static FileStream Open(CommandContext context, string file)
+    {
+        try
+        {
+            var content = File.OpenRead(Path.GetFullPath(file, context.Environment.WorkingDirectory));
+            if (content.CanSeek)
+                return content;
+            content.Dispose();
+            throw new IOException("It is read twice, so it cannot be a pipe.");
+        }
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
+        {
+            throw new CliException(ExitCode.Error, $"Cannot read {file}: {ex.Message}", cause: ex);
+        }
+    }
+
+    private async Task<int> RunAsync(bool allowsEmptyVolumes, CancellationToken ct)
+    {
+        var index = await bundle.VerifyAsync(ct);
+        if (context.IsDryRun)
+        {
+            context.Printer.WriteLine(
+                $"The bundle is intact. Would deploy stack {index.Stack} with {string.Join(", ", index.Images.Select(i => i.Name))}."
+            );
+            return ExitCode.Ok;
+        }
+
+        // The services are pinned by ID, so the files need not change and no node asks another registry.
+        var ids = new SortedDictionary<string, string>(StringComparer.Ordinal);
+        foreach (var image in index.Images)
+        {
+            if (!context.IsQuiet)
+                context.Printer.WriteNote($"Loading {image.Name}");
+            if (image.IsNeededByName)
+                await PushAsync(image, image.Name, movesTag: true, ct);
+            if (image.Services.Count == 0)
+                continue;
+            var id = await PushAsync(image, GetRegistryName(index.Stack, image), movesTag: false, ct);
+            foreach (var service in image.Services)
+                ids[service] = id;
+        }
+
+        var request = new DeployRequest(index.Files with { BuiltImages = ids })
+        {
+            AllowEmptyVolumes = allowsEmptyVolumes,
+        };
+        return await DeployCommand.SubmitAsync(context, index.Stack, request, ct);
+    }
+
+    private static string GetRegistryName(string stack, BundledImage image) =>
+        $"{ClusterRegistry.Host}/{stack}/{ImageReferenceParser.GetRepository(image.Name).Split('/')[^1]}";
+
+    /// <returns>The image's ID.</returns>
+    private async Task<string> PushAsync(BundledImage image, string name, bool movesTag, CancellationToken ct)
+    {
+        // Only the archive has the ID. No engine has an image with this one, so the archive is always sent.
+        var offer = new ImageOffer($"sha256:{new string('0', 64)}", Bytes: 0, []) { Tags = movesTag ? [name] : [] };
+        var result = await new LocalImageUploader(context.Api).PushAsync(
+            offer,
+            name,
+            node: null,
+            _ => Task.FromResult(bundle.OpenImage(image)),
+            ct
+        );
+        if (result.Warning is { } warning)
+            context.Printer.WriteWarning(warning);
+        return result.Id;
+    }
+}

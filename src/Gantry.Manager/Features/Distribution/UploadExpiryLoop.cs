@@ -1,0 +1,31 @@
+using Gantry.Manager.ImageStore;
+using Gantry.Manager.Leadership;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Manager.Features.Distribution;
+
+/// <summary>Deletes what abandoned pushes have uploaded.</summary>
+internal sealed class UploadExpiryLoop(
+    UploadSessions sessions,
+    PushLeases leases,
+    TimeProvider time,
+    ILogger<UploadExpiryLoop> log
+) : LeaderLoop(time, log)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
+
+    /// <summary>Clients send the requests of an upload right after one another.</summary>
+    private static readonly TimeSpan UploadTimeout = TimeSpan.FromMinutes(5);
+
+    private readonly TimeProvider _time = time;
+
+    protected override async Task WatchAsync(CancellationToken leadership)
+    {
+        while (true)
+        {
+            await Task.Delay(Interval, _time, leadership);
+            sessions.CloseIdle(UploadTimeout);
+            leases.Expire();
+        }
+    }
+}

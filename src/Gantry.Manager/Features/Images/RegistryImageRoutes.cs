@@ -1,0 +1,108 @@
+using Gantry.Manager.ImageStore;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Images;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Images;
+
+/// <summary>The routes of the control API for images in the cluster's registry.</summary>
+internal sealed class RegistryImageRoutes(
+    ControlApiDependencies api,
+    RegistryAddresses addresses,
+    BlobStore blobs,
+    RemoveManifestOperation removal
+) : IApiRoutes
+{
+    public void Map(ApiRouteTable routes)
+    {
+        routes.MapMutation(
+            HttpMethods.Post,
+            "/v1/images/remove",
+            new RouteMetadata(
+                AccessLevel.Write,
+                "Removes a tag from the cluster's registry, and its image unless another tag or a stack needs it."
+            )
+            {
+                ForStacks = StackScopedRoleAccess.Any,
+                Request = typeof(ImageSelection),
+                Response = typeof(ImageSelection),
+            },
+            RemoveAsync
+        );
+        routes.MapStream(
+            "/v1/images/export",
+            new RouteMetadata(AccessLevel.Read, "Returns an image of the cluster's registry, for 'docker load'.")
+            {
+                ForStacks = StackScopedRoleAccess.Any,
+                ContentType = "application/x-tar",
+                Problems = [404],
+                Query =
+                [
+                    ("name", "Name of the image, with a tag or a digest."),
+                    ("architecture", "The image to choose from an index (default: amd64)."),
+                ],
+            },
+            ExportAsync
+        );
+    }
+
+    private async Task<ApiResponse> RemoveAsync(MutatingApiRequest request)
+    {
+        request.RejectPrecondition("An image");
+        var (repository, reference) = ParseName(
+            request.Read(ApiJsonContext.Default.ImageSelection).Image,
+            request.Caller,
+            isChange: true
+        );
+        return await removal.RemoveAsync(
+            repository,
+            reference,
+            cascades: true,
+            request.Actor,
+            request.IsDryRun,
+            request.Aborted
+        )
+            ? ApiResponse.FromJson(
+                new ImageSelection(ClusterRegistry.FormatName(repository, reference)),
+                ApiJsonContext.Default.ImageSelection
+            )
+            : throw CreateNotFoundError(repository, reference);
+    }
+
+    private async Task ExportAsync(HttpContext http, CancellationToken ct)
+    {
+        var (repository, reference) = ParseName(http.GetQueryText("name") ?? "", http.Caller, isChange: false);
+        var state = api.Store.Current;
+        var manifest = state.FindManifest(repository, reference) ?? throw CreateNotFoundError(repository, reference);
+        var platform = new ImagePlatform("linux", http.GetQueryText("architecture") ?? "amd64");
+        try
+        {
+            var archive = await RegistryImageArchive.OpenAsync(state, blobs, manifest, platform, api.Time, ct);
+            http.Response.ContentType = "application/x-tar";
+            await archive.WriteAsync(http.Response.Body, knownLayers: 0, ct);
+        }
+        catch (RegistryException ex)
+        {
+            throw ApiProblemFactory.CreateNotFound($"Cannot export image {manifest.GetIdentity()}. {ex.Message}");
+        }
+    }
+
+    private (string Repository, string Reference) ParseName(string text, Caller caller, bool isChange)
+    {
+        var image = addresses.Normalize(text);
+        if (!ClusterRegistry.Contains(image))
+            throw ApiProblemFactory.CreateInvalidRequest(
+                $"'{image}' is not a name in the cluster's registry, such as {ClusterRegistry.Host}/shop/web:1.2. Images that are only on nodes are removed by 'gantry image prune'."
+            );
+        var name = ClusterRegistry.Parse(image);
+        caller.RequireAccess(name.Repository, isChange);
+        return name;
+    }
+
+    private static ApiProblemException CreateNotFoundError(string repository, string reference) =>
+        ApiProblemFactory.CreateNotFound(
+            $"Image {ClusterRegistry.FormatName(repository, reference)} not found. List images with 'gantry image ls'."
+        );
+}

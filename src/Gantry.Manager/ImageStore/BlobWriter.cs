@@ -1,0 +1,91 @@
+using System.Buffers;
+using System.Security.Cryptography;
+using Microsoft.Win32.SafeHandles;
+
+namespace Gantry.Manager.ImageStore;
+
+/// <summary>A blob while it is uploaded. Not thread-safe.</summary>
+internal sealed class BlobWriter(BlobStore store, string draft) : IDisposable
+{
+    private const int BufferBytes = 256 << 10;
+
+    private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+    private readonly SafeFileHandle _file = File.OpenHandle(draft, FileMode.Create, FileAccess.Write);
+    private bool _isClosed;
+
+    /// <summary>In bytes.</summary>
+    public long Length { get; private set; }
+
+    /// <summary>The digest of what was appended so far.</summary>
+    public string Digest => $"sha256:{Convert.ToHexStringLower(_hash.GetCurrentHash())}";
+
+    /// <summary>Appends a stream up to its end. After an exception, the writer can only be disposed.</summary>
+    /// <param name="limitBytes">The size limit of the registry; 0 for none.</param>
+    /// <exception cref="RegistryException">The registry or the disk is full.</exception>
+    public async Task AppendAsync(Stream source, long limitBytes, CancellationToken ct)
+    {
+        var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
+        try
+        {
+            while (
+                await source.ReadAtLeastAsync(buffer, BufferBytes, throwOnEndOfStream: false, ct) is > 0 and var count
+            )
+                Write(buffer.AsSpan(0, count), limitBytes);
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+
+    /// <summary>Adds the blob to the store. It is on the disk when this returns.</summary>
+    /// <exception cref="RegistryException">The content has another digest.</exception>
+    public Task CommitAsync(string digest)
+    {
+        if (digest != Digest)
+            throw new RegistryException(
+                400,
+                RegistryErrorCode.DigestInvalid,
+                $"The uploaded content has the digest {Digest}, which differs from the one in the request. It was discarded."
+            );
+
+        // Flushing a layer can take seconds, and a few blocked threads of the pool would delay heartbeats.
+        return Task.Factory.StartNew(
+            () =>
+            {
+                RandomAccess.FlushToDisk(_file);
+                _file.Dispose();
+                store.Add(draft, digest);
+                _isClosed = true;
+            },
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
+    }
+
+    public void Dispose()
+    {
+        _file.Dispose();
+        _hash.Dispose();
+        if (Interlocked.Exchange(ref _isClosed, true))
+            return;
+        File.Delete(draft);
+        store.AddUsedBytes(-Length);
+    }
+
+    private void Write(ReadOnlySpan<byte> bytes, long limitBytes)
+    {
+        store.Reserve(bytes.Length, limitBytes);
+        Length += bytes.Length;
+        _hash.AppendData(bytes);
+        try
+        {
+            RandomAccess.Write(_file, bytes, Length - bytes.Length);
+        }
+        catch (IOException ex)
+        {
+            throw BlobStore.CreateFullError($"its manager cannot write to the disk ({ex.Message})");
+        }
+    }
+}

@@ -1,0 +1,105 @@
+using Gantry.Manager.State;
+using Gantry.Model.Images;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.ImageStore;
+
+/// <summary>Looks up the content of the cluster's registry. Pure.</summary>
+internal static class RegistryQueries
+{
+    extension(Snapshot state)
+    {
+        public IEnumerable<RegistryManifest> GetManifests(string repository) =>
+            state.GetAll<RegistryManifest>().Where(manifest => manifest.Repository == repository);
+
+        /// <param name="reference">A tag or a digest.</param>
+        public RegistryManifest? FindManifest(string repository, string reference) =>
+            ClusterRegistry.IsDigest(reference)
+                ? state.FindByName<RegistryManifest>(ClusterRegistry.FormatName(repository, reference))
+                : state.GetManifests(repository).FirstOrDefault(manifest => manifest.Tags.Contains(reference));
+
+        /// <param name="image">A reference or an image ID.</param>
+        /// <returns>Null if the image is not in the cluster's registry.</returns>
+        public RegistryManifest? FindRegistryImage(string image)
+        {
+            if (ImageReferenceParser.IsId(image))
+                return state.GetAll<RegistryManifest>().Where(m => m.Config?.Digest == image).MinBy(m => m.PushedAt);
+            if (!ClusterRegistry.Contains(image))
+                return null;
+            var (repository, reference) = ClusterRegistry.Parse(image);
+            return state.FindManifest(repository, reference);
+        }
+
+        /// <returns>Why a service cannot use the image, if it is named as one of the registry but is not there; or null.</returns>
+        public string? DescribeIfMissing(string image) =>
+            ClusterRegistry.Contains(image) && state.FindRegistryImage(image) is null
+                ? $"Image {image} is not in the cluster's registry. Push it first, or list the images with 'gantry image ls'."
+                : null;
+
+        /// <summary>Returns the manifest, and those that it lists directly or through other indexes.</summary>
+        public List<RegistryManifest> Expand(RegistryManifest manifest)
+        {
+            List<RegistryManifest> found = [manifest];
+            HashSet<string> seen = [];
+            for (var i = 0; i < found.Count; i++)
+                found.AddRange(
+                    found[i]
+                        .Manifests.Where(child => seen.Add(child.Digest))
+                        .Select(child => state.FindManifest(manifest.Repository, child.Digest))
+                        .OfType<RegistryManifest>()
+                );
+            return found;
+        }
+
+        /// <summary>Returns the size in bytes of an image as it is stored, or of all images of an index.</summary>
+        public long GetStoredSize(RegistryManifest manifest) =>
+            state.Expand(manifest).SelectMany(m => m.GetBlobs()).DistinctBy(blob => blob.Digest).Sum(blob => blob.Size);
+
+        /// <summary>Whether a manifest of the repository consists of the blob.</summary>
+        public bool IsBlobOf(string repository, string digest) =>
+            state.GetManifests(repository).Any(manifest => manifest.GetBlobs().Any(blob => blob.Digest == digest));
+
+        public HashSet<string> GetReferencedBlobs() =>
+            [.. state.GetAll<RegistryManifest>().SelectMany(m => m.GetBlobs()).Select(blob => blob.Digest)];
+
+        /// <summary>Returns the stacks that run each manifest, or that can roll back to it, by its identity.</summary>
+        public ILookup<string, string> GetManifestUsers()
+        {
+            var ofServices =
+                from service in state.Services
+                from revision in state.GetRevisions(service.Id)
+                from image in GetPinnedImages(revision.Container, revision.ImageIdentity)
+                select (image, service.Stack);
+            var ofStacks =
+                from stack in state.Stacks
+                where !stack.IsRemoved
+                from revision in state.GetRevisions(stack.Name)
+                from service in revision.Services
+                from image in GetPinnedImages(service.Container)
+                select (image, Stack: stack.Name);
+            return (
+                from use in ofServices.Concat(ofStacks).Distinct()
+                let manifest = state.FindRegistryImage(use.image)
+                where manifest is not null
+                select (Identity: manifest.GetIdentity(), use.Stack)
+            )
+                .Distinct()
+                .ToLookup(use => use.Identity, use => use.Stack);
+        }
+    }
+
+    /// <summary>Returns the references or IDs by which nodes ask for the images of a container.</summary>
+    /// <param name="identity">The image that a service revision has on record, if any.</param>
+    public static IEnumerable<string> GetPinnedImages(ContainerSpec container, string? identity = null) =>
+        container
+            .GetAuxiliaryImages()
+            .Prepend(
+                identity
+                    ?? container.BuiltImage
+                    ?? (
+                        container.ImageDigest is { } digest
+                            ? ImageReferenceParser.WithDigest(container.Image, digest)
+                            : container.Image
+                    )
+            );
+}
