@@ -19,6 +19,8 @@ Benchmark[] all =
     UsageHistoryMemory.Benchmark,
     TokenTiming.Benchmark,
     ReadSpeed.Benchmark,
+    ReadSpeedBesideNomad.Benchmark,
+    RegistrySpeed.Benchmark,
     IngressSpeed.Benchmark,
     DnsSpeed.Benchmark,
     DeploySpeed.Benchmark,

@@ -30,15 +30,17 @@ internal sealed class NomadServers : IAsyncDisposable
         return _servers.FindIndex(server => address == $"{server.Machine.Address}:4647");
     }
 
+    /// <summary>Returns the request body for a service without instances.</summary>
+    public static string BuildJob(string name) =>
+        $$$"""
+            {"Job":{"ID":"{{{name}}}","Type":"service","TaskGroups":[{"Name":"main","Count":0,
+              "Tasks":[{"Name":"main","Driver":"docker","Config":{"image":"busybox:1.36"}}]}]}}
+            """;
+
     /// <summary>Registers a service without instances.</summary>
     public async Task<bool> TryCreateJobAsync(int server, string name, CancellationToken ct)
     {
-        using var job = new StringContent(
-            $$$"""
-            {"Job":{"ID":"{{{name}}}","Type":"service","TaskGroups":[{"Name":"main","Count":0,
-              "Tasks":[{"Name":"main","Driver":"docker","Config":{"image":"busybox:1.36"}}]}]}}
-            """
-        );
+        using var job = new StringContent(BuildJob(name));
         using var response = await _servers[server].Http.PostAsync(new Uri("jobs", UriKind.Relative), job, ct);
         return response.IsSuccessStatusCode;
     }

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using System.Text.Json.Serialization.Metadata;
+using System.Text.RegularExpressions;
 using Gantry.ClusterTests.Testing;
 using Gantry.Model.Api;
 using Gantry.Model.Stacks;
@@ -12,7 +13,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gantry.Benchmarks.Servers;
 
 /// <summary>The published <c>gantry server</c> on the local engine, with data, socket and ports of its own.</summary>
-internal sealed class BenchServer : IAsyncDisposable
+internal sealed partial class BenchServer : IAsyncDisposable
 {
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(10);
@@ -108,6 +109,9 @@ internal sealed class BenchServer : IAsyncDisposable
         }
     }
 
+    /// <summary>Returns the administrator's token.</summary>
+    public string ReadToken() => TokenLine().Match(File.ReadAllText(ConfigPath)).Groups[1].Value;
+
     public async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken ct) =>
         await Http.GetFromJsonAsync(path, type, ct) ?? throw new InvalidOperationException($"{path} answered nothing.");
 
@@ -202,4 +206,7 @@ internal sealed class BenchServer : IAsyncDisposable
                 : false;
         }
     }
+
+    [GeneratedRegex(@"token:\s*""?([^\s""]+)")]
+    private static partial Regex TokenLine();
 }

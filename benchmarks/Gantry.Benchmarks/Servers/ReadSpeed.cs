@@ -37,7 +37,7 @@ internal static partial class ReadSpeed
         if (body.Length < MinBytes)
             throw new InvalidOperationException($"The answer has {body.Length} bytes only.");
 
-        var token = TokenLine().Match(await File.ReadAllTextAsync(server.ConfigPath, ct)).Groups[1].Value;
+        var token = server.ReadToken();
         var (secure, local) = (new List<double>(), new List<double>());
         for (var round = 0; round < 3; round++)
         {
@@ -53,7 +53,7 @@ internal static partial class ReadSpeed
     }
 
     /// <summary>Services without tasks: what is measured is reading, not running.</summary>
-    private static string BuildStoppedStack(int services)
+    public static string BuildStoppedStack(int services)
     {
         var text = new System.Text.StringBuilder("services:\n");
         for (var i = 0; i < services; i++)
@@ -143,9 +143,6 @@ internal static partial class ReadSpeed
 
     [GeneratedRegex(@", ([0-9.]+) req/s")]
     private static partial Regex SocketRateLine();
-
-    [GeneratedRegex(@"token:\s*""?([^\s""]+)")]
-    private static partial Regex TokenLine();
 
     [GeneratedRegex(@"Requests/sec:\s*([0-9.]+)")]
     private static partial Regex RateLine();
