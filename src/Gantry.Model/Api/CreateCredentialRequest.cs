@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Users;
 
 namespace Gantry.Model.Api;
@@ -17,4 +18,8 @@ public sealed record CreateCredentialRequest(
 {
     /// <summary>90 days.</summary>
     public const int DefaultLifetimeSeconds = 7_776_000;
+
+    /// <summary>Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? Labels { get; init; }
 }

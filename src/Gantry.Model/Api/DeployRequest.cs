@@ -31,4 +31,8 @@ public sealed record DeployRequest(
     /// <summary>Other than <c>compose</c> only for a generated file with one service. Omitted otherwise, for older servers.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public StackOrigin Origin { get; init; }
+
+    /// <summary>Replace the labels of the stack. Null keeps them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? Labels { get; init; }
 }

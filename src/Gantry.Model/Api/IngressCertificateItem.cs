@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Model.Certificates;
 
 namespace Gantry.Model.Api;
@@ -20,4 +21,11 @@ public sealed record IngressCertificateItem(
     string Chain,
     string? Problem,
     DateTimeOffset? RetryAt
-);
+)
+{
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
+}

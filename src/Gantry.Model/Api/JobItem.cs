@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
 
@@ -32,4 +33,11 @@ public sealed record JobItem(
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>Those of its service.</summary>
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 }

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 
@@ -13,4 +14,11 @@ public sealed record JoinTokenItem(
     DateTimeOffset ExpiresAt,
     string CreatedBy,
     bool IsOpen
-);
+)
+{
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
+}

@@ -23,4 +23,8 @@ public sealed record PutUserRequest(
     /// <summary>Replace the trust rules of the user.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public IReadOnlyList<TrustRule>? TrustRules { get; init; }
+
+    /// <summary>Replace the labels. Null keeps them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? Labels { get; init; }
 }

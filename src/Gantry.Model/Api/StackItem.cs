@@ -22,7 +22,7 @@ public sealed record StackItem(
     string? DeploymentId
 )
 {
-    /// <summary>Those that all its services have.</summary>
+    /// <summary>Its own, and those that all its services have.</summary>
     public IReadOnlyDictionary<string, string> Labels
     {
         get;

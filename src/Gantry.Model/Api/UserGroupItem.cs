@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Model.Users;
 
 namespace Gantry.Model.Api;
@@ -16,4 +17,10 @@ public sealed record UserGroupItem(
         get;
         init => field = value ?? [];
     } = [];
+
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 }

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Model.Users;
 
 namespace Gantry.Model.Api;
@@ -27,6 +28,12 @@ public sealed record UserItem(
 
     /// <inheritdoc cref="User.TrustRules"/>
     public IReadOnlyList<TrustRule>? TrustRules { get; init; }
+
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 }
 
 /// <summary>The only response that contains the secret.</summary>

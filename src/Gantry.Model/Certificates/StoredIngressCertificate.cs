@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Model.Ingress;
 using Gantry.Model.Secrets;
 
@@ -54,6 +55,12 @@ public sealed record StoredIngressCertificate(string Name, IngressCertificateSou
 
     /// <summary>The time at which a third of the certificate's lifetime remains.</summary>
     public DateTimeOffset RenewAt => ValidUntil - ((ValidUntil - ValidFrom) / 3);
+
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
     byte[] IEncryptedObject.Ciphertext => SealedKey;
 

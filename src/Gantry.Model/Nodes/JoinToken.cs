@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Model.Ids;
 
 namespace Gantry.Model.Nodes;
@@ -18,5 +19,11 @@ public sealed record JoinToken(
     string CreatedBy
 )
 {
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
+
     public bool IsOpen(DateTimeOffset now) => UsesLeft > 0 && now < ExpiresAt;
 }

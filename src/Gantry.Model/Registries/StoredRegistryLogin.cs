@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Model.Secrets;
 
 namespace Gantry.Model.Registries;
@@ -9,6 +10,12 @@ namespace Gantry.Model.Registries;
 public sealed record StoredRegistryLogin(string Host, string Username, byte[] Secret, DateTimeOffset UpdatedAt)
     : IEncryptedObject
 {
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
+
     byte[] IEncryptedObject.Ciphertext => Secret;
 
     string IEncryptedObject.Description => $"the login for registry {Host}";

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 
@@ -45,6 +46,12 @@ public sealed record Credential(
     /// The latest time of an accepted signature that was ahead of the server's clock, in Unix seconds; 0 if none was.
     /// </summary>
     public long SignedUntil { get; init; }
+
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
     byte[] IEncryptedObject.Ciphertext => [.. Secret];
 

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Model.Secrets;
 
 namespace Gantry.Model.Users;
@@ -38,6 +39,12 @@ public sealed record User(string Name, IReadOnlyList<RoleGrant> Roles, DateTimeO
 
     /// <summary>Null: no JWT acts as this user.</summary>
     public IReadOnlyList<TrustRule>? TrustRules { get; init; }
+
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 
     byte[] IEncryptedObject.Ciphertext => [.. TotpSecret ?? []];
 

@@ -1,3 +1,5 @@
+using System.Collections.ObjectModel;
+
 namespace Gantry.Model.Users;
 
 /// <summary>Users who have the same roles.</summary>
@@ -12,4 +14,10 @@ public sealed record UserGroup(string Name, IReadOnlyList<RoleGrant> Roles, Date
         get;
         init => field = value ?? [];
     } = [];
+
+    public IReadOnlyDictionary<string, string> Labels
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
 }

@@ -111,7 +111,7 @@ public sealed class TableRowsTests
             TestContext.Current.CancellationToken
         );
 
-        Assert.Equal(list.Items, read.Items);
+        Assert.Equal(list.Items.Select(item => item.Host), read.Items.Select(item => item.Host));
         Assert.InRange(_time.Pauses, 5, Items);
     }
 

@@ -138,9 +138,11 @@ internal sealed class LinkRig : IAsyncDisposable
         Assert
             .IsType<ObjectChangeOutcome<(JoinToken Token, EncodedJoinToken Text)>.Succeeded>(
                 await Tokens.CreateAsync(
-                    NodeRole.Worker,
-                    lifetime ?? TimeSpan.FromHours(1),
-                    uses,
+                    new CreateJoinTokenRequest(
+                        NodeRole.Worker,
+                        (int)(lifetime ?? TimeSpan.FromHours(1)).TotalSeconds,
+                        uses
+                    ),
                     default,
                     new Actor("ana"),
                     dryRun: false,

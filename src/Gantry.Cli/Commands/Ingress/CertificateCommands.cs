@@ -43,6 +43,7 @@ internal static class CertificateCommands
             HelpName = "FILE",
             Required = true,
         };
+        var labels = isNew ? LabelOption.Create() : LabelOption.CreateReplacing("certificate");
         var command = isNew
             ? new Command(
                 "create",
@@ -50,13 +51,16 @@ internal static class CertificateCommands
             )
             : new Command("update", "Replace a stored TLS certificate, for example after its renewal");
         return command
-            .With(name, chain, key, shared.Common.DryRun)
+            .With(name, chain, key, labels, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var request = new PutCertificateRequest(
                     await ReadAsync("certificate", chain),
                     await ReadAsync("key", key)
-                );
+                )
+                {
+                    Labels = LabelOption.Parse(context.GetAll(labels)),
+                };
                 var item = await context.Api.CallAsync(
                     ApiRequest
                         .Put(
@@ -163,6 +167,7 @@ internal static class CertificateCommands
                 {
                     ["name"] = new(certificate => [certificate.Name]),
                     ["host"] = new(certificate => certificate.Hosts),
+                    ["label"] = new(certificate => LabelFormatter.GetFilterValues(certificate.Labels)),
                 }
             ),
             ApiJsonContext.Default.ListResponseIngressCertificateItem,

@@ -58,7 +58,11 @@ internal static class IngressCommands
                     : node.IngressProblem is { } problem ? cell.Truncate(problem, 100)
                     : "ready"),
             ],
-            new Dictionary<string, FilterKeyDefinition<NodeItem>> { ["node"] = new(node => [node.Name]) }
+            new Dictionary<string, FilterKeyDefinition<NodeItem>>
+            {
+                ["node"] = new(node => [node.Name]),
+                ["label"] = new(node => LabelFormatter.GetFilterValues(node.Labels)),
+            }
         );
 
     private static Command CreateRoutes(SharedArguments shared) =>

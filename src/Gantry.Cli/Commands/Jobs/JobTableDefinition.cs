@@ -30,6 +30,7 @@ internal static class JobTableDefinition
     public static Dictionary<string, FilterKeyDefinition<JobItem>> Filters =>
         new()
         {
+            ["label"] = new(job => LabelFormatter.GetFilterValues(job.Labels)),
             ["name"] = new(job => [job.FullName, job.Name], FilterMatchMode.Part),
             ["stack"] = new(job => [job.Stack]),
             ["state"] = new(job => [job.State]),

@@ -31,18 +31,22 @@ internal static class JoinTokenCommands
             HelpName = "N",
             DefaultValueFactory = _ => 1,
         };
+        var labels = LabelOption.Create();
         return new Command(
             "create",
             "Create a join token and print the command to run on the new machine; with -q print only the token"
         )
-            .With(role, ttl, uses, shared.Common.Quiet, shared.Common.DryRun)
+            .With(role, ttl, uses, labels, shared.Common.Quiet, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var request = new CreateJoinTokenRequest(
                     ParseRole(context.Get(role) ?? "worker"),
                     ParseSeconds(context.Get(ttl) ?? "1h"),
                     context.Get(uses)
-                );
+                )
+                {
+                    Labels = LabelOption.Parse(context.GetAll(labels)),
+                };
                 var created = await context.Api.CallAsync(
                     ApiRequest.Post(
                         context.BuildChangePath("join-tokens"),

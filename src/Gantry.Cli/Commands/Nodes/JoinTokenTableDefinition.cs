@@ -27,6 +27,7 @@ internal static class JoinTokenTableDefinition
             new Dictionary<string, FilterKeyDefinition<JoinTokenItem>>
             {
                 ["id"] = new(token => [token.Id.ToString()], FilterMatchMode.Beginning),
+                ["label"] = new(token => LabelFormatter.GetFilterValues(token.Labels)),
             }
         );
 }

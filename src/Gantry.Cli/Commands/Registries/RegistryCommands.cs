@@ -23,8 +23,9 @@ internal static class RegistryCommands
         {
             Description = "Read the password from standard input",
         };
+        var labels = LabelOption.CreateReplacing("login");
         return new Command("login", "Log in to a registry and store the login, encrypted, for the whole cluster")
-            .With(host, username, passwordStdin, shared.Common.DryRun)
+            .With(host, username, passwordStdin, labels, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var name = context.Get(username)
@@ -41,7 +42,7 @@ internal static class RegistryCommands
                 var item = await context.Api.CallAsync(
                     ApiRequest.Put(
                         context.BuildChangePath("registries", context.Get(host)),
-                        new RegistryLoginRequest(name, password),
+                        new RegistryLoginRequest(name, password) { Labels = LabelOption.Parse(context.GetAll(labels)) },
                         RegistryJsonContext.Default.RegistryLoginRequest
                     ),
                     RegistryJsonContext.Default.RegistryItem,

@@ -16,6 +16,10 @@ internal static class RegistryTableDefinition
                 new("USERNAME", (registry, _) => registry.Username),
                 new("UPDATED", (registry, cell) => AgeFormatter.FormatAgo(cell.Now, registry.UpdatedAt)),
             ],
-            new Dictionary<string, FilterKeyDefinition<RegistryItem>> { ["host"] = new(registry => [registry.Host]) }
+            new Dictionary<string, FilterKeyDefinition<RegistryItem>>
+            {
+                ["host"] = new(registry => [registry.Host]),
+                ["label"] = new(registry => LabelFormatter.GetFilterValues(registry.Labels)),
+            }
         );
 }

@@ -44,12 +44,13 @@ internal static class DeployCommand
             Description = "Description of this deployment, shown in 'gantry deployment ls'",
             HelpName = "TEXT",
         };
+        var labels = LabelOption.CreateReplacing("stack");
         var planOnly = new Option<bool>("--plan") { Description = "Show the plan without deploying, like gantry plan" };
         var allowEmpty = AllowEmptyVolumesOption.Create();
         var command = new Command(name, "Deploy a stack from compose files and wait until it is running");
         files
             .AddTo(command)
-            .With(stack, prune, strict, resolve, build, message, planOnly, allowEmpty, shared.Common.Yes)
+            .With(stack, prune, strict, resolve, build, message, labels, planOnly, allowEmpty, shared.Common.Yes)
             .WithChangeOptions(shared);
         if (isDocker)
         {
@@ -71,7 +72,10 @@ internal static class DeployCommand
                 ResolveImageOption.Parse(context.Get(resolve)),
                 context.Get(message),
                 context.Get(build)
-            );
+            )
+            {
+                Labels = LabelOption.Parse(context.GetAll(labels)),
+            };
             return context.Get(planOnly) || context.IsDryRun
                 ? PlanCommand.RunAsync(context, request, detailedExitCode: false, ct)
                 : RunAsync(context, request, context.Get(allowEmpty), ct);

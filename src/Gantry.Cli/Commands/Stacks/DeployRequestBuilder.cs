@@ -19,6 +19,9 @@ internal sealed class DeployRequestBuilder(
 {
     private LocalImageUploader Images => field ??= new(context.Api);
 
+    /// <inheritdoc cref="DeployRequest.Labels"/>
+    public IReadOnlyDictionary<string, string>? Labels { get; init; }
+
     private ComposeFileOptions Source =>
         new(
             context.GetAll(options.Files),
@@ -47,7 +50,7 @@ internal sealed class DeployRequestBuilder(
                 (ComposeReadResult.ValidationFailure)gathered.Reading,
                 gathered.Bundle
             );
-        return (name, new DeployRequest(gathered.Bundle, prune, strict, message, resolveImage));
+        return (name, new DeployRequest(gathered.Bundle, prune, strict, message, resolveImage) { Labels = Labels });
     }
 
     /// <summary>Reads the files with their secrets, and builds the images if requested. It needs no server.</summary>

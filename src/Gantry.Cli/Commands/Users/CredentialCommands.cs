@@ -49,8 +49,9 @@ internal static class CredentialCommands
             Description = "Lifetime, 1m to 730d (default 90d)",
             HelpName = "DURATION",
         };
+        var labels = LabelOption.Create();
         return new Command("create", description)
-            .With(name, user, roles, ttl, shared.Common.DryRun)
+            .With(name, user, roles, ttl, labels, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var lifetime = context.Get(ttl) is { } text
@@ -62,7 +63,10 @@ internal static class CredentialCommands
                     context.Get(user),
                     UserCommands.ParseRoles(context.GetAll(roles)),
                     lifetime
-                );
+                )
+                {
+                    Labels = LabelOption.Parse(context.GetAll(labels)),
+                };
                 var created = await context.Api.CallAsync(
                     ApiRequest.Post(
                         context.BuildChangePath("credentials"),
@@ -146,6 +150,7 @@ internal static class CredentialCommands
                     ["id"] = new(token => [token.Id.ToString()], FilterMatchMode.Beginning),
                     ["name"] = new(token => [token.Name]),
                     ["user"] = new(token => [token.User]),
+                    ["label"] = new(token => LabelFormatter.GetFilterValues(token.Labels)),
                 }
             ),
             ApiJsonContext.Default.ListResponseUserCredentialItem,

@@ -80,8 +80,9 @@ internal static class UserCommands
             Description = "Create the user without a password, for programs that use API tokens",
         };
         var allow = CreateAllowOption("--allow", "the user");
+        var labels = LabelOption.Create();
         return new Command("create", "Create a user")
-            .With(name, roles, groups, allow, passwordStdin, noPassword, shared.Common.DryRun)
+            .With(name, roles, groups, allow, labels, passwordStdin, noPassword, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var (grants, members) = (ParseRoles(context.GetAll(roles)), context.GetAll(groups));
@@ -91,7 +92,10 @@ internal static class UserCommands
                 var item = await StoreAsync(
                     context,
                     context.Get(name),
-                    new PutUserRequest(grants, members, password, context.GetAll(allow)),
+                    new PutUserRequest(grants, members, password, context.GetAll(allow))
+                    {
+                        Labels = LabelOption.Parse(context.GetAll(labels)),
+                    },
                     isNew: true,
                     ct
                 );
@@ -127,8 +131,20 @@ internal static class UserCommands
         {
             Description = "Turn off the one-time passwords of a user who has lost their authenticator",
         };
-        return new Command("update", "Change the roles, groups, allow rules or password of a user")
-            .With(name, roles, groups, allowAdd, allowRemove, password, passwordStdin, removeTotp, shared.Common.DryRun)
+        var labels = LabelOption.CreateReplacing("user");
+        return new Command("update", "Change the roles, groups, allow rules, labels or password of a user")
+            .With(
+                name,
+                roles,
+                groups,
+                allowAdd,
+                allowRemove,
+                labels,
+                password,
+                passwordStdin,
+                removeTotp,
+                shared.Common.DryRun
+            )
             .WithAction(shared, async (context, ct) =>
             {
                 var request = new PutUserRequest(
@@ -141,12 +157,13 @@ internal static class UserCommands
                     context.IsGiven(allowRemove) ? context.GetAll(allowRemove) : null
                 )
                 {
+                    Labels = LabelOption.Parse(context.GetAll(labels)),
                     RemoveTotp = context.Get(removeTotp),
                 };
                 if (request == new PutUserRequest())
                     throw CliException.CreateUsageError(
                         "Nothing to change.",
-                        "Use --role, --group, --allow-add, --allow-rm or --password."
+                        "Use --role, --group, --allow-add, --allow-rm, --label or --password."
                     );
                 var item = await StoreAsync(context, context.Get(name), request, isNew: false, ct);
                 context.Printer.WriteLine(context.IsDryRun ? $"Would change {item.Name}." : item.Name);
@@ -308,18 +325,22 @@ internal static class UserCommands
             "Role that the group gives its members: viewer, deployer, operator or admin, or ROLE:STACK for a single stack; can be repeated"
         );
         var allow = CreateAllowOption("--allow", "the members");
+        var labels = isNew ? LabelOption.Create() : LabelOption.CreateReplacing("group");
         var command = isNew
             ? new Command("create", "Create a user group")
             : new Command("update", "Replace all roles and allow rules of a user group");
         return command
-            .With(name, roles, allow, shared.Common.DryRun)
+            .With(name, roles, allow, labels, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var item = await context.Api.CallAsync(
                     ApiRequest
                         .Put(
                             context.BuildChangePath("groups", context.Get(name)),
-                            new PutUserGroupRequest(ParseRoles(context.GetAll(roles)), context.GetAll(allow)),
+                            new PutUserGroupRequest(ParseRoles(context.GetAll(roles)), context.GetAll(allow))
+                            {
+                                Labels = LabelOption.Parse(context.GetAll(labels)),
+                            },
                             ApiJsonContext.Default.PutUserGroupRequest
                         )
                         .Expect(isNew),
@@ -382,6 +403,7 @@ internal static class UserCommands
                 {
                     ["name"] = new(user => [user.Name]),
                     ["group"] = new(user => user.Groups),
+                    ["label"] = new(user => LabelFormatter.GetFilterValues(user.Labels)),
                 }
             ),
             ApiJsonContext.Default.ListResponseUserItem,
@@ -400,7 +422,11 @@ internal static class UserCommands
                     new("ALLOW RULES", (group, cell) => cell.Truncate(string.Join(", ", group.AllowRules), 60)),
                     new("USERS", (group, cell) => cell.Truncate(string.Join(", ", group.Users), 60)),
                 ],
-                new Dictionary<string, FilterKeyDefinition<UserGroupItem>> { ["name"] = new(group => [group.Name]) }
+                new Dictionary<string, FilterKeyDefinition<UserGroupItem>>
+                {
+                    ["name"] = new(group => [group.Name]),
+                    ["label"] = new(group => LabelFormatter.GetFilterValues(group.Labels)),
+                }
             ),
             ApiJsonContext.Default.ListResponseUserGroupItem,
             ApiJsonContext.Default.WatchEventUserGroupItem

@@ -48,6 +48,9 @@ internal static class IngressItemMapper
             certificate.Chain,
             certificate.Problem,
             certificate.RetryAt
-        );
+        )
+        {
+            Labels = certificate.Labels,
+        };
     }
 }

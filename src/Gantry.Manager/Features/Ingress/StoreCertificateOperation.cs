@@ -48,17 +48,16 @@ internal sealed partial class StoreCertificateOperation(StateStore store, DataKe
             return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected(
                 $"'{name}' is not a valid certificate name: use letters, digits and . _ - only. The names {IngressTlsKeywords.Auto}, {IngressTlsKeywords.Internal}, {IngressTlsKeywords.Off} and {GeneratedIngressCertificateNames.Authority} are reserved."
             );
+        if (LabelValidator.Validate("A certificate", request.Labels) is { } problem)
+            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected(problem);
+        var before = tx.State.FindCertificate(name)
+            ?? new StoredIngressCertificate(name, IngressCertificateSource.File, now);
         StoredIngressCertificate next;
         try
         {
-            next = IngressCertificateFactory.Read(
-                tx.State.FindCertificate(name)
-                    ?? new StoredIngressCertificate(name, IngressCertificateSource.File, now),
-                request.Chain,
-                request.Key,
-                cipher
-            ) with
+            next = IngressCertificateFactory.Read(before, request.Chain, request.Key, cipher) with
             {
+                Labels = request.Labels ?? before.Labels,
                 UpdatedAt = now,
             };
         }

@@ -27,6 +27,7 @@ internal static class JobItemMapper
             last
         )
         {
+            Labels = service.Spec.Labels,
             ClockChangeRuns =
                 next is null || cron is null ? [] : CronSchedule.FromPolicy(cron)?.GetRunsAtClockChange(now) ?? [],
         };

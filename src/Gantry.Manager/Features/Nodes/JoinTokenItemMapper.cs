@@ -7,5 +7,8 @@ namespace Gantry.Manager.Features.Nodes;
 internal static class JoinTokenItemMapper
 {
     public static JoinTokenItem ToItem(JoinToken token, DateTimeOffset now) =>
-        new(token.Id, token.Role, token.UsesLeft, token.CreatedAt, token.ExpiresAt, token.CreatedBy, token.IsOpen(now));
+        new(token.Id, token.Role, token.UsesLeft, token.CreatedAt, token.ExpiresAt, token.CreatedBy, token.IsOpen(now))
+        {
+            Labels = token.Labels,
+        };
 }

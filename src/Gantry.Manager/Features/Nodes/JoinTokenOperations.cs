@@ -1,8 +1,10 @@
+using System.Collections.ObjectModel;
 using System.Security.Cryptography;
 using System.Text;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
@@ -24,16 +26,15 @@ internal sealed class JoinTokenOperations(
 
     /// <returns>The token and its text for the machine; the text is never shown again.</returns>
     public async ValueTask<ObjectChangeOutcome<(JoinToken Token, EncodedJoinToken Text)>> CreateAsync(
-        NodeRole role,
-        TimeSpan lifetime,
-        int uses,
+        CreateJoinTokenRequest request,
         JoinTokenEtagPrecondition condition,
         Actor actor,
         bool dryRun,
         CancellationToken ct
     )
     {
-        if (Validate(role, lifetime, uses) is { } invalid)
+        var (role, lifetime, uses) = (request.Role, TimeSpan.FromSeconds(request.LifeSeconds), request.Uses);
+        if ((Validate(role, lifetime, uses) ?? LabelValidator.Validate("A join token", request.Labels)) is { } invalid)
             return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.Rejected(invalid);
 
         var secret = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes));
@@ -46,7 +47,10 @@ internal sealed class JoinTokenOperations(
             now + lifetime,
             uses,
             actor.Name
-        );
+        )
+        {
+            Labels = request.Labels ?? ReadOnlyDictionary<string, string>.Empty,
+        };
         return await store.UpdateAsync<ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>>(
             tx =>
             {

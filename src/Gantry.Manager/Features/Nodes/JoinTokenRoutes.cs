@@ -42,12 +42,9 @@ internal sealed class JoinTokenRoutes(ControlApiDependencies api, JoinTokenOpera
 
     private async Task<ApiResponse> CreateAsync(MutatingApiRequest request)
     {
-        var body = request.Read(ApiJsonContext.Default.CreateJoinTokenRequest);
         var (token, text) = ChangeResponseMapper.GetResultOrThrow(
             await joinTokens.CreateAsync(
-                body.Role,
-                TimeSpan.FromSeconds(body.LifeSeconds),
-                body.Uses,
+                request.Read(ApiJsonContext.Default.CreateJoinTokenRequest),
                 GetPrecondition(request),
                 request.Actor,
                 request.IsDryRun,

@@ -12,8 +12,6 @@ namespace Gantry.Manager.Features.Nodes;
 internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider time)
 {
     private const int MaxGpuSharing = 64;
-    private const int MaxLabels = 100;
-    private const int MaxLabelLength = 256;
 
     /// <param name="dryRun">Only returns the node as it would be.</param>
     public ValueTask<ObjectChangeOutcome<Node>> RunAsync(
@@ -67,11 +65,7 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
     {
         if (request.GpuSharing is < 1 or > MaxGpuSharing)
             return $"A GPU can be shared by 1 to {MaxGpuSharing} tasks.";
-        return
-            labels.Count > MaxLabels
-            || labels.Any(l => l.Key.Length is 0 or > MaxLabelLength || l.Value.Length > MaxLabelLength)
-            ? $"A node can have at most {MaxLabels} labels, with names and values of at most {MaxLabelLength} characters and no empty names."
-            : null;
+        return LabelValidator.Validate("A node", labels);
     }
 
     private static string DescribeChange(Node node, Node next) =>

@@ -38,7 +38,7 @@ internal sealed class EncryptedRegistryLoginWriter(DataKeyCipher cipher, TimePro
         {
             var existing = context.Tx.State.FindByName<StoredRegistryLogin>(login.Host);
             if (existing is null || !cipher.Open(existing.Secret).AsSpan().SequenceEqual(cipher.Open(login.Secret)))
-                context.Tx.Put(login);
+                context.Tx.Put(login with { Labels = existing?.Labels ?? login.Labels });
         }
     }
 }

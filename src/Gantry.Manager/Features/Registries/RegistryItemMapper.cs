@@ -8,5 +8,8 @@ namespace Gantry.Manager.Features.Registries;
 internal static class RegistryItemMapper
 {
     public static IEnumerable<RegistryItem> GetAll(Snapshot state) =>
-        state.GetAll<StoredRegistryLogin>().Select(r => new RegistryItem(r.Host, r.Username, r.UpdatedAt));
+        state.GetAll<StoredRegistryLogin>().Select(ToItem);
+
+    public static RegistryItem ToItem(StoredRegistryLogin login) =>
+        new(login.Host, login.Username, login.UpdatedAt) { Labels = login.Labels };
 }

@@ -65,6 +65,7 @@ internal sealed class RegistryRoutes(
         return ToResponse(
             await loginRegistry.RunAsync(
                 login,
+                body.Labels,
                 GetPrecondition(request),
                 request.Actor,
                 request.IsDryRun,
@@ -84,12 +85,11 @@ internal sealed class RegistryRoutes(
             )
         );
 
-    private static ApiResponse ToResponse(ObjectChangeOutcome<StoredRegistryLogin> outcome)
-    {
-        var registry = ChangeResponseMapper.GetResultOrThrow(outcome);
-        var item = new RegistryItem(registry.Host, registry.Username, registry.UpdatedAt);
-        return ApiResponse.FromJson(item, RegistryJsonContext.Default.RegistryItem);
-    }
+    private static ApiResponse ToResponse(ObjectChangeOutcome<StoredRegistryLogin> outcome) =>
+        ApiResponse.FromJson(
+            RegistryItemMapper.ToItem(ChangeResponseMapper.GetResultOrThrow(outcome)),
+            RegistryJsonContext.Default.RegistryItem
+        );
 
     private static RegistryLoginEtagPrecondition GetPrecondition(MutatingApiRequest request) =>
         new(request.GetExpectedRevision("registry"), request.MustBeNew);

@@ -20,23 +20,29 @@ internal sealed class StoreRegistryLoginOperation(
     private const int MaxResponseBytes = 4_096;
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
 
+    /// <param name="labels">Null keeps those of the stored login.</param>
     /// <param name="dryRun">Validates the request and returns what would be stored, without testing the login.</param>
     /// <exception cref="WorkerConnectionException">No worker is available to test the login.</exception>
     public async ValueTask<ObjectChangeOutcome<StoredRegistryLogin>> RunAsync(
         RegistryLogin login,
+        IReadOnlyDictionary<string, string>? labels,
         RegistryLoginEtagPrecondition condition,
         Actor actor,
         bool dryRun,
         CancellationToken ct
     )
     {
-        if (ValidateHost(login.Host) is { } unusable)
+        if ((ValidateHost(login.Host) ?? LabelValidator.Validate("A registry login", labels)) is { } unusable)
             return new ObjectChangeOutcome<StoredRegistryLogin>.Rejected(unusable);
         if (condition.Check(store.Current, login.Host) is { } conflict)
             return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(conflict);
         if (dryRun)
             return new ObjectChangeOutcome<StoredRegistryLogin>.Succeeded(
-                new StoredRegistryLogin(login.Host, login.Username, [], time.GetUtcNow())
+                WithLabels(
+                    store.Current,
+                    new StoredRegistryLogin(login.Host, login.Username, [], time.GetUtcNow()),
+                    labels
+                )
             );
         if (await TryAsync(login, ct) is { } rejection)
             return new ObjectChangeOutcome<StoredRegistryLogin>.LoginFailed(
@@ -49,7 +55,11 @@ internal sealed class StoreRegistryLoginOperation(
             cipher.Seal(JsonWithoutDefaults.WriteBytes(login)),
             time.GetUtcNow()
         );
-        return await store.UpdateAsync(tx => Apply(tx, registry, condition, actor), dryRun, ct);
+        return await store.UpdateAsync(
+            tx => Apply(tx, WithLabels(tx.State, registry, labels), condition, actor),
+            dryRun,
+            ct
+        );
     }
 
     internal static string? ValidateHost(string host) =>
@@ -57,6 +67,12 @@ internal sealed class StoreRegistryLoginOperation(
         && host.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or ':' or '[' or ']')
             ? null
             : $"'{host}' is not a valid registry host: use a form such as ghcr.io or localhost:5000, without a path.";
+
+    private static StoredRegistryLogin WithLabels(
+        Snapshot state,
+        StoredRegistryLogin login,
+        IReadOnlyDictionary<string, string>? labels
+    ) => login with { Labels = labels ?? state.FindByName<StoredRegistryLogin>(login.Host)?.Labels ?? login.Labels };
 
     // Testing the login takes seconds: another change may have been committed meanwhile.
     private static ObjectChangeOutcome<StoredRegistryLogin> Apply(

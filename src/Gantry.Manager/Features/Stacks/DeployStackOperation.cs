@@ -214,6 +214,7 @@ internal sealed class DeployStackOperation(
             {
                 Revision = to,
                 Origin = request.Origin,
+                Labels = request.Labels ?? next.Labels,
                 Claims = claims,
                 GrantedAccess = granted,
                 UpdatedAt = context.Now,
@@ -233,17 +234,19 @@ internal sealed class DeployStackOperation(
             .ToList();
         if (replaced.Count > 0 || request.Message is not null)
             tx.Put(deployment with { ReplacedOverrides = replaced, Message = request.Message });
-        var text = request.Message is { } message ? $": {message}" : ".";
-        context.RecordEvent(
-            EventType.StackDeployed,
-            $"{context.Actor} deployed revision {to} of stack {spec.Name}{text}",
-            spec.Name
-        );
+        RecordDeploy(context, spec.Name, to, request.Message);
         return new StackChangeOutcome.DeploymentStarted(spec.Name, deployment.Id)
         {
             Warnings = [.. replaced, .. warnings],
         };
     }
+
+    private static void RecordDeploy(ChangeContext context, string stack, int revision, string? message) =>
+        context.RecordEvent(
+            EventType.StackDeployed,
+            $"{context.Actor} deployed revision {revision} of stack {stack}{(message is null ? "." : $": {message}")}",
+            stack
+        );
 
     private static string? ValidateRequest(DeployRequest request)
     {
@@ -253,6 +256,8 @@ internal sealed class DeployStackOperation(
             return "origin must be 'compose', 'service' or 'task'.";
         if (request.Message?.Length > MaxMessageLength)
             return $"The message has {request.Message.Length} characters; the limit is {MaxMessageLength}.";
+        if (LabelValidator.Validate("A stack", request.Labels) is { } problem)
+            return problem;
 
         // Accept only image IDs. Nodes would pull any other reference from a registry that was not checked.
         return request
@@ -373,6 +378,7 @@ internal sealed class DeployStackOperation(
         {
             ResolveImage = request.ResolveImage,
             Origin = request.Origin,
+            Labels = request.Labels,
             IsStrict = request.Strict,
             AllowsEmptyVolumes = request.AllowEmptyVolumes,
             Access = caller.Access,

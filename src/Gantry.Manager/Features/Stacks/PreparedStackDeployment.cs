@@ -25,6 +25,9 @@ internal sealed record PreparedStackDeployment(
 
     public StackOrigin Origin { get; init; }
 
+    /// <inheritdoc cref="DeployRequest.Labels"/>
+    public IReadOnlyDictionary<string, string>? Labels { get; init; }
+
     /// <summary>Refuse the deploy if there are warnings about features that engines here ignore.</summary>
     public bool IsStrict { get; init; }
 

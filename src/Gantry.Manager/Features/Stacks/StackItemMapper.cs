@@ -47,16 +47,18 @@ internal static class StackItemMapper
             newest?.Id.ToString()
         )
         {
-            Labels = GetCommonLabels([.. state.GetServices(stack.Name).Where(s => s.OneOffOf is null)]),
+            Labels = stack.Labels.UnionBy(GetCommonLabels(state, stack), label => label.Key).ToDictionary(),
         };
     }
 
-    private static Dictionary<string, string> GetCommonLabels(List<Service> services) =>
-        services
+    private static IEnumerable<KeyValuePair<string, string>> GetCommonLabels(Snapshot state, Stack stack)
+    {
+        List<Service> services = [.. state.GetServices(stack.Name).Where(s => s.OneOffOf is null)];
+        return services
             .Take(1)
             .SelectMany(first => first.Spec.Labels)
-            .Where(label => services.TrueForAll(s => s.Spec.Labels.Contains(label)))
-            .ToDictionary();
+            .Where(label => services.TrueForAll(s => s.Spec.Labels.Contains(label)));
+    }
 
     /// <summary>Lists the revisions, newest first.</summary>
     public static IEnumerable<StackRevisionItem> ListRevisions(Snapshot state, string stack)

@@ -17,6 +17,7 @@ internal static class UnchangedDeployDetector
             stack.IsRemoved
             || stack.IsStopped
             || stack.Origin != request.Origin
+            || (request.Labels is { } labels && !labels.ToHashSet().SetEquals(stack.Labels))
             || IsRolledBack(stack)
             || state.FindStackRevision(stack.Name, stack.Revision) is not { } deployed
         )

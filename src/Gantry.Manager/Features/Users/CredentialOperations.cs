@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Security.Cryptography;
 using System.Text;
 using Gantry.Manager.Crypto;
@@ -142,17 +143,9 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             return Reject("A token must be valid for 1 minute to 730 days.");
         if (request.Name is not { Length: > 0 and <= 63 })
             return Reject("A token needs a name of up to 63 characters that says what it is for.");
-        return await AddAsync(
-            user,
-            request.Kind,
-            request.Name,
-            request.Roles ?? [],
-            lifetime,
-            actor,
-            EventType.CredentialCreated,
-            dryRun,
-            ct
-        );
+        if (LabelValidator.Validate("A token", request.Labels) is { } problem)
+            return Reject(problem);
+        return await AddAsync(user, request, actor, EventType.CredentialCreated, dryRun, ct);
     }
 
     /// <summary>Creates a session or token for a user who has been authenticated.</summary>
@@ -174,10 +167,11 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
         return ChangeResponseMapper.GetResultOrThrow(
             await AddAsync(
                 user.Name,
-                kind,
-                name ?? $"{user.Address}",
-                [],
-                lifetime.Value,
+                new CreateCredentialRequest(
+                    kind,
+                    name ?? $"{user.Address}",
+                    LifeSeconds: (int)lifetime.Value.TotalSeconds
+                ),
                 user,
                 EventType.UserLoggedIn,
                 dryRun: false,
@@ -215,25 +209,24 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
 
     private ValueTask<ObjectChangeOutcome<(Credential, EncodedCredential)>> AddAsync(
         string user,
-        CredentialKind kind,
-        string name,
-        IReadOnlyList<RoleGrant> roles,
-        TimeSpan lifetime,
+        CreateCredentialRequest request,
         Actor actor,
         string type,
         bool dryRun,
         CancellationToken ct
     )
     {
+        var (kind, name) = (request.Kind, request.Name);
         var encoded = new EncodedCredential(
             kind,
             ids.CreateCredentialId(),
             Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes))
         );
         var now = time.GetUtcNow();
-        var created = new Credential(encoded.Id, kind, user, name, now, now + lifetime)
+        var created = new Credential(encoded.Id, kind, user, name, now, now.AddSeconds(request.LifeSeconds))
         {
-            Roles = roles,
+            Roles = request.Roles ?? [],
+            Labels = request.Labels ?? ReadOnlyDictionary<string, string>.Empty,
             SecretHash = ComputeHash(encoded.Secret),
             Secret = kind == CredentialKind.AccessKey ? cipher.Seal(Encoding.ASCII.GetBytes(encoded.Secret)) : [],
         };

@@ -12,6 +12,7 @@ internal static class UserItemMapper
         new(user.Name, user.Roles, user.Groups, user.PasswordHash is not null, user.CreatedAt)
         {
             AllowRules = user.AllowRules,
+            Labels = user.Labels,
             ExternalId = user.ExternalId,
             TrustRules = user.TrustRules,
             HasTotp = user.TotpSecret is not null,
@@ -26,6 +27,7 @@ internal static class UserItemMapper
         )
         {
             AllowRules = group.AllowRules,
+            Labels = group.Labels,
         };
 
     public static UserCredentialItem ToItem(Credential credential) =>
@@ -38,7 +40,10 @@ internal static class UserItemMapper
             credential.CreatedAt,
             credential.ExpiresAt,
             credential.LastUsedAt
-        );
+        )
+        {
+            Labels = credential.Labels,
+        };
 
     public static CallerItem ToItem(Caller caller) =>
         new(

@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using System.Text.RegularExpressions;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Operations;
@@ -138,19 +139,17 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         store.UpdateAsync<ObjectChangeOutcome<UserGroup>>(
             tx =>
             {
-                if (precondition.Check("group", name, tx.State.FindUserGroup(name)) is { } rejection)
+                var before = tx.State.FindUserGroup(name);
+                if (precondition.Check("group", name, before) is { } rejection)
                     return rejection;
-                var group = new UserGroup(
-                    name,
-                    request.Roles,
-                    tx.State.FindUserGroup(name)?.CreatedAt ?? time.GetUtcNow()
-                )
+                var group = new UserGroup(name, request.Roles, before?.CreatedAt ?? time.GetUtcNow())
                 {
                     AllowRules = [.. request.AllowRules?.Distinct() ?? []],
+                    Labels = request.Labels ?? before?.Labels ?? ReadOnlyDictionary<string, string>.Empty,
                 };
                 if (FindProblem(tx.State, group, actor) is { } problem)
                     return new ObjectChangeOutcome<UserGroup>.Rejected(problem);
-                if (tx.State.FindUserGroup(name) is { } before && AreDifferent(before.Roles, group.Roles))
+                if (before is not null && AreDifferent(before.Roles, group.Roles))
                     tx.State.Users.Where(u => u.Groups.Contains(name))
                         .ToList()
                         .ForEach(member => EndSessions(tx, member.Name));
@@ -201,6 +200,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
     private static string? FindProblem(Snapshot state, User before, User after, PutUserRequest request, Actor actor) =>
         ValidateRules(before, request)
         ?? request.TrustRules?.Select(rule => rule.Validate()).FirstOrDefault(problem => problem is not null)
+        ?? LabelValidator.Validate("A user", request.Labels)
         ?? ValidateGrants(state, after)
         ?? FindLockout(state, state.Users.Except([before]).Append(after), state.UserGroups, actor);
 
@@ -210,6 +210,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         : group.Roles.Count == 0 ? $"Group '{group.Name}' needs at least one role. Set it with --role."
         : ValidateGrants(group.Roles)
             ?? ValidateRules(group.AllowRules)
+            ?? LabelValidator.Validate("A group", group.Labels)
             ?? FindLockout(
                 state,
                 state.Users,
@@ -252,6 +253,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             Roles = request.Roles ?? user.Roles,
             Groups = request.Groups ?? user.Groups,
             AllowRules = [.. user.AllowRules.Except(request.AllowRemove ?? []).Union(request.AllowAdd ?? [])],
+            Labels = request.Labels ?? user.Labels,
             PasswordHash = hash ?? user.PasswordHash,
             TrustRules = request.TrustRules ?? user.TrustRules,
             TotpSecret = request.RemoveTotp ? null : user.TotpSecret,

@@ -194,6 +194,7 @@ public sealed class ReadOutputTests
               - host: "yes"
                 username: "a: b"
                 updatedAt: "2030-01-01T00:00:00+00:00"
+                labels: {}
             revision: "1.7"
 
             """,
