@@ -35,6 +35,20 @@ public sealed class GrpcTests
             call RunTask '{"name": "once", "image": "busybox:1.36", "command": ["true"], "memory": 67108864, "cpu": 0.25}'
             call ScaleService '{"name": "hello_web", "replicas": 0, "dry_run": true}'
             call ScaleService '{"name": "hello_web"}' 2>&1 || true
+            gantry user update robot --role operator
+            call CreateVolume '{"name": "files", "labels": {"backup": "daily"} }'
+            echo "volume $(gantry volume ls -q --filter label=backup=daily)"
+            gantry service create --name alone --replicas 0 busybox:1.36
+            call CreateIngressRoute '{"name": "alone", "route": "kept.test/api", "port": 80}'
+            gantry deployment watch alone
+            call CreateIngressRoute '{"name": "alone", "route": "gone.test", "port": 80}'
+            gantry deployment watch alone
+            call UpdateIngressRoute '{"name": "alone", "route": "kept.test/api", "port": 8081}'
+            gantry deployment watch alone
+            call DeleteIngressRoute '{"name": "alone", "route": "gone.test"}'
+            gantry deployment watch alone
+            echo "routes $(gantry ingress routes -q)."
+            call ListIngressRoutes '{}'
             gantry events
             """
         );
@@ -46,6 +60,9 @@ public sealed class GrpcTests
                 "\"running\": 1",
                 "\"name\": \"once_once.1\"",
                 "'replicas' is missing",
+                "volume files",
+                "routes kept.test/api.",
+                "\"port\": 8081",
                 "robot deployed",
             ],
             expected => Assert.Contains(expected, output, StringComparison.Ordinal)
