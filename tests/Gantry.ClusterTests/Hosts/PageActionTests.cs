@@ -443,6 +443,7 @@ public sealed class PageActionTests
         await Page.GetByLabel("Name", new() { Exact = true }).FillAsync("uploads");
         await Button("Create").ClickAsync();
         await Button("Remove uploads").WaitForAsync();
+        Assert.Equal(0, await Page.GetByRole(AriaRole.Link, new() { Name = "Download" }).CountAsync());
 
         var gantry = new GantryCommand(Server.Folder) { ["GANTRY_HOST"] = $"unix://{Server.SocketPath}" };
         (await gantry.RunScriptAsync("gantry service create --name alone --replicas 0 busybox:1.36", Ct)).Expect(0);
