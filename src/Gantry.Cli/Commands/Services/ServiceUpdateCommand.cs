@@ -131,7 +131,11 @@ internal static class ServiceUpdateCommand
         if (request.Replicas is { } replicas)
             file.Set("deploy.replicas", replicas);
         foreach (var name in request.EnvRemove ?? [])
-            file.GetMap("environment").Remove(name);
+        {
+            if (!file.GetMap("environment").Remove(name))
+                throw CliException.CreateUsageError($"--env-rm {name}: {CollectionFlags.NoSuchEntry}");
+        }
+
         foreach (var (name, value) in request.EnvAdd ?? new Dictionary<string, string>())
             file.GetMap("environment")[name] = SingleServiceFile.Quote(value);
     }

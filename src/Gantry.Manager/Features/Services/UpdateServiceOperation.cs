@@ -139,9 +139,19 @@ internal sealed class UpdateServiceOperation(
             .Concat(request.EnvRemove ?? [])
             .FirstOrDefault(n => !IsVariableName(n));
         return unusable is null
-            ? null
+            ? ValidateRemovals(service, request.EnvRemove ?? [])
             : $"'{unusable}' is not a valid name for an environment variable: it must not be empty or contain '='.";
     }
+
+    // A variable of the file can be removed again, so that an update that was rolled back can be repeated.
+    private static string? ValidateRemovals(Service service, IReadOnlyList<string> names) =>
+        names
+            .Except(service.Spec.Container.Environment.Keys)
+            .Except(service.FileSpec.Container.Environment.Keys)
+            .FirstOrDefault()
+            is { } unknown
+            ? $"Service '{service.FullName}' has no environment variable '{unknown}'. Show its variables with 'gantry stack config --deployed {service.Stack}'."
+            : null;
 
     private static bool IsImage(string text) =>
         text.Length is > 0 and <= 512 && !text.Any(c => char.IsWhiteSpace(c) || char.IsControl(c));

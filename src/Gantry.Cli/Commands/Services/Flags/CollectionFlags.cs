@@ -6,6 +6,8 @@ namespace Gantry.Cli.Commands.Services.Flags;
 /// <summary>The options for lists and maps: <c>--label</c> at creation, <c>--label-add</c> and <c>--label-rm</c> later.</summary>
 internal static class CollectionFlags
 {
+    public const string NoSuchEntry = "the service has no such entry. See 'gantry stack config --deployed'.";
+
     private const string Preferences = "deploy.placement.preferences";
     private const string GenericResources = "deploy.resources.reservations.generic_resources";
 
@@ -22,9 +24,7 @@ internal static class CollectionFlags
                 (ServiceFlag[])[new($"{c.Name}-rm", c.KeyName, $"Remove {c.Noun.Split(", ")[0]}", (file, text) =>
                         {
                             if (!c.Remove(file, text))
-                                throw new FormatException(
-                                    "the service has no such entry. See 'gantry stack config --deployed'."
-                                );
+                                throw new FormatException(NoSuchEntry);
                         }), new($"{c.Name}-add", c.HelpName, $"Add or replace {c.Noun}", c.Add)]
             );
 
