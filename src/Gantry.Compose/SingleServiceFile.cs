@@ -117,9 +117,19 @@ public sealed class SingleServiceFile
     }
 
     private IEnumerable<string> ListReferences(string section) =>
-        section == "networks"
-            ? GetMap(section).Select(network => network.Key)
-            : GetList(section).Select(mount => $"{mount?["source"]}");
+        section switch
+        {
+            "networks" => GetMap(section).Select(network => network.Key),
+            "secrets" =>
+            [
+                .. ListSources(section),
+                .. GetMap("x-gantry.secret_env").Select(variable => $"{variable.Value}"),
+                .. GetList("x-gantry.ingress").Select(route => $"{route?["basic_auth"]}"),
+            ],
+            _ => ListSources(section),
+        };
+
+    private IEnumerable<string> ListSources(string section) => GetList(section).Select(mount => $"{mount?["source"]}");
 
     private (JsonObject Parent, string Key) GetParent(string path)
     {

@@ -1,4 +1,7 @@
+using System.Text.Json;
 using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Stacks;
 using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Cli.Commands.Services;
@@ -21,6 +24,41 @@ public sealed class ServiceUpdateTests
         Assert.Single(rig.Store.Current.Deployments);
         Assert.Equal(ExitCode.Ok, (await RunAsync(rig, $"service update app -d {options} --env-rm MODE")).ExitCode);
         Assert.Empty(rig.Store.Current.FindService("app", "app")!.Spec.Container.Environment);
+    }
+
+    [Theory]
+    [InlineData("secret_env: {PASSWORD: login}")]
+    [InlineData("ingress: {host: a.test, port: 80, basic_auth: login}")]
+    public async Task An_update_keeps_a_secret_that_is_not_mounted(string use)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/secrets/app_users", """{"value":"bmV3"}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        var request = ApiRig.Compose(
+            "services: {app: {image: web:1, x-gantry: {"
+                + use
+                + "}}}\nsecrets: {login: {name: app_users, external: true}}"
+        ) with
+        {
+            Origin = StackOrigin.Service,
+        };
+        (
+            await rig.SendAsync(
+                HttpMethod.Put,
+                "/v1/stacks/app",
+                JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest)
+            )
+        )
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        await rig.WaitUntilFinishedAsync();
+
+        var result = await RunAsync(rig, "service update app -d --no-resolve-image --label-add tier=web");
+
+        Assert.True(result.ExitCode == ExitCode.Ok, result.Error);
+        var config = await RunAsync(rig, "stack config --deployed app");
+        Assert.Contains("name: app_users", config.Out, StringComparison.Ordinal);
     }
 
     private static async Task<CliResult> RunAsync(ApiRig rig, string command)
