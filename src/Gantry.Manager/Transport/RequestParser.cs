@@ -17,6 +17,9 @@ internal static class RequestParser
 {
     public const long MaxBodyBytes = 16 << 20;
 
+    /// <summary>The limit while the sender is unknown. Logins and join requests are short, and anybody can send them.</summary>
+    public const int MaxPublicBodyBytes = 64 << 10;
+
     /// <summary>
     /// The only text that distinguishes this error of the serializer from others; its full message names server types.
     /// </summary>

@@ -25,9 +25,6 @@ internal sealed class RouteAccessCheck(
     /// <summary>How soon an open stream ends after its user loses access.</summary>
     private static readonly TimeSpan RecheckInterval = TimeSpan.FromSeconds(2);
 
-    /// <summary>Logins and join requests are short, and anybody can send them.</summary>
-    private const int MaxPublicBytes = 64 << 10;
-
     private static readonly string[] TokenNames =
     [
         "token",
@@ -78,7 +75,7 @@ internal sealed class RouteAccessCheck(
         var caller = metadata.Access == AccessLevel.Public ? null : Admit(http, metadata);
         http.Features.Set(caller);
         if (caller is null && http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
-            limit.MaxRequestBodySize = MaxPublicBytes;
+            limit.MaxRequestBodySize = RequestParser.MaxPublicBodyBytes;
         if (http.Request.QueryString.HasValue && !metadata.AcceptsAnyQuery)
             RejectUnknownParameters(http.Request, metadata);
         RejectUnsupportedPrecondition(http.Request, metadata);

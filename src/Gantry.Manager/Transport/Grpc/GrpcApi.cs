@@ -12,9 +12,6 @@ namespace Gantry.Manager.Transport.Grpc;
 /// <summary>Adds the gRPC API, with health and reflection, to an application.</summary>
 internal static class GrpcApi
 {
-    /// <summary>The limit for messages that are read before their sender is known.</summary>
-    private const int MaxPublicBytes = 64 << 10;
-
     public static bool IsCall(HttpRequest request) =>
         request.ContentType?.StartsWith("application/grpc", StringComparison.OrdinalIgnoreCase) == true;
 
@@ -31,7 +28,7 @@ internal static class GrpcApi
             .AddSingleton(new ReflectionServiceImpl(described))
             .AddSingleton(new ReflectionV1ServiceImpl(described))
             .AddSingleton<IServiceMethodProvider<ControlServiceAdapter>, ControlServiceBinder>()
-            .AddGrpc(options => options.MaxReceiveMessageSize = MaxPublicBytes)
+            .AddGrpc(options => options.MaxReceiveMessageSize = RequestParser.MaxPublicBodyBytes)
             .AddServiceOptions<ControlServiceAdapter>(options =>
                 options.MaxReceiveMessageSize = (int)RequestParser.MaxBodyBytes
             );
@@ -45,7 +42,7 @@ internal static class GrpcApi
             {
                 if (!await MayUploadAsync(http, adapter))
                     http.Features.GetRequiredFeature<IHttpMaxRequestBodySizeFeature>().MaxRequestBodySize =
-                        MaxPublicBytes;
+                        RequestParser.MaxPublicBodyBytes;
                 await next(http);
             }
         );
