@@ -137,7 +137,14 @@ public sealed class SingleSignOnTests : IDisposable
             Assert.Contains(reason, await cluster.RunAsync(node, "gantry events"), StringComparison.Ordinal);
         }
 
+        var watch = RunAsync(Claims, "gantry service ls --stack shop --watch > watched");
+        var file = Path.Combine(node.Folder, "watched");
+        await cluster.WaitUntilAsync(
+            () => File.Exists(file) && File.ReadAllText(file).Contains("shop_shop", StringComparison.Ordinal),
+            "the watch has started"
+        );
         await cluster.RunAsync(node, "gantry user untrust ci");
+        (await watch).Expect(ExitCode.Unauthorised);
         (await RunAsync(Claims, "gantry stack ls")).Expect(ExitCode.Unauthorised);
 
         Task<CommandOutcome> RunAsync(string claims, string script) =>

@@ -21,7 +21,6 @@ internal sealed class JwtAuthenticator(StateStore store, DeniedRequestRecorder d
     private const string Prefix = "Bearer eyJ";
 
     private static readonly TimeSpan MaxClockSkew = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan RecheckInterval = TimeSpan.FromSeconds(2);
 
     private readonly Lazy<HttpClient> _http = new(() =>
         new HttpClient { Timeout = SingleSignOnFeature.ProviderTimeout, MaxResponseContentBufferSize = 1 << 20 }
@@ -60,20 +59,22 @@ internal sealed class JwtAuthenticator(StateStore store, DeniedRequestRecorder d
 
         // Limited: a token that it created would outlive it.
         http.Features.Set(
-            new AuthenticatedCaller(UserAccessResolver.Resolve(store.Current, user) with { IsLimited = true })
+            new AuthenticatedCaller(
+                UserAccessResolver.Resolve(store.Current, user) with
+                {
+                    IsLimited = true,
+                },
+                HasLostAccess
+            )
         );
-        await using var check = time.CreateTimer(_ => EndIfChanged(), null, RecheckInterval, RecheckInterval);
         await next(http);
 
-        void EndIfChanged()
+        bool HasLostAccess()
         {
             var state = store.Current;
-            if (
-                HasExpired(token)
+            return HasExpired(token)
                 || state.FindUser(user.Name) != user
-                || !user.Groups.Select(state.FindUserGroup).SequenceEqual(groups)
-            )
-                http.Abort();
+                || !user.Groups.Select(state.FindUserGroup).SequenceEqual(groups);
         }
     }
 

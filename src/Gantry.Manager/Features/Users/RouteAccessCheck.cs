@@ -79,34 +79,48 @@ internal sealed class RouteAccessCheck(
         if (http.Request.QueryString.HasValue && !metadata.AcceptsAnyQuery)
             RejectUnknownParameters(http.Request, metadata);
         RejectUnsupportedPrecondition(http.Request, metadata);
-        return caller?.Credential is { } credential ? InvokeAsync(http, next, credential, caller) : next(http);
+        return ServeAsync(http, next, caller);
     }
 
-    /// <summary>
-    /// Ends the request when its credential is revoked or its user may do less than at its beginning.
-    /// </summary>
-    private async Task InvokeAsync(HttpContext http, RequestDelegate next, CredentialId credential, Caller caller)
+    private Task ServeAsync(HttpContext http, RequestDelegate next, Caller? caller)
+    {
+        if (caller?.Credential is { } credential)
+            return InvokeWithCredentialAsync(http, next, credential, caller);
+        return http.Features.Get<AuthenticatedCaller>()?.HasLostAccess is { } hasLostAccess
+            ? InvokeUntilAsync(http, next, hasLostAccess)
+            : next(http);
+    }
+
+    private async Task InvokeWithCredentialAsync(
+        HttpContext http,
+        RequestDelegate next,
+        CredentialId credential,
+        Caller caller
+    )
     {
         await credentials.RecordUseAsync(credential, http.Features.Get<RequestSignature>(), http.RequestAborted);
-        await using var check = time.CreateTimer(
-            _ => EndIfRefused(http, credential, caller),
-            null,
-            RecheckInterval,
-            RecheckInterval
-        );
-        await next(http);
+        await InvokeUntilAsync(http, next, () => HasLostAccess(credential, caller));
     }
 
-    private void EndIfRefused(HttpContext http, CredentialId credential, Caller begun)
+    /// <summary>Serves the request, and aborts it when its caller loses access.</summary>
+    private async Task InvokeUntilAsync(HttpContext http, RequestDelegate next, Func<bool> hasLostAccess)
     {
-        if (
-            credentials.FindCurrentCaller(credential) is not { } now
-            || now.GetAccessLevel(begun.Stack) < begun.Access
-            || begun.Stacks.Any(s => now.GetAccessLevel(s.Key) < s.Value)
-            || begun.AllowRules.Except(now.AllowRules).Any()
-        )
-            http.Abort();
+        await using var check = time.CreateTimer(_ => AbortIfLost(), null, RecheckInterval, RecheckInterval);
+        await next(http);
+
+        void AbortIfLost()
+        {
+            if (hasLostAccess())
+                http.Abort();
+        }
     }
+
+    /// <summary>Whether the credential was revoked, or its user may do less than when the request began.</summary>
+    private bool HasLostAccess(CredentialId credential, Caller begun) =>
+        credentials.FindCurrentCaller(credential) is not { } now
+        || now.GetAccessLevel(begun.Stack) < begun.Access
+        || begun.Stacks.Any(s => now.GetAccessLevel(s.Key) < s.Value)
+        || begun.AllowRules.Except(now.AllowRules).Any();
 
     private Caller Admit(HttpContext http, RouteMetadata metadata)
     {
