@@ -165,9 +165,7 @@ internal static class UserCommands
                         "Nothing to change.",
                         "Use --role, --group, --allow-add, --allow-rm, --label or --password."
                     );
-                var item = await StoreAsync(context, context.Get(name), request, isNew: false, ct);
-                context.Printer.WriteLine(context.IsDryRun ? $"Would change {item.Name}." : item.Name);
-                return ExitCode.Ok;
+                return await UpdateAsync(context, context.Get(name), request, ct);
             });
     }
 
@@ -238,10 +236,13 @@ internal static class UserCommands
                     context.Get(audience) ?? "",
                     LabelOption.Parse(context.GetAll(claims)) ?? []
                 );
-                return await SetTrustAsync(
+                return await UpdateAsync(
                     context,
                     user.Name,
-                    [.. (user.TrustRules ?? []).Append(rule).DistinctBy(r => $"{r}")],
+                    new PutUserRequest
+                    {
+                        TrustRules = [.. (user.TrustRules ?? []).Append(rule).DistinctBy(r => $"{r}")],
+                    },
                     ct
                 );
             });
@@ -252,17 +253,19 @@ internal static class UserCommands
         var name = CreateUserArgument(shared);
         return new Command("untrust", "Remove all trust rules of a user")
             .With(name, shared.Common.DryRun)
-            .WithAction(shared, (context, ct) => SetTrustAsync(context, context.Get(name), [], ct));
+            .WithAction(shared, (context, ct) =>
+                UpdateAsync(context, context.Get(name), new PutUserRequest { TrustRules = [] }, ct)
+            );
     }
 
-    private static async Task<int> SetTrustAsync(
+    private static async Task<int> UpdateAsync(
         CommandContext context,
         string name,
-        IReadOnlyList<TrustRule> rules,
+        PutUserRequest request,
         CancellationToken ct
     )
     {
-        var item = await StoreAsync(context, name, new PutUserRequest { TrustRules = rules }, isNew: false, ct);
+        var item = await StoreAsync(context, name, request, isNew: false, ct);
         context.Printer.WriteLine(context.IsDryRun ? $"Would change {item.Name}." : item.Name);
         return ExitCode.Ok;
     }
