@@ -2,6 +2,7 @@ using System.Collections.ObjectModel;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Features.Tasks;
@@ -12,6 +13,7 @@ internal static class TaskItemMapper
     public static TaskItem ToItem(Snapshot state, ServiceTask task)
     {
         var service = state.Find(task.ServiceId);
+        var container = state.FindRevision(task.ServiceId, task.Revision)?.Container;
         var node = TaskSlotQueries.FindNodeName(state, task);
         return new TaskItem(
             task.Id,
@@ -21,7 +23,7 @@ internal static class TaskItemMapper
             task.ServiceId,
             task.Slot,
             task.Revision,
-            state.FindRevision(task.ServiceId, task.Revision)?.Container.Image ?? "",
+            container?.Image ?? "",
             node,
             // As in Docker, an ended or replaced task is shown with the desired state "shutdown", even if its record
             // differs.
@@ -41,7 +43,7 @@ internal static class TaskItemMapper
                 task.IsLive && service is { Overrides.IsEmpty: false }
                     ? [.. ServiceOverrideFormatter.Format(service)]
                     : [],
-            Labels = GetLabels(state, task),
+            Labels = MergeLabels(container, service),
             LostAt = task.HasEnded ? null : task.LostAt,
             NodeProblem = NodeLossTracker.FindUnreachableNode(state, task)?.Problem,
         };
@@ -63,11 +65,11 @@ internal static class TaskItemMapper
 
     private static int CountRestarts(ServiceTask task) => task.RestartCount + (task.Observed.LocalRestarts?.Count ?? 0);
 
-    private static IReadOnlyDictionary<string, string> GetLabels(Snapshot state, ServiceTask task)
+    private static IReadOnlyDictionary<string, string> MergeLabels(ContainerSpec? container, Service? service)
     {
-        var none = ReadOnlyDictionary<string, string>.Empty;
-        var service = state.Find(task.ServiceId)?.Spec.Labels ?? none;
-        var container = state.FindRevision(task.ServiceId, task.Revision)?.Container.Labels ?? none;
-        return service.Count == 0 ? container : container.UnionBy(service, label => label.Key).ToDictionary();
+        var own = container?.Labels ?? ReadOnlyDictionary<string, string>.Empty;
+        return service?.Spec.Labels is { Count: > 0 } inherited
+            ? own.UnionBy(inherited, label => label.Key).ToDictionary()
+            : own;
     }
 }
