@@ -1,7 +1,6 @@
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
-using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
@@ -53,20 +52,27 @@ internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener
             await store.UpdateAsync(tx => Forget(tx, volume, node.Id, actor, time.GetUtcNow()), CancellationToken.None);
         }
 
-        if (isEverywhere)
-            await store.UpdateAsync(tx => RemoveStandalone(tx, volume, actor, time.GetUtcNow()), dryRun, ct);
+        if (
+            isEverywhere
+            && await store.UpdateAsync(tx => RemoveStandalone(tx, volume, actor, time.GetUtcNow()), dryRun, ct)
+                is { } stillUsed
+        )
+            return new ObjectChangeOutcome<IReadOnlyList<string>>.Rejected(stillUsed);
         return new ObjectChangeOutcome<IReadOnlyList<string>>.Succeeded([.. nodes.Select(n => n.Name)]);
     }
 
-    private static bool RemoveStandalone(Transaction tx, string name, Actor actor, DateTimeOffset now)
+    /// <returns>Why the record of the volume must stay; null if it is gone, or belongs to a stack.</returns>
+    private static string? RemoveStandalone(Transaction tx, string name, Actor actor, DateTimeOffset now)
     {
         if (tx.State.FindVolume(name) is not { IsStandalone: true } volume)
-            return false;
-        if (tx.State.FindDeclaredServices(service => service.Container.MountsVolume(name)) is [var user, ..])
-            throw ApiProblemFactory.CreateConflict($"Volume {name} is used by service {user}. Remove that first.");
+            return null;
+
+        // A service may have been deployed while the nodes removed the data.
+        if (CheckNotInUse(tx.State, name, nodes: []) is { } used)
+            return used;
         tx.Remove(volume);
         tx.AddEvent(actor.CreateEvent(now, EventType.VolumeRemoved, $"{actor} removed volume {name}."));
-        return true;
+        return null;
     }
 
     private static string? CheckNotInUse(Snapshot state, string volume, IReadOnlyList<Node> nodes)

@@ -160,6 +160,25 @@ public sealed class StandaloneRouteTests
         Assert.Equal(("size=1g", false, 1), (volume.Spec.Options["o"], volume.IsRemoved, volume.Homes.Count));
     }
 
+    [Fact]
+    public async Task A_volume_without_data_is_removed_only_after_the_service_that_mounts_it()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        const string Service = "services: {db: {image: db:1, deploy: {replicas: 0}, volumes: ['files:/data']}}\n";
+        await ExpectAsync(rig, HttpStatusCode.OK, HttpMethod.Post, "/v1/volumes", """{"name":"files"}""");
+        (await rig.DeployAsync("shop", Service + "volumes: {files: {external: true}}"))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        await rig.WaitUntilFinishedAsync();
+
+        await ExpectAsync(rig, HttpStatusCode.UnprocessableEntity, HttpMethod.Delete, "/v1/volumes/files");
+        await ExpectAsync(rig, HttpStatusCode.Accepted, HttpMethod.Delete, "/v1/stacks/shop");
+        await rig.WhenAsync(state => state.FindStack("shop") is null);
+
+        await ExpectAsync(rig, HttpStatusCode.OK, HttpMethod.Delete, "/v1/volumes/files");
+        await ExpectAsync(rig, HttpStatusCode.NotFound, HttpMethod.Get, "/v1/volumes/files");
+    }
+
     /// <returns>The body of the response.</returns>
     private static async Task<string> ExpectAsync(
         ApiRig rig,
