@@ -116,7 +116,7 @@ internal static class ServiceUpdateCommand
             ApiJsonContext.Default.StackConfig,
             ct
         );
-        return current.Origin is StackOrigin.Service or StackOrigin.Task
+        return current.Origin.IsGenerated
             ? (SingleServiceFile.Parse(current.Text), current)
             : throw CliException.CreateUsageError(
                 $"{flag} cannot change {name}, because it comes from the compose file of stack {service.Stack}.",

@@ -27,7 +27,7 @@ internal static class IngressItemMapper
         select new IngressRouteItem(claim, service.FullName, service.IsIngressPaused, route, backends)
         {
             Stack = service.Stack,
-            IsStandalone = state.FindStack(service.Stack)?.Origin is StackOrigin.Service or StackOrigin.Task,
+            IsStandalone = state.FindStack(service.Stack)?.Origin.IsGenerated == true,
             Labels = service.Spec.Labels,
         };
 

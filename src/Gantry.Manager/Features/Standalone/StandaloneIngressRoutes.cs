@@ -34,7 +34,7 @@ internal sealed class StandaloneIngressRoutes(ControlApiDependencies api, Deploy
                     ComposeOutputFormat.Json,
                     request.Aborted
                 );
-                if (current.Origin is not (StackOrigin.Service or StackOrigin.Task))
+                if (!current.Origin.IsGenerated)
                     throw ApiProblemFactory.CreateRefused(
                         $"The routes of {service.FullName} come from the compose file of stack {service.Stack}. Edit x-gantry.ingress there, and deploy it."
                     );
