@@ -19,14 +19,17 @@ internal static class CollectionFlags
     /// <summary>Removals come first, so that one command can replace an entry.</summary>
     /// <inheritdoc cref="ListForCreate"/>
     public static IEnumerable<ServiceFlag> ListForUpdate(Func<string, bool> isSharedVolume) =>
-        ListAll(isSharedVolume)
-            .SelectMany(c =>
-                (ServiceFlag[])[new($"{c.Name}-rm", c.KeyName, $"Remove {c.Noun.Split(", ")[0]}", (file, text) =>
-                        {
-                            if (!c.Remove(file, text))
-                                throw new FormatException(NoSuchEntry);
-                        }), new($"{c.Name}-add", c.HelpName, $"Add or replace {c.Noun}", c.Add)]
-            );
+        ListAll(isSharedVolume).SelectMany(c => (ServiceFlag[])[CreateRemoveFlag(c), CreateAddFlag(c)]);
+
+    private static ServiceFlag CreateAddFlag(Collection collection) =>
+        new($"{collection.Name}-add", collection.HelpName, $"Add or replace {collection.Noun}", collection.Add);
+
+    private static ServiceFlag CreateRemoveFlag(Collection collection) =>
+        new($"{collection.Name}-rm", collection.KeyName, $"Remove {collection.Noun.Split(", ")[0]}", (file, text) =>
+        {
+            if (!collection.Remove(file, text))
+                throw new FormatException(NoSuchEntry);
+        });
 
     private static Collection[] ListAll(Func<string, bool> isSharedVolume) =>
         [

@@ -68,11 +68,30 @@ internal static class SettingFlags
         ];
 
     private static ServiceFlag[] ListForHealth() =>
-        [new("--health-cmd", "COMMAND", "Shell command that checks the health of a container", (file, text) =>
-            {
-                file.Set("healthcheck.disable", null);
-                file.Set("healthcheck.test", text.Length > 0 ? SingleServiceFile.Quote(text) : null);
-            }), Create("--health-interval", "DURATION", "healthcheck.interval", "Time between two checks"), Create("--health-retries", "N", "healthcheck.retries", "Failed checks in a row until a container is unhealthy"), Create("--health-start-interval", "DURATION", "healthcheck.start_interval", "Time between two checks in the start period"), Create("--health-start-period", "DURATION", "healthcheck.start_period", "Time after the start in which failed checks do not count"), Create("--health-timeout", "DURATION", "healthcheck.timeout", "Maximum duration of a check"), CreateSwitch("--no-healthcheck", "healthcheck.disable", "Disable the health check, also that of the image")];
+        [
+            new("--health-cmd", "COMMAND", "Shell command that checks the health of a container", SetHealthCommand),
+            Create("--health-interval", "DURATION", "healthcheck.interval", "Time between two checks"),
+            Create(
+                "--health-retries",
+                "N",
+                "healthcheck.retries",
+                "Failed checks in a row until a container is unhealthy"
+            ),
+            Create(
+                "--health-start-interval",
+                "DURATION",
+                "healthcheck.start_interval",
+                "Time between two checks in the start period"
+            ),
+            Create(
+                "--health-start-period",
+                "DURATION",
+                "healthcheck.start_period",
+                "Time after the start in which failed checks do not count"
+            ),
+            Create("--health-timeout", "DURATION", "healthcheck.timeout", "Maximum duration of a check"),
+            CreateSwitch("--no-healthcheck", "healthcheck.disable", "Disable the health check, also that of the image"),
+        ];
 
     private static ServiceFlag[] ListForResources(IReadOnlyList<InstanceType> types) =>
         [
@@ -168,6 +187,12 @@ internal static class SettingFlags
                 $"Number of tasks that {noun} replaces at a time; 0 means all"
             ),
         ];
+    }
+
+    private static void SetHealthCommand(SingleServiceFile file, string command)
+    {
+        file.Set("healthcheck.disable", null);
+        file.Set("healthcheck.test", command.Length > 0 ? SingleServiceFile.Quote(command) : null);
     }
 
     private static void SetType(SingleServiceFile file, string name, IReadOnlyList<InstanceType> types)
