@@ -10,7 +10,7 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Transport.Grpc;
 
 /// <summary>The REST request that a gRPC request stands for.</summary>
-/// <param name="Body">JSON; empty if the route takes none.</param>
+/// <param name="Body">JSON; null if the message has no fields for a body.</param>
 internal sealed record RestRequest(string Method, string Path, QueryString Query = default, byte[]? Body = null)
 {
     /// <summary>
