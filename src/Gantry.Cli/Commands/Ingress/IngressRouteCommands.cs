@@ -26,7 +26,7 @@ internal static class IngressRouteCommands
 
     public static Command CreateUpdate(SharedArguments shared) =>
         WithSettings(
-            new Command("update", "Change a route of 'gantry ingress create'"),
+            new Command("update", "Change a route of a service that has no compose file"),
             shared,
             (context, request, ct) =>
                 request == new IngressRouteRequest(request.Route)
@@ -37,7 +37,7 @@ internal static class IngressRouteCommands
     public static Command CreateRm(SharedArguments shared)
     {
         var route = CreateRouteArgument();
-        return new Command("rm", "Remove a route of 'gantry ingress create'") { Aliases = { "remove" } }
+        return new Command("rm", "Remove a route from a service that has no compose file") { Aliases = { "remove" } }
             .With(route)
             .WithChangeOptions(shared)
             .WithAction(shared, (context, ct) => ChangeAsync(context, "remove", new(context.Get(route)), ct));
