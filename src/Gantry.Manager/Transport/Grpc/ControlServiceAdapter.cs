@@ -1,5 +1,6 @@
 using System.Net.ServerSentEvents;
 using System.Runtime.CompilerServices;
+using System.Text;
 using System.Text.Json;
 using Gantry.Model.Api;
 using Google.Protobuf;
@@ -22,24 +23,34 @@ internal sealed class ControlServiceAdapter(RequestDelegate rest)
     private static readonly JsonParser Parser = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
     private static readonly string[] CopiedHeaders = ["ETag", FailoverProtocol.StaleHeader];
 
-    public Task<IMessage> CallAsync(MethodDescriptor method, IMessage request, ServerCallContext call) =>
+    private readonly EncodedResponseCache _responses = new();
+
+    /// <returns>The encoded response.</returns>
+    public Task<byte[]> CallAsync(MethodDescriptor method, IMessage request, ServerCallContext call) =>
         SendAsync(method, request, call, async (body, _) =>
         {
-            using var reader = new StreamReader(body);
-            var json = await reader.ReadToEndAsync(call.CancellationToken);
-            return Parser.Parse(json.Length == 0 ? "{}" : json, method.OutputType);
+            using var buffer = new MemoryStream();
+            await body.CopyToAsync(buffer, call.CancellationToken);
+            var json = buffer.ToArray();
+
+            // The response to a change does not repeat, and may contain a token.
+            return GrpcRouteTable.Routes[method.Name].StartsWith(HttpMethods.Get, StringComparison.Ordinal)
+                ? _responses.GetOrAdd(method.OutputType, json, EncodeBody)
+                : EncodeBody();
+
+            byte[] EncodeBody() => Encode(json.Length == 0 ? "{}" : Encoding.UTF8.GetString(json), method);
         });
 
     public Task StreamAsync(
         MethodDescriptor method,
         IMessage request,
-        IServerStreamWriter<IMessage> responses,
+        IServerStreamWriter<byte[]> responses,
         ServerCallContext call
     ) => SendAsync(method, request, call, async (body, isWatch) =>
         {
             var ct = call.CancellationToken;
             await foreach (var json in isWatch ? ReadEventsAsync(body, ct) : ReadLinesAsync(body, ct))
-                await responses.WriteAsync(Parser.Parse(json, method.OutputType), ct);
+                await responses.WriteAsync(Encode(json, method), ct);
             return true;
         });
 
@@ -86,6 +97,9 @@ internal sealed class ControlServiceAdapter(RequestDelegate rest)
             );
         }
     }
+
+    private static byte[] Encode(string json, MethodDescriptor method) =>
+        Parser.Parse(json, method.OutputType).ToByteArray();
 
     private static async IAsyncEnumerable<string> ReadEventsAsync(
         Stream body,

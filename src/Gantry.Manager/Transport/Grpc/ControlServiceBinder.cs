@@ -28,15 +28,13 @@ internal sealed class ControlServiceBinder : IServiceMethodProvider<ControlServi
         }
     }
 
-    private static Method<IMessage, IMessage> Describe(MethodDescriptor method, MethodType type) =>
+    // The adapter encodes the responses itself.
+    private static Method<IMessage, byte[]> Describe(MethodDescriptor method, MethodType type) =>
         new(
             type,
             Service.FullName,
             method.Name,
-            CreateMarshaller(method.InputType),
-            CreateMarshaller(method.OutputType)
+            Marshallers.Create(message => message.ToByteArray(), method.InputType.Parser.ParseFrom),
+            Marshallers.Create(encoded => encoded, encoded => encoded)
         );
-
-    private static Marshaller<IMessage> CreateMarshaller(MessageDescriptor type) =>
-        Marshallers.Create(message => message.ToByteArray(), type.Parser.ParseFrom);
 }
