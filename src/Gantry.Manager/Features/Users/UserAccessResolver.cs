@@ -24,6 +24,8 @@ internal static class UserAccessResolver
 
     public static Caller Resolve(Snapshot state, User user)
     {
+        if (user.Groups.Count == 0)
+            return Resolve(user.Name, user.Roles) with { AllowRules = user.AllowRules };
         var groups = user.Groups.Select(state.FindUserGroup).OfType<UserGroup>().ToList();
         return Resolve(user.Name, user.Roles.Concat(groups.SelectMany(g => g.Roles))) with
         {
@@ -43,13 +45,16 @@ internal static class UserAccessResolver
 
     private static Caller Resolve(string name, IEnumerable<RoleGrant> roles)
     {
-        var grants = roles.ToLookup(r => r.Stack, r => ToAccessLevel(r.Role));
-        return new Caller(name, grants[null].DefaultIfEmpty(AccessLevel.Self).Max())
+        var (access, stacks) = (AccessLevel.Self, new Dictionary<string, AccessLevel>(StringComparer.Ordinal));
+        foreach (var grant in roles)
         {
-            Stacks = grants
-                .Where(g => g.Key is not null)
-                .ToDictionary(g => g.Key!, g => g.Max(), StringComparer.Ordinal),
-        };
+            if (grant.Stack is { } stack)
+                stacks[stack] = Max(stacks.GetValueOrDefault(stack), ToAccessLevel(grant.Role));
+            else
+                access = Max(access, ToAccessLevel(grant.Role));
+        }
+
+        return new Caller(name, access) { Stacks = stacks };
     }
 
     private static Caller Intersect(Caller one, Caller other) =>
@@ -62,4 +67,6 @@ internal static class UserAccessResolver
         };
 
     private static AccessLevel Min(AccessLevel one, AccessLevel other) => one < other ? one : other;
+
+    private static AccessLevel Max(AccessLevel one, AccessLevel other) => one > other ? one : other;
 }
