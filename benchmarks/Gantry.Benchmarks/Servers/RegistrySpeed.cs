@@ -41,8 +41,10 @@ internal static class RegistrySpeed
             ct
         );
 
+        // An idle server returns the memory that it used to start.
+        await Task.Delay(TimeSpan.FromSeconds(30), run.Time, ct);
         var idle = server.ResidentMegabytes;
-        var (pushes, pulls, peak) = (new List<double>(), new List<double>(), idle);
+        var (pushes, pulls, peak) = (new List<double>(), new List<double>(), 0.0);
         for (var round = 0; round < Rounds; round++)
         {
             await scratch.RunAsync("rm -rf data/docker", ct);
