@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
 using Gantry.Cli.Client;
@@ -105,7 +106,12 @@ internal sealed partial class BlobReplicator(
 
     private async Task DownloadAsync(HttpClient client, string digest, CancellationToken ct)
     {
-        await using var content = await client.GetStreamAsync($"blobs/{digest}", ct);
+        using var response = await client.GetAsync($"blobs/{digest}", HttpCompletionOption.ResponseHeadersRead, ct);
+
+        // The leader has deleted the blob since it made the plan.
+        if (response.StatusCode == HttpStatusCode.NotFound)
+            return;
+        await using var content = await response.EnsureSuccessStatusCode().Content.ReadAsStreamAsync(ct);
         await blobs.CopyAsync(digest, content, ct);
     }
 

@@ -76,6 +76,7 @@ public sealed class PageActionTests
         await RollBackFromOverviewAsync();
         await RemoveStackAndVolumeAsync();
         await UseStandaloneObjectsAsync();
+        await RemoveRegistryImageAsync();
         Assert.False(await Page.GetByText("This page has stopped working").IsVisibleAsync());
         await ChangePasswordAsync();
         Assert.True(browser.Errors.Count == 0, string.Join("\n", browser.Errors));
@@ -460,6 +461,22 @@ public sealed class PageActionTests
         await Button("Remove alone.test/api").ClickAsync();
         await ConfirmAsync("Remove");
         await GoneAsync(Button("Remove alone.test/api"));
+    }
+
+    private async Task RemoveRegistryImageAsync()
+    {
+        const string Image = "gantry.internal/shop/web:1";
+        await _browser.OpenAsync("images");
+        var gantry = new GantryCommand(Server.Folder)
+        {
+            ["GANTRY_HOST"] = $"unix://{Server.SocketPath}",
+            ["DOCKER_HOST"] = $"unix://{_cluster.ServerMachine.Engine.SocketPath}",
+        };
+        (await gantry.RunScriptAsync($"docker tag busybox:1.36 {Image}; gantry image push {Image}", Ct)).Expect(0);
+        await _browser.RowAsync(Image, "registry");
+        await Button($"Remove {Image}").ClickAsync();
+        await ConfirmAsync("Remove image");
+        await GoneAsync(Button($"Remove {Image}"));
     }
 
     private async Task RollBackFromOverviewAsync()
