@@ -168,6 +168,7 @@ internal sealed class DeployStackOperation(
             .. ignoredKeys,
             .. NetworkAndVolumeDriftDetector.GetWarnings(tx.State, spec),
             .. StorageSharing.FindWarnings(spec),
+            .. StorageSharing.FindOtherWriterWarnings(tx.State, spec),
             .. VolumeSwitchFinder.Find(tx.State, spec, request.Prune).Select(change => change.Describe()),
         ];
         logins.Store(context, request.Logins);

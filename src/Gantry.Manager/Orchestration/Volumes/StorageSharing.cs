@@ -1,3 +1,4 @@
+using Gantry.Manager.State;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
@@ -59,6 +60,21 @@ internal static class StorageSharing
             .Concat(FindOrderWarnings(service))
         select warning;
 
+    /// <summary>
+    /// Returns a warning for each local volume that a service of another stack also writes to. The services of one file
+    /// often share a volume on purpose, but the author of a stack does not see the others.
+    /// </summary>
+    public static IEnumerable<string> FindOtherWriterWarnings(Snapshot state, StackSpec stack) =>
+        from spec in stack.Services
+        where IsRunning(spec)
+        from volume in GetWritableVolumes(spec)
+        where state.FindVolume(volume) is { Spec.IsLocal: true }
+        from other in state.Services
+        where other.Stack != stack.Name && !other.IsRemoved && other.FileSpec.Container.MountsVolume(volume)
+        where IsRunning(other.Spec) && GetWritableVolumes(other.Spec).Contains(volume)
+        select $"{stack.Name}_{spec.Name} and {other.FullName} both write to volume {volume}. This corrupts the data of a database. "
+            + "Give each its own volume, or mount it read-only in one of them.";
+
     /// <summary>Returns a warning for each local volume that several replicas write to.</summary>
     /// <param name="findSpec">Returns the volume of a name; null if it is unknown.</param>
     public static IEnumerable<string> FindWriterWarnings(Service service, Func<string, VolumeSpec?> findSpec) =>
@@ -93,6 +109,8 @@ internal static class StorageSharing
             ]
             : [];
     }
+
+    private static bool IsRunning(ServiceSpec spec) => !spec.Mode.IsJob && (spec.Mode.IsGlobal || spec.Replicas > 0);
 
     private static bool IsPerSlot(Mount mount) =>
         mount.Source is { } source && SwarmPlaceholderExpander.ContainsField(source, SwarmPlaceholderExpander.TaskSlot);
