@@ -40,5 +40,5 @@ internal sealed record VolumeSwitch(
     public string DescribeRejection() =>
         $"{Service} would start without its data at {Path}, which is in volume {string.Join(", ", Volumes)}. "
         + $"To keep the data, mount a volume with `name: \"{Source}\"` at that path. "
-        + "To start empty, run 'gantry deploy' with --allow-empty-volumes.";
+        + "To start empty, repeat the command with --allow-empty-volumes.";
 }
