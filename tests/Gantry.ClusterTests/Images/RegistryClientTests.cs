@@ -67,6 +67,7 @@ public sealed class RegistryClientTests
             build example/side:1 side; sed -i s/web:1/web:3/ compose.yaml
             echo '  side: {"{"}image: example/side:1, deploy: {"{"}placement: {"{"}constraints: [node.role == worker]{"}}}"}' >> compose.yaml
             {Guide.ReadBlocks("registry.md", "Deploy without internet", "sh")[0]}
+            ! gantry bundle create compose.yaml -p shop || exit 1; grep services compose.yaml
             docker rmi example/side:1; gantry image rm gantry.internal/shop/web:3; rm compose.yaml
             cp shop.bundle damaged; printf damage | dd of=damaged bs=1 seek=5000 conv=notrunc
             head -c 100000 shop.bundle > short

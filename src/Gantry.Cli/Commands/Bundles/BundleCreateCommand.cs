@@ -4,6 +4,7 @@ using Gantry.Cli.Commands.Stacks;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Images;
+using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Cli.Commands.Bundles;
@@ -58,7 +59,13 @@ internal sealed class BundleCreateCommand(CommandContext context, string? archit
         var images = ListImages(stack);
         try
         {
-            await using var writer = new BundleFileWriter(Path.GetFullPath(file, context.Environment.WorkingDirectory));
+            var path = Path.GetFullPath(file, context.Environment.WorkingDirectory);
+            if (File.Exists(path) && !await BundleFileReader.IsBundleAsync(path, ct))
+                throw CliException.CreateUsageError(
+                    $"{file} exists, and is not a bundle.",
+                    "FILE is the bundle to write. Choose another name, and select compose files with -f."
+                );
+            await using var writer = new BundleFileWriter(path);
             foreach (var image in images)
             {
                 context.Printer.WriteNote($"Adding {image.Name}");
@@ -75,6 +82,22 @@ internal sealed class BundleCreateCommand(CommandContext context, string? archit
             throw new CliException(ExitCode.Error, $"Cannot write {file}: {ex.Message}", cause: ex);
         }
 
+        WarnAboutContent(stack, files.ProjectDirectory ?? "");
+    }
+
+    private void WarnAboutContent(StackSpec stack, string projectFolder)
+    {
+        foreach (
+            var (service, source) in from service in stack.Services
+            from mount in service.Container.Mounts
+            where
+                mount.Type == MountType.Bind
+                && $"{mount.Source}/".StartsWith($"{projectFolder}/", StringComparison.Ordinal)
+            select (service.Name, mount.Source)
+        )
+            context.Printer.WriteWarning(
+                $"Service {service} mounts {source}, which is not in the bundle. Copy it to that path on the nodes, or declare it under 'configs'."
+            );
         if (stack.Secrets.Where(secret => !secret.External).Select(secret => secret.Name).ToList() is [_, ..] secrets)
             context.Printer.WriteWarning(
                 $"The bundle is not encrypted, and contains these secrets: {string.Join(", ", secrets)}. To leave them out, declare them with 'external: true'."

@@ -11,6 +11,22 @@ internal sealed class BundleFileReader(Stream file, string name)
 {
     private readonly Dictionary<string, Stream> _entries = [];
 
+    /// <summary>Whether the file has the entries of a bundle. Its content is not verified.</summary>
+    public static async Task<bool> IsBundleAsync(string path, CancellationToken ct)
+    {
+        await using var file = File.OpenRead(path);
+        var reader = new BundleFileReader(file, path);
+        try
+        {
+            await reader.ListEntriesAsync(ct);
+            return reader._entries.ContainsKey(BundleFileWriter.IndexName);
+        }
+        catch (Exception ex) when (IsDamage(ex))
+        {
+            return false;
+        }
+    }
+
     /// <summary>Reads the whole file, and compares it with its checksums.</summary>
     /// <exception cref="CliException">The file is damaged, incomplete or no bundle.</exception>
     public async Task<BundleIndex> VerifyAsync(CancellationToken ct)
@@ -29,14 +45,7 @@ internal sealed class BundleFileReader(Stream file, string name)
 
             return await ReadIndexAsync(ct);
         }
-        catch (Exception ex)
-            when (ex
-                    is InvalidDataException
-                        or EndOfStreamException
-                        or JsonException
-                        or FormatException
-                        or OverflowException
-            )
+        catch (Exception ex) when (IsDamage(ex))
         {
             throw new CliException(
                 ExitCode.Validation,
@@ -50,6 +59,14 @@ internal sealed class BundleFileReader(Stream file, string name)
     /// <summary>Opens the archive of an image, after <see cref="VerifyAsync"/>. Only one can be read at a time.</summary>
     public Stream OpenImage(BundledImage image) =>
         new GZipStream(Open(image.Path), CompressionMode.Decompress, leaveOpen: true);
+
+    private static bool IsDamage(Exception failure) =>
+        failure
+            is InvalidDataException
+                or EndOfStreamException
+                or JsonException
+                or FormatException
+                or OverflowException;
 
     private async Task ListEntriesAsync(CancellationToken ct)
     {
