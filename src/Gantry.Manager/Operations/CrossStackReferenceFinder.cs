@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Model.Images;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
@@ -49,7 +50,19 @@ internal static class CrossStackReferenceFinder
                 PrivilegeField.ExternalSecrets,
                 secret
             ),
+            .. from service in stack.Services
+            from image in service.Container.GetImages()
+            from privilege in InspectImage(stack.Name, service.Name, image)
+            select privilege,
         ];
+
+    /// <summary>Whoever runs an image can read it, so one below another stack's name in the registry counts too.</summary>
+    public static IEnumerable<Privilege> InspectImage(string stack, string service, string image) =>
+        ClusterRegistry.Contains(image)
+        && ClusterRegistry.Parse(image).Repository is var repository
+        && ClusterRegistry.GetStack(repository) != stack
+            ? [Privilege.Create($"services.{service}.image: {image}", PrivilegeField.ExternalImages, repository)]
+            : [];
 
     // A volume that exists is used as it is.
     private static bool IsOfOthers(Snapshot state, string stack, string volume) =>

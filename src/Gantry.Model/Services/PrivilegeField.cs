@@ -16,6 +16,7 @@ public sealed class PrivilegeField
     public static readonly PrivilegeField Devices = new("devices");
     public static readonly PrivilegeField DevicesDriver = new("devices.driver");
     public static readonly PrivilegeField ExternalConfigs = new("external.configs");
+    public static readonly PrivilegeField ExternalImages = new("external.images");
     public static readonly PrivilegeField ExternalNetworks = new("external.networks");
     public static readonly PrivilegeField ExternalSecrets = new("external.secrets");
     public static readonly PrivilegeField ExternalVolumes = new("external.volumes");

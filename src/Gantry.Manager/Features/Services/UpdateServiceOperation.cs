@@ -112,6 +112,9 @@ internal sealed class UpdateServiceOperation(
                         $"services.{service.Name}.image",
                         request.Image ?? ""
                     )
+                )
+                ?? caller.CheckCrossStackAccess(
+                    CrossStackReferenceFinder.InspectImage(service.Stack, service.Name, request.Image ?? "")
                 );
 
     /// <summary>Adds the digest to a name in the cluster's registry, because an override has no other place for it.</summary>
