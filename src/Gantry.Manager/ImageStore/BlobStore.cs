@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Security.Cryptography;
 using Gantry.Model.Api;
 using Gantry.Model.Files;
 using Gantry.Model.Images;
@@ -19,6 +21,9 @@ internal sealed class BlobStore
     private readonly Lock _lock = new();
     private readonly string _blobs;
     private readonly string _drafts;
+
+    // When each file was last written, as of its verification. A file that changes afterwards is verified again.
+    private readonly ConcurrentDictionary<string, DateTime> _verified = new();
     private long? _usedBytes;
     private int _lastDraft;
 
@@ -52,7 +57,7 @@ internal sealed class BlobStore
             throw new RegistryException(
                 404,
                 RegistryErrorCode.BlobUnknown,
-                $"Blob {digest} is missing on the leading manager. Start the other managers, or push the image again."
+                $"Blob {digest} is missing or damaged on the leading manager. Push the image again, or start the other managers."
             );
         }
     }
@@ -63,6 +68,37 @@ internal sealed class BlobStore
         var bytes = new byte[file.Length];
         await file.ReadExactlyAsync(bytes, ct);
         return bytes;
+    }
+
+    /// <summary>
+    /// Compares a file that this process has not written with its digest. A damaged file is renamed, so that another
+    /// manager or the next push replaces it.
+    /// </summary>
+    /// <returns>False if the blob is missing or was damaged.</returns>
+    public async Task<bool> VerifyAsync(string digest, CancellationToken ct)
+    {
+        if (new FileInfo(GetPath(digest)) is not { Exists: true, LastWriteTimeUtc: var written } file)
+            return false;
+        if (_verified.GetValueOrDefault(digest) == written)
+            return true;
+        await using var content = OpenRead(digest);
+        if (Convert.ToHexStringLower(await SHA256.HashDataAsync(new BufferedStream(content, 1 << 16), ct)) == file.Name)
+        {
+            _verified[digest] = written;
+            return true;
+        }
+
+        lock (_lock)
+        {
+            if (File.GetLastWriteTimeUtc(file.FullName) == written)
+            {
+                AddUsedBytes(-file.Length);
+                File.Move(file.FullName, Path.Combine(_blobs, "..", $"damaged-{file.Name}"), overwrite: true);
+            }
+        }
+
+        Changed.Raise();
+        return false;
     }
 
     /// <summary>Begins a blob. Disposing the writer before its commit leaves nothing behind.</summary>
@@ -90,6 +126,7 @@ internal sealed class BlobStore
             AddUsedBytes(-FindSize(digest) ?? 0);
             if (Directory.Exists(_blobs))
                 File.Delete(GetPath(digest));
+            _verified.TryRemove(digest, out _);
         }
 
         Changed.Raise();
@@ -134,6 +171,7 @@ internal sealed class BlobStore
             var replaced = FindSize(digest) ?? 0;
             DurableFile.Move(draft, GetPath(digest));
             AddUsedBytes(-replaced);
+            _verified[digest] = File.GetLastWriteTimeUtc(GetPath(digest));
         }
 
         Changed.Raise();

@@ -37,7 +37,10 @@ internal sealed class RegistryImageArchive
     )
     {
         var image = SelectImage(state, manifest, platform);
-        if (state.GetMembers().Count > 1)
+        var isIntact = true;
+        foreach (var blob in image.GetBlobs())
+            isIntact &= await blobs.VerifyAsync(blob.Digest, ct);
+        if (!isIntact && state.GetMembers().Count > 1)
             await WaitForBlobsAsync(blobs, image, time, ct);
         foreach (var blob in image.GetBlobs())
             await blobs.OpenRead(blob.Digest).DisposeAsync();
