@@ -65,6 +65,7 @@ internal static class RegistryQueries
         /// <summary>Returns the stacks that run each manifest, or that can roll back to it, by its identity.</summary>
         public ILookup<string, string> GetManifestUsers()
         {
+            var byId = state.GetAll<RegistryManifest>().ToLookup(m => m.Config?.Digest, RegistryManifest? (m) => m);
             var ofServices =
                 from service in state.Services
                 from revision in state.GetRevisions(service.Id)
@@ -79,7 +80,9 @@ internal static class RegistryQueries
                 select (image, Stack: stack.Name);
             return (
                 from use in ofServices.Concat(ofStacks).Distinct()
-                let manifest = state.FindRegistryImage(use.image)
+                from manifest in ImageReferenceParser.IsId(use.image)
+                    ? byId[use.image]
+                    : [state.FindRegistryImage(use.image)]
                 where manifest is not null
                 select (Identity: manifest.GetIdentity(), use.Stack)
             )

@@ -63,6 +63,7 @@ namespace Gantry.Model.Api;
 [JsonSerializable(typeof(OneOffCommandRequest))]
 [JsonSerializable(typeof(ImageTagResolution))]
 [JsonSerializable(typeof(ImagePruneResponse))]
+[JsonSerializable(typeof(ImageRemoval))]
 [JsonSerializable(typeof(ImageSelection))]
 [JsonSerializable(typeof(VolumeDiskUsageResponse))]
 [JsonSerializable(typeof(VolumeMoveRequest))]

@@ -68,11 +68,16 @@ internal static class ImageCommands
                     async name =>
                     {
                         var path = context.BuildChangePath("images", "remove");
-                        await context.Api.SendAsync(
+                        var removal = await context.Api.CallAsync(
                             ApiRequest.Post(path, new ImageSelection(name), ApiJsonContext.Default.ImageSelection),
+                            ApiJsonContext.Default.ImageRemoval,
                             ct
                         );
                         context.Printer.WriteLine(context.IsDryRun ? $"Would remove {name}." : name);
+                        if (!removal.IsDeleted)
+                            context.Printer.WriteNote(
+                                $"The image of {name} stays in the registry, because another tag, an index or a stack needs it."
+                            );
                         return ExitCode.Ok;
                     },
                     ct

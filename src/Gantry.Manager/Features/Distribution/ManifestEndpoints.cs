@@ -92,6 +92,7 @@ internal sealed class ManifestEndpoints(
             isDryRun: false,
             ct
         )
+            is not null
             ? StatusCodes.Status202Accepted
             : throw CreateUnknownError(repository);
 

@@ -27,7 +27,7 @@ internal sealed class RegistryImageRoutes(
             {
                 ForStacks = StackScopedRoleAccess.Any,
                 Request = typeof(ImageSelection),
-                Response = typeof(ImageSelection),
+                Response = typeof(ImageRemoval),
             },
             RemoveAsync
         );
@@ -56,18 +56,17 @@ internal sealed class RegistryImageRoutes(
             request.Caller,
             isChange: true
         );
-        return await removal.RemoveAsync(
-            repository,
-            reference,
-            cascades: true,
-            request.Actor,
-            request.IsDryRun,
-            request.Aborted
-        )
-            ? ApiResponse.FromJson(
-                new ImageSelection(ClusterRegistry.FormatName(repository, reference)),
-                ApiJsonContext.Default.ImageSelection
+        return
+            await removal.RemoveAsync(
+                repository,
+                reference,
+                cascades: true,
+                request.Actor,
+                request.IsDryRun,
+                request.Aborted
             )
+                is { } result
+            ? ApiResponse.FromJson(result, ApiJsonContext.Default.ImageRemoval)
             : throw CreateNotFoundError(repository, reference);
     }
 

@@ -19,9 +19,9 @@ internal sealed class RemoveManifestOperation(StateStore store, BlobStore blobs,
 
     /// <param name="reference">A tag to remove, or the digest of a manifest to remove with all its tags.</param>
     /// <param name="cascades">Whether to also remove the manifests that nothing needs afterwards, as <c>docker rmi</c> does.</param>
-    /// <returns>False if there is no such image.</returns>
+    /// <returns>Null if there is no such image.</returns>
     /// <exception cref="ApiProblemException">The manifest with this digest is in use.</exception>
-    public async Task<bool> RemoveAsync(
+    public async Task<ImageRemoval?> RemoveAsync(
         string repository,
         string reference,
         bool cascades,
@@ -32,9 +32,11 @@ internal sealed class RemoveManifestOperation(StateStore store, BlobStore blobs,
     {
         ApiProblemFactory.ThrowIfRestoring(store.Current);
         var removed = await store.UpdateAsync(tx => Remove(tx, repository, reference, cascades, actor), isDryRun, ct);
-        if (removed is not null && !isDryRun)
+        if (removed is null)
+            return null;
+        if (!isDryRun)
             DeleteBlobs(removed);
-        return removed is not null;
+        return new ImageRemoval(ClusterRegistry.FormatName(repository, reference), IsDeleted: removed.Count > 0);
     }
 
     /// <summary>Removes the manifests without a tag that nothing needs, and all blobs of no manifest.</summary>
