@@ -5,12 +5,15 @@ using System.Text.Json;
 using System.Text.Json.Nodes;
 using Gantry.Manager.ImageStore;
 using Gantry.Model.Api;
+using Gantry.Model.Ids;
 using Gantry.Model.Images;
+using Gantry.Model.Managers;
 using Gantry.Model.Registries;
 using Gantry.Model.Stacks;
 using Gantry.Tests.Manager.Features.Users;
 using Gantry.Tests.Manager.Transport;
 using Gantry.Tests.Testing;
+using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Tests.Manager.Features.Images;
 
@@ -181,6 +184,71 @@ public sealed class RegistryTests : IAsyncLifetime
         Assert.Equal("201", await CallAsync("POST", $"/v2/blog/web/blobs/uploads/?mount={blob}&from={Web}"));
         using var catalog = await SendAsync("GET", "/v2/_catalog", null, login);
         Assert.Equal("""{"repositories":[]}""", await catalog.Content.ReadAsStringAsync(Ct));
+    }
+
+    [Fact]
+    public async Task A_deployer_needs_a_rule_to_run_an_image_of_another_stack()
+    {
+        await PushAsync("1", "private");
+        var login = ("Authorization", await UserTests.CreateTokenAsync(_rig, "dora", "deployer:blog"));
+        const string Image = $"{ClusterRegistry.Host}/{Web}:1";
+        (await _rig.DeployAsync("blog", "services: {web: {image: web:1}}")).Dispose();
+        await _rig.WhenInServiceAsync("blog", 1);
+
+        using var deploy = await _rig.DeployAsync("blog", $"services: {{web: {{image: '{Image}'}}}}", "", login);
+
+        Assert.Contains($"external.images={Web}", await deploy.Content.ReadAsStringAsync(Ct), StringComparison.Ordinal);
+        Assert.Equal(HttpStatusCode.Forbidden, deploy.StatusCode);
+        Assert.Equal(
+            "403",
+            await CallAsync("POST", "/v1/services/blog_web/update", $$"""{"image":"{{Image}}"}""", login)
+        );
+    }
+
+    [Fact]
+    public async Task A_damaged_layer_is_noticed_when_it_is_needed_and_is_uploaded_again_by_the_next_push()
+    {
+        await PushAsync("1", "layer");
+        var file = ListFiles()
+            .Single(path => Digest("layer").EndsWith(Path.GetFileName(path), StringComparison.Ordinal));
+        await File.WriteAllTextAsync(file, "LAYER", Ct);
+        File.SetLastWriteTimeUtc(file, DateTime.UnixEpoch);
+
+        Assert.Equal("404", await CallAsync("GET", $"/v1/images/export?name={ClusterRegistry.Host}/{Web}:1"));
+
+        Assert.Equal("404", await CallAsync("HEAD", $"/v2/{Web}/blobs/{Digest("layer")}"));
+        await PushAsync("1", "layer");
+        Assert.Equal("layer", await File.ReadAllTextAsync(file, Ct));
+    }
+
+    [Fact]
+    public async Task A_push_waits_for_a_second_manager_and_the_last_copy_cannot_be_demoted()
+    {
+        var replicas = _rig.App.Services.GetRequiredService<BlobReplicas>();
+        NodeId[] managers =
+        [
+            _rig.Store.Current.Nodes.Single().Id,
+            .. "bc".Select(c => NodeId.Parse(new string(c, 16))),
+        ];
+        await _rig.Store.UpdateAsync(
+            tx => Array.ForEach(managers, id => tx.Put(new ManagerMember(id, $"{id}", ManagerPhase.Active, default))),
+            Ct
+        );
+
+        var push = PushAsync("1", "layer");
+        List<string> copied = [];
+        while (copied.Count < 3)
+            copied.AddRange((await replicas.SyncAsync(managers[1], new([.. copied]), Ct)).Download);
+        Assert.Equal("404 MANIFEST_UNKNOWN", await CallAsync("GET", $"/v2/{Web}/manifests/1"));
+        var majority = replicas.WaitForMajorityAsync(copied, Ct);
+        Assert.False(majority.IsCompleted);
+        var next = replicas.SyncAsync(managers[1], new(copied), Ct);
+        await Task.WhenAll(majority, push);
+
+        Assert.False(replicas.HaveOnlyCopy([managers[0]], leader: managers[0]));
+        Assert.True(replicas.HaveOnlyCopy([managers[0], managers[1]], leader: managers[0]));
+        await RemoveAsync($"{ClusterRegistry.Host}/{Web}:1");
+        Assert.NotEmpty((await next).Delete);
     }
 
     [Fact]
