@@ -11,7 +11,7 @@ namespace Gantry.Manager.ImageStore;
 /// The blobs of the cluster's registry on this manager's disk, each in a file named after its digest. A file appears
 /// only when it is complete, verified and flushed. The folder is created by the first upload.
 /// </summary>
-internal sealed class BlobStore
+internal sealed class BlobStore(string dataDirectory, TimeProvider time)
 {
     public const string FolderName = "registry";
 
@@ -19,19 +19,13 @@ internal sealed class BlobStore
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     private readonly Lock _lock = new();
-    private readonly string _blobs;
-    private readonly string _drafts;
+    private readonly string _blobs = Path.Combine(dataDirectory, FolderName, "sha256");
+    private readonly string _drafts = Path.Combine(dataDirectory, FolderName, "uploads");
 
     // When each file was last written, as of its verification. A file that changes afterwards is verified again.
     private readonly ConcurrentDictionary<string, DateTime> _verified = new();
     private long? _usedBytes;
     private int _lastDraft;
-
-    public BlobStore(string dataDirectory) =>
-        (_blobs, _drafts) = (
-            Path.Combine(dataDirectory, FolderName, "sha256"),
-            Path.Combine(dataDirectory, FolderName, "uploads")
-        );
 
     /// <summary>Raised when a blob is added or deleted.</summary>
     public ChangeSignal Changed { get; } = new();
@@ -106,7 +100,7 @@ internal sealed class BlobStore
     {
         Directory.CreateDirectory(_blobs, OwnerOnly);
         Directory.CreateDirectory(_drafts, OwnerOnly);
-        return new BlobWriter(this, Path.Combine(_drafts, $"{Interlocked.Increment(ref _lastDraft)}"));
+        return new BlobWriter(this, Path.Combine(_drafts, $"{Interlocked.Increment(ref _lastDraft)}"), time);
     }
 
     /// <summary>Copies a blob from another manager. The size limit does not apply, because the blob was accepted.</summary>

@@ -5,8 +5,11 @@ using Microsoft.Win32.SafeHandles;
 namespace Gantry.Manager.ImageStore;
 
 /// <summary>A blob while it is uploaded. Not thread-safe.</summary>
-internal sealed class BlobWriter(BlobStore store, string draft) : IDisposable
+internal sealed class BlobWriter(BlobStore store, string draft, TimeProvider time) : IDisposable
 {
+    /// <summary>The time in which a buffer must arrive. A client that has lost power never closes its connection.</summary>
+    public static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(2);
+
     private const int BufferBytes = 256 << 10;
 
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
@@ -21,15 +24,13 @@ internal sealed class BlobWriter(BlobStore store, string draft) : IDisposable
 
     /// <summary>Appends a stream up to its end. After an exception, the writer can only be disposed.</summary>
     /// <param name="limitBytes">The size limit of the registry; 0 for none.</param>
-    /// <exception cref="RegistryException">The registry or the disk is full.</exception>
+    /// <exception cref="RegistryException">The registry or the disk is full, or the source has stalled.</exception>
     public async Task AppendAsync(Stream source, long limitBytes, CancellationToken ct)
     {
         var buffer = ArrayPool<byte>.Shared.Rent(BufferBytes);
         try
         {
-            while (
-                await source.ReadAtLeastAsync(buffer, BufferBytes, throwOnEndOfStream: false, ct) is > 0 and var count
-            )
+            while (await ReadAsync(source, buffer, ct) is > 0 and var count)
                 Write(buffer.AsSpan(0, count), limitBytes);
         }
         finally
@@ -72,6 +73,24 @@ internal sealed class BlobWriter(BlobStore store, string draft) : IDisposable
             return;
         File.Delete(draft);
         store.AddUsedBytes(-Length);
+    }
+
+    private async ValueTask<int> ReadAsync(Stream source, byte[] buffer, CancellationToken ct)
+    {
+        using var timeoutCts = new CancellationTokenSource(StallTimeout, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
+        try
+        {
+            return await source.ReadAtLeastAsync(buffer, BufferBytes, throwOnEndOfStream: false, linkedCts.Token);
+        }
+        catch (OperationCanceledException) when (timeoutCts.IsCancellationRequested)
+        {
+            throw new RegistryException(
+                408,
+                RegistryErrorCode.BlobUploadInvalid,
+                "The upload has stalled. Push the image again."
+            );
+        }
     }
 
     private void Write(ReadOnlySpan<byte> bytes, long limitBytes)

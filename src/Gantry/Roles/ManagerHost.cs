@@ -27,7 +27,7 @@ internal sealed partial class ManagerHost(NodeContext node) : IAsyncDisposable
     public ClusterCertificateAuthority Authority =>
         field ??= ClusterCertificateAuthority.Open(Keys, node.Time.GetUtcNow());
 
-    public BlobStore Blobs { get; } = new(node.DataDirectory);
+    public BlobStore Blobs { get; } = new(node.DataDirectory, node.Time);
 
     public RequestRouter Router { get; } = new(node.Time);
 

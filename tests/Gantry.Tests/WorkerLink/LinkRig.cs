@@ -69,7 +69,12 @@ internal sealed class LinkRig : IAsyncDisposable
             value => value,
             () => Managers,
             Authority,
-            new ImageRelay(store, new BlobStore(Path.GetTempPath()), time, NullLogger<ImageRelay>.Instance),
+            new ImageRelay(
+                store,
+                new BlobStore(Path.GetTempPath(), TimeProvider.System),
+                time,
+                NullLogger<ImageRelay>.Instance
+            ),
             time
         );
         Tokens = new JoinTokenOperations(store, _ids, Authority, time);
@@ -287,7 +292,7 @@ internal sealed class LinkRig : IAsyncDisposable
         );
         builder
             .Services.AddControlApi(api, _ids, keys, new DataKeyCipher(new byte[32]), [])
-            .AddSingleton(new BlobStore(Path.GetTempPath()))
+            .AddSingleton(new BlobStore(Path.GetTempPath(), TimeProvider.System))
             .AddSingleton(FolderBackupStorage.FromDataDirectory(keys.Path))
             .AddSingleton(new EventIntegrityVerifier(store, EventSealSigner.Open(keys)));
         var presented = new ServerCertificateProvider(Authority, ["localhost"], [IPAddress.Loopback], shownTime);

@@ -64,7 +64,12 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
                 value => value,
                 () => [],
                 authority,
-                new ImageRelay(_store, new BlobStore(Path.GetTempPath()), _time, NullLogger<ImageRelay>.Instance),
+                new ImageRelay(
+                    _store,
+                    new BlobStore(Path.GetTempPath(), TimeProvider.System),
+                    _time,
+                    NullLogger<ImageRelay>.Instance
+                ),
                 _time
             )
         );

@@ -53,7 +53,7 @@ public sealed class ImageRelayTests : IAsyncLifetime
             receivers.Add(await AddAsync($"n{i}", hasImage: false, needsImage: true));
         var relay = new ImageRelay(
             Store,
-            new BlobStore(Path.GetTempPath()),
+            new BlobStore(Path.GetTempPath(), TimeProvider.System),
             TimeProvider.System,
             NullLogger<ImageRelay>.Instance
         );
@@ -85,7 +85,7 @@ public sealed class ImageRelayTests : IAsyncLifetime
         var offer = await RequestAsync(
             new ImageRelay(
                 Store,
-                new BlobStore(Path.GetTempPath()),
+                new BlobStore(Path.GetTempPath(), TimeProvider.System),
                 TimeProvider.System,
                 NullLogger<ImageRelay>.Instance
             ),
@@ -106,7 +106,7 @@ public sealed class ImageRelayTests : IAsyncLifetime
         var offer = await RequestAsync(
             new ImageRelay(
                 Store,
-                new BlobStore(Path.GetTempPath()),
+                new BlobStore(Path.GetTempPath(), TimeProvider.System),
                 TimeProvider.System,
                 NullLogger<ImageRelay>.Instance
             ),
@@ -123,7 +123,12 @@ public sealed class ImageRelayTests : IAsyncLifetime
         // A tenth of a second at 1 Mbit/s.
         const int ImageBytes = 12_500;
         var time = new ManualTime();
-        var relay = new ImageRelay(Store, new BlobStore(Path.GetTempPath()), time, NullLogger<ImageRelay>.Instance);
+        var relay = new ImageRelay(
+            Store,
+            new BlobStore(Path.GetTempPath(), TimeProvider.System),
+            time,
+            NullLogger<ImageRelay>.Instance
+        );
         await Store.UpdateAsync(tx => tx.Put(tx.State.Settings with { ImageRateMbits = 1 }), Ct);
         await AddAsync("n0", hasImage: true, needsImage: false);
 

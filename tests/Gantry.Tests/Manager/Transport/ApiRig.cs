@@ -51,7 +51,7 @@ internal sealed class ApiRig : IAsyncDisposable
 
     public StateStore Store { get; }
 
-    public BlobStore Blobs => field ??= new BlobStore(_folder.FullName);
+    public BlobStore Blobs => field ??= new BlobStore(_folder.FullName, TimeProvider.System);
 
     /// <summary>The cipher of the next API that starts.</summary>
     public DataKeyCipher Cipher { get; set; } = new([new byte[32]], _ => { });

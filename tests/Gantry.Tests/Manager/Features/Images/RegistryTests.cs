@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
@@ -54,6 +55,18 @@ public sealed class RegistryTests : IAsyncLifetime
 
         Assert.Empty(ListFiles());
         Assert.Equal(0, _rig.Blobs.UsedBytes);
+    }
+
+    [Fact]
+    public async Task An_upload_whose_client_has_gone_silent_is_given_up()
+    {
+        var time = new ManualTime();
+        using var writer = new BlobStore(Path.GetDirectoryName(_rig.SocketPath)!, time).CreateWriter();
+        var upload = writer.AppendAsync(new Pipe().Reader.AsStream(), limitBytes: 0, Ct);
+
+        time.Advance(BlobWriter.StallTimeout);
+
+        Assert.Equal(408, (await Assert.ThrowsAsync<RegistryException>(() => upload)).Status);
     }
 
     [Fact]
