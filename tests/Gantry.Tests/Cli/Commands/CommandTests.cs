@@ -253,7 +253,7 @@ public sealed class CommandTests
 
         Assert.Equal("a.example\nb.example\n", (await run.RunAsync("registry", "ls", "--watch", "-q")).Out);
         Assert.EndsWith(
-            "---\nhost: b.example\nusername: bob\nupdatedAt: \"2030-01-01T00:00:00+00:00\"\n",
+            "---\nhost: b.example\nusername: bob\nupdatedAt: \"2030-01-01T00:00:00+00:00\"\nlabels: {}\n",
             (await run.RunAsync("registry", "ls", "--watch", "-o", "yaml")).Out
         );
     }
