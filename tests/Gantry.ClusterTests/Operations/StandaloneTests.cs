@@ -12,7 +12,7 @@ public sealed class StandaloneTests
     // What a process can see of its container. Swarm and Gantry use different fields of the engine for the same effect.
     private const string Probe = """
         tr '\0' ' ' < /proc/1/cmdline | sed 's/^[^ ]*docker-init/init/'; id; pwd; env | grep ^T_ | sort; hostname | grep fixed
-        grep CapBnd /proc/self/status; ulimit -Sn; ulimit -Hn; cat /proc/sys/net/core/somaxconn; grep legacy /etc/hosts
+        grep CapBnd /proc/self/status; grep "open files" /proc/1/limits; cat /proc/sys/net/core/somaxconn; grep legacy /etc/hosts
         grep -o 'example.test\|timeout:7' /etc/resolv.conf | sort; cd /sys/fs/cgroup
         cat memory/memory.limit_in_bytes cpu/cpu.cfs_quota_us pids/pids.max memory.max cpu.max pids.max 2>/dev/null
         awk '$2 == "/" || $2 ~ "^/t_" { print $2, $3, substr($4, 1, 2) }' /proc/mounts | sort; df -k /t_tmp 2>/dev/null | tail -1
