@@ -85,6 +85,7 @@ install_conda_tools() {
   command -v grpcurl >/dev/null || install_from_conda grpcurl 1.9.3 grpcurl "the test of the gRPC API"
   command -v crane >/dev/null || install_from_conda crane 0.21.6 crane "the test of the registry"
   command -v oras >/dev/null || install_from_conda oras 1.2.3 oras "the test of the registry"
+  command -v mailpit >/dev/null || install_from_conda mailpit 1.30.1 mailpit "the test of notifications by mail"
   command -v actionlint >/dev/null || install_from_conda actionlint 1.7.12 actionlint "the workflow check"
 }
 

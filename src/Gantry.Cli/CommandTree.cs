@@ -11,6 +11,7 @@ using Gantry.Cli.Commands.Ingress;
 using Gantry.Cli.Commands.Jobs;
 using Gantry.Cli.Commands.Networks;
 using Gantry.Cli.Commands.Nodes;
+using Gantry.Cli.Commands.Notifications;
 using Gantry.Cli.Commands.Registries;
 using Gantry.Cli.Commands.Secrets;
 using Gantry.Cli.Commands.Services;
@@ -114,6 +115,7 @@ internal static class CommandTree
                     TopCommand.Create(shared),
                     StatsCommand.Create(shared),
                     HealthCommand.Create(shared),
+                    NotificationCommands.Create(shared),
                 ]
             ),
             new(

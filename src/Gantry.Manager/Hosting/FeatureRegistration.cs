@@ -9,6 +9,7 @@ using Gantry.Manager.Features.Jobs;
 using Gantry.Manager.Features.Managers;
 using Gantry.Manager.Features.Networks;
 using Gantry.Manager.Features.Nodes;
+using Gantry.Manager.Features.Notifications;
 using Gantry.Manager.Features.Registries;
 using Gantry.Manager.Features.Restore;
 using Gantry.Manager.Features.Secrets;
@@ -43,6 +44,7 @@ internal static class FeatureRegistration
             .AddManagers()
             .AddNetworks()
             .AddNodes()
+            .AddNotifications()
             .AddRegistries()
             .AddRestore()
             .AddSecrets()

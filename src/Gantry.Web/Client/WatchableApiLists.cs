@@ -1,6 +1,7 @@
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Jobs;
+using Gantry.Model.Notifications;
 
 namespace Gantry.Web.Client;
 
@@ -15,6 +16,22 @@ public static class WatchableApiLists
             s => s.Name,
             () => ApiJsonContext.Default.ListResponseStackItem,
             () => ApiJsonContext.Default.WatchEventStackItem
+        );
+
+    public static WatchableApiList<ChannelItem> Channels { get; } =
+        new(
+            "v1/notifications",
+            c => c.Name,
+            () => NotificationJsonContext.Default.ListResponseChannelItem,
+            () => NotificationJsonContext.Default.WatchEventChannelItem
+        );
+
+    public static WatchableApiList<Silence> Silences { get; } =
+        new(
+            "v1/silences",
+            s => s.Subject,
+            () => NotificationJsonContext.Default.ListResponseSilence,
+            () => NotificationJsonContext.Default.WatchEventSilence
         );
 
     public static WatchableApiList<ServiceSummary> Services { get; } =

@@ -109,7 +109,7 @@ internal sealed class FollowerApi : IAsyncDisposable
     }
 
     /// <returns>Null if the member does not respond. After its start, it does so only once it has had a quorum.</returns>
-    private async Task<ReadOnlyCopy?> FindCopyAsync(CancellationToken ct)
+    public async Task<ReadOnlyCopy?> FindCopyAsync(CancellationToken ct)
     {
         if (_replica.Etcd.Status is not { Id: not 0, AppliedIndex: var index })
             return null;

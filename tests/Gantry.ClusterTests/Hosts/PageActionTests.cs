@@ -77,6 +77,7 @@ public sealed class PageActionTests
         await RemoveStackAndVolumeAsync();
         await UseStandaloneObjectsAsync();
         await RemoveRegistryImageAsync();
+        await UseNotificationsAsync();
         Assert.False(await Page.GetByText("This page has stopped working").IsVisibleAsync());
         await ChangePasswordAsync();
         Assert.True(browser.Errors.Count == 0, string.Join("\n", browser.Errors));
@@ -477,6 +478,24 @@ public sealed class PageActionTests
         await Button($"Remove {Image}").ClickAsync();
         await ConfirmAsync("Remove image");
         await GoneAsync(Button($"Remove {Image}"));
+    }
+
+    private async Task UseNotificationsAsync()
+    {
+        await _browser.OpenAsync("notifications");
+        await Button("New channel").ClickAsync();
+        await Page.GetByLabel("Name", new() { Exact = true }).FillAsync("ops");
+        await Page.GetByLabel("URL", new() { Exact = true }).FillAsync("http://127.0.0.1:1/hook");
+        await Button("Add channel").ClickAsync();
+        await Page.GetByText("whsec_").WaitForAsync();
+        await Button("Test ops").ClickAsync();
+        await _browser.RowAsync("ops", "Cannot send to 127.0.0.1:1");
+        await Button("Silence all for an hour").ClickAsync();
+        await Button("End the silence of all").ClickAsync();
+        await GoneAsync(Button("End the silence of all"));
+        await Button("Remove ops").ClickAsync();
+        await ConfirmAsync("Remove");
+        await GoneAsync(Button("Remove ops"));
     }
 
     private async Task RollBackFromOverviewAsync()

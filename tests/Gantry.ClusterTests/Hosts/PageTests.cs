@@ -51,6 +51,7 @@ public sealed class PageTests
         "secrets?tab=configs",
         "images",
         "events",
+        "notifications",
         "settings",
         "settings?tab=tokens",
         "settings?tab=users",

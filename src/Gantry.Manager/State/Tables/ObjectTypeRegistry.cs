@@ -10,6 +10,7 @@ using Gantry.Model.Jobs;
 using Gantry.Model.Managers;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
+using Gantry.Model.Notifications;
 using Gantry.Model.Registries;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
@@ -211,6 +212,8 @@ internal static class ObjectTypeRegistry
         DescribeNamed<ClusterUpgrade>(25, "upgrade", UpgradeJsonContext.Default, _ => ClusterUpgrade.Name),
         DescribeNamed<IdempotencyRecord>(26, "idempotency key", IdempotencyJsonContext.Default, key => key.Name),
         DescribeNamed<RegistryManifest>(27, "image", RegistryManifestJsonContext.Default, image => image.GetIdentity()),
+        DescribeNamed<NotificationChannel>(28, "notification channel", NotificationJsonContext.Default, c => c.Name),
+        DescribeNamed<Silence>(29, "silence", NotificationJsonContext.Default, silence => silence.Subject),
     ];
 
     private static readonly ObjectTypeDescriptor?[] ByKind =

@@ -52,6 +52,11 @@ public sealed partial class DryRunTests
         ["POST /v1/tasks/{task}/stop"] = "",
         ["DELETE /v1/tasks/{task}"] = "",
         ["POST /v1/images/remove"] = """{"image":"gantry.internal/shop/web:1"}""",
+        ["PUT /v1/notifications/{channel}"] = """{"type":"webhook","url":"https://example.test"}""",
+        ["POST /v1/notifications/{channel}/test"] = "",
+        ["DELETE /v1/notifications/{channel}"] = "",
+        ["PUT /v1/silences/{subject}"] = """{"duration":"01:00:00"}""",
+        ["DELETE /v1/silences/{subject}"] = "",
         ["POST /v1/volumes"] = """{"name":"files"}""",
         ["POST /v1/services/{service}/ingress/create"] = """{"route":"a.test"}""",
         ["POST /v1/services/{service}/ingress/update"] = """{"route":"a.test"}""",
@@ -246,6 +251,10 @@ public sealed partial class DryRunTests
         (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", """{"username":"ann","password":"old"}"""))
             .EnsureSuccessStatusCode()
             .Dispose();
+        foreach (var pattern in (string[])["/v1/notifications/{channel}", "/v1/silences/{subject}"])
+            (await rig.SendAsync(HttpMethod.Put, FillPattern(pattern), Bodies[$"PUT {pattern}"]))
+                .EnsureSuccessStatusCode()
+                .Dispose();
         var index = $$"""{"schemaVersion":2,"mediaType":"{{ManifestDocument.OciIndex}}"}""";
         (await rig.SendAsync(HttpMethod.Put, "/v2/shop/web/manifests/1", index)).EnsureSuccessStatusCode().Dispose();
         (await rig.SendAsync(HttpMethod.Post, "/v1/networks", """{"name":"back"}"""))
@@ -354,6 +363,8 @@ public sealed partial class DryRunTests
             .Replace("{name}", "shop", StringComparison.Ordinal)
             .Replace("{deployment}", "shop", StringComparison.Ordinal)
             .Replace("{service}", JobVerb().IsMatch(pattern) ? "nightly" : "web", StringComparison.Ordinal)
+            .Replace("{channel}", "ops", StringComparison.Ordinal)
+            .Replace("{subject}", "all", StringComparison.Ordinal)
             .Replace("{task}", "web.1", StringComparison.Ordinal)
             .Replace("{network}", "back", StringComparison.Ordinal)
             .Replace("{joinToken}", Token, StringComparison.Ordinal)

@@ -1,0 +1,131 @@
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Managers;
+using Gantry.Manager.Leadership;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Notifications;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Manager.Features.Notifications;
+
+/// <summary>
+/// Sends the queue of each channel in order, and the heartbeats. Each channel has its own task, so a slow receiver delays
+/// no other. A message leaves the queue only after its receiver has accepted it.
+/// </summary>
+internal sealed class DeliveryLoop(
+    StateStore store,
+    DataKeyCipher cipher,
+    LocalManager local,
+    TimeProvider time,
+    ILogger<DeliveryLoop> log
+) : LeaderLoop(time, log)
+{
+    private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMinutes(1);
+    private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan BusyInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(15);
+
+    private readonly TimeProvider _time = time;
+    private readonly Dictionary<string, (Task Task, DateTimeOffset StartedAt)> _attempts = [];
+
+    protected override async Task WatchAsync(CancellationToken leadership)
+    {
+        try
+        {
+            while (true)
+            {
+                var state = store.Current;
+                var channels = state.GetAll<NotificationChannel>().ToList();
+                foreach (var channel in channels.Where(IsDue))
+                    await StartAsync(channel, leadership);
+                var timeout = channels.Exists(channel => channel.Queue.Count > 0) ? BusyInterval : IdleInterval;
+                await store.TryWaitForChangeAsync(state.Revision, timeout, _time, leadership);
+            }
+        }
+        finally
+        {
+            await Task.WhenAll(_attempts.Values.Select(attempt => attempt.Task))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            _attempts.Clear();
+        }
+    }
+
+    private bool IsDue(NotificationChannel channel)
+    {
+        var (last, now) = (_attempts.GetValueOrDefault(channel.Name), _time.GetUtcNow());
+        if (last.Task is { IsCompleted: false })
+            return false;
+        return channel.Queue.Count > 0
+            ? !(channel.RetryAt > now)
+            : channel.Type == ChannelTarget.Heartbeat && now - last.StartedAt >= HeartbeatInterval;
+    }
+
+    private async Task StartAsync(NotificationChannel channel, CancellationToken ct)
+    {
+        // If the last result could not be stored, the loop reports that and pauses.
+        if (_attempts.Remove(channel.Name, out var last))
+            await last.Task;
+        _attempts[channel.Name] = (DeliverAsync(channel.Name, ct), _time.GetUtcNow());
+    }
+
+    private async Task DeliverAsync(string name, CancellationToken ct)
+    {
+        // A heartbeat must stop when the quorum is lost.
+        while (
+            await local.ConfirmLeadershipAsync() && store.Current.FindByName<NotificationChannel>(name) is { } channel
+        )
+        {
+            var message = channel.Queue is [var first, ..] ? first : null;
+            if (message is null && channel.Type != ChannelTarget.Heartbeat)
+                return;
+            var problem = await new NotificationSender(cipher, _time).SendAsync(channel, message, ct);
+            await store.UpdateAsync(tx => RecordResult(tx, channel, message, problem, _time.GetUtcNow()), ct);
+            if (problem is not null || channel.Queue.Count <= 1)
+                return;
+        }
+    }
+
+    private static void RecordResult(
+        Transaction tx,
+        NotificationChannel sent,
+        Notification? message,
+        string? problem,
+        DateTimeOffset now
+    )
+    {
+        // The channel may have been removed, or replaced under its name. A heartbeat writes only if its result changes.
+        if (
+            tx.State.FindByName<NotificationChannel>(sent.Name) is not { } channel
+            || channel.CreatedAt != sent.CreatedAt
+            || (message is null && problem == channel.Problem)
+        )
+            return;
+        if (problem is null)
+        {
+            tx.Put(
+                channel with
+                {
+                    Queue = [.. channel.Queue.Where(queued => queued.Id != message?.Id)],
+                    Problem = null,
+                    Failures = 0,
+                    RetryAt = null,
+                }
+            );
+            return;
+        }
+
+        var delay = TimeSpan.FromSeconds(
+            Math.Min(MaxRetryDelay.TotalSeconds, FirstRetryDelay.TotalSeconds * Math.Pow(2, channel.Failures))
+        );
+        tx.Put(channel with { Problem = problem, Failures = channel.Failures + 1, RetryAt = now + delay });
+        if (channel.Failures == 0)
+            tx.AddEvent(
+                new ClusterEvent(
+                    now,
+                    NotificationEventType.Failed,
+                    $"Could not notify channel {channel.Name}, retrying. {problem}"
+                )
+            );
+    }
+}

@@ -1,0 +1,20 @@
+using Gantry.Manager.Leadership;
+using Gantry.Manager.Transport;
+using Gantry.Manager.Transport.OpenApi;
+using Gantry.Model.Api;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gantry.Manager.Features.Notifications;
+
+/// <summary>Registers the operations, routes and loops of this folder.</summary>
+internal static class NotificationsFeature
+{
+    public static IServiceCollection AddNotifications(this IServiceCollection services) =>
+        services
+            .AddOpenApiSchemas(NotificationJsonContext.Default)
+            .AddSingleton<ChannelOperations>()
+            .AddSingleton<LeaderLoop, AlertLoop>()
+            .AddSingleton<LeaderLoop, DeliveryLoop>()
+            .AddSingleton<IApiRoutes, NotificationRoutes>()
+            .AddSingleton<IApiRoutes, SilenceRoutes>();
+}

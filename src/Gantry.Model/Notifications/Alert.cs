@@ -1,0 +1,20 @@
+namespace Gantry.Model.Notifications;
+
+/// <summary>A problem that someone should know about. It never contains a secret or the output of a container.</summary>
+/// <param name="Kind">One of <see cref="AlertKind"/>.</param>
+/// <param name="Subject">The name of a node, a stack or a certificate, or the full name of a service.</param>
+/// <param name="Title">One short sentence.</param>
+/// <param name="Reason">The cause, as <c>gantry explain</c> gives it.</param>
+/// <param name="Fix">What to do next, usually with a command.</param>
+public sealed record Alert(string Kind, string Subject, string Title, string Reason, string Fix)
+{
+    /// <summary>The stacks that it affects.</summary>
+    public IReadOnlyList<string> Stacks
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+
+    /// <summary>Identifies the problem for as long as it lasts.</summary>
+    public string GetKey() => $"{Kind} {Subject}";
+}

@@ -1,0 +1,7 @@
+namespace Gantry.Model.Notifications;
+
+/// <summary>One message to one channel. It is also the body of a webhook.</summary>
+/// <param name="Id">The same in every attempt, so that a receiver can ignore a repeated message.</param>
+/// <param name="At">When the problem was noticed or had ended, however late the message arrives.</param>
+/// <param name="IsResolved">True if the problem is over.</param>
+public sealed record Notification(string Id, DateTimeOffset At, bool IsResolved, Alert Alert);

@@ -1,0 +1,174 @@
+using System.Net;
+using Gantry.Manager.Features.Notifications;
+using Gantry.Manager.State;
+using Gantry.Model.Backups;
+using Gantry.Model.Certificates;
+using Gantry.Model.Ids;
+using Gantry.Model.Jobs;
+using Gantry.Model.Nodes;
+using Gantry.Model.Notifications;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+using Gantry.Tests.Manager.Transport;
+
+namespace Gantry.Tests.Manager.Features.Notifications;
+
+/// <summary>Which messages are queued, and when. The changes are made in one transaction that is never committed.</summary>
+public sealed class AlertTests : IAsyncLifetime
+{
+    private readonly AlertTimer _timer = new();
+    private readonly IdGenerator _ids = IdGenerator.CreateSeeded(2);
+    private DateTimeOffset _now = TimeProvider.System.GetUtcNow();
+    private ApiRig _rig = null!;
+    private Transaction _tx = null!;
+
+    private Node Node => _tx.State.Nodes.Single();
+
+    public async ValueTask InitializeAsync()
+    {
+        _rig = await ApiRig.StartAsync();
+        await _rig.DeployShopAsync();
+        await AddAsync("all", """{"type":"webhook","url":"https://example.test/secret"}""");
+        await AddAsync("blog", """{"type":"slack","url":"https://example.test/","stacks":["blog"]}""");
+        await AddAsync("shop", """{"type":"ntfy","url":"https://example.test/","stacks":["shop"]}""");
+        _tx = new Transaction(_rig.Store.Current, _rig.Store.Limits, static () => { });
+    }
+
+    public ValueTask DisposeAsync() => _rig.DisposeAsync();
+
+    [Fact]
+    public void A_dead_node_is_one_message_to_the_channels_of_its_stacks_and_one_follows_when_it_is_back()
+    {
+        var task = _tx.State.Tasks.Single();
+        _tx.Put(Node with { State = NodeState.Down });
+        _tx.Put(task with { Observed = task.Observed with { Health = TaskHealth.Unhealthy } });
+
+        Assert.Equal(["node_down n1"], Advance(TimeSpan.Zero));
+        Assert.Equal(["node_down n1"], Advance(2 * AlertDetector.Grace));
+        Assert.Contains("shop_web", GetQueue("shop").Single().Alert.Reason, StringComparison.Ordinal);
+        Assert.Empty(GetQueue("blog"));
+
+        _tx.Put(Node with { State = NodeState.Ready });
+        _tx.Put(task);
+        Assert.Equal(["node_down n1"], Advance(TimeSpan.Zero));
+        Assert.Equal(["node_down n1", "over node_down n1"], Advance(AlertTimer.Recovery));
+    }
+
+    [Fact]
+    public void A_service_is_reported_after_a_minute_and_without_the_output_of_its_health_check()
+    {
+        var task = _tx.State.Tasks.Single();
+        var observed = task.Observed with { Health = TaskHealth.Unhealthy, HealthOutput = "bad password hunter2" };
+        _tx.Put(task with { Observed = observed });
+        var service = _tx.State.Services.Single();
+        _tx.Put(
+            service with
+            {
+                Rollback = new RecordedRollback(service.Revision, "The health check failed: hunter3.", _now),
+            }
+        );
+
+        Assert.Equal(["release_failed shop"], Advance(TimeSpan.Zero));
+        Assert.Equal(["release_failed shop", "service_degraded shop_web"], Advance(AlertDetector.Grace));
+
+        Assert.All(GetQueue("all"), message => Assert.DoesNotContain("hunter", $"{message}", StringComparison.Ordinal));
+        Assert.Contains("gantry explain shop_web", GetQueue("all")[1].Alert.Fix, StringComparison.Ordinal);
+
+        // Getting worse is not the end of the problem.
+        _tx.Put(task with { Observed = observed, IsCrashLooping = true });
+        Advance(TimeSpan.Zero);
+        Assert.Equal(["crash_loop shop_web"], Advance(AlertTimer.Recovery).Skip(2));
+    }
+
+    [Fact]
+    public void Jobs_backups_certificates_and_disks_are_reported_once()
+    {
+        _tx.Put(new BackupStatus(BackupStatus.Cluster) { Problem = "No space." });
+        _tx.Put(Node with { IsDiskFull = true, Facts = Node.Facts with { DiskBytes = 100 } });
+        var web = _tx.State.Services.Single();
+        var job = web with
+        {
+            Id = _ids.CreateServiceId(),
+            FileSpec = web.FileSpec with { Name = "job", Mode = ServiceMode.ReplicatedJob },
+        };
+        _tx.Put(job);
+        _tx.Put(new JobRun(job.Id, 1, job.Stack, job.Name, job.Revision, JobTrigger.Cron, JobRunState.Failed, _now));
+        PutCertificate("old", daysOld: 80, daysLeft: 10);
+        PutCertificate("short-lived", daysOld: 1, daysLeft: 5);
+
+        Advance(TimeSpan.Zero);
+
+        Assert.Equal(
+            ["disk_filling n1", "job_failed shop_job", "backup_failed cluster", "certificate_expiring old"],
+            Advance(TimeSpan.FromHours(1))
+        );
+        Assert.Equal(AlertKind.JobFailed, Assert.Single(GetQueue("shop")).Alert.Kind);
+
+        void PutCertificate(string name, int daysOld, int daysLeft) =>
+            _tx.Put(
+                new StoredIngressCertificate(name, default, _now)
+                {
+                    Version = 1,
+                    ValidFrom = _now.AddDays(-daysOld),
+                    ValidUntil = _now.AddDays(daysLeft),
+                }
+            );
+    }
+
+    [Fact]
+    public void A_problem_that_outlasts_its_silence_is_reported_then()
+    {
+        _tx.Put(new Silence("n1", _now.AddHours(1), "ann"));
+        _tx.Put(Node with { State = NodeState.Down });
+
+        Assert.Empty(Advance(TimeSpan.Zero));
+
+        Assert.Equal(["node_down n1"], Advance(TimeSpan.FromHours(1)));
+        Assert.Empty(_tx.State.GetAll<Silence>());
+    }
+
+    [Theory]
+    [InlineData("""{"type":"pager","url":"https://example.test"}""", "pager")]
+    [InlineData("""{"type":"webhook","url":"file:///secret"}""", "https://")]
+    [InlineData("""{"type":"mail","url":"smtp://example.test"}""", "--from")]
+    [InlineData("""{"type":"slack","url":"https://example.test","to":["a@example.test"]}""", "mail")]
+    public async Task A_channel_that_cannot_work_is_refused_by_name(string body, string named)
+    {
+        using var response = await _rig.SendAsync(HttpMethod.Put, "/v1/notifications/new", body);
+
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
+        Assert.Contains(named, await ReadAsync(response), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_URL_of_a_channel_is_never_returned()
+    {
+        using var response = await _rig.SendAsync(HttpMethod.Get, "/v1/notifications");
+
+        var text = await ReadAsync(response);
+        Assert.Contains("example.test", text, StringComparison.Ordinal);
+        Assert.DoesNotMatch("/secret|whsec_", text);
+    }
+
+    private static Task<string> ReadAsync(HttpResponseMessage response) =>
+        response.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
+
+    private async Task AddAsync(string name, string body) =>
+        (await _rig.SendAsync(HttpMethod.Put, $"/v1/notifications/{name}", body)).EnsureSuccessStatusCode().Dispose();
+
+    private IReadOnlyList<Notification> GetQueue(string channel) =>
+        _tx.State.FindByName<NotificationChannel>(channel)!.Queue;
+
+    /// <returns>All messages for the channel without a filter.</returns>
+    private List<string> Advance(TimeSpan time)
+    {
+        _now += time;
+        var (due, over) = _timer.Update(
+            [.. new AlertDetector(_tx.State, _ => true, _now).Detect()],
+            _tx.State.GetAll<NotificationChannel>().SelectMany(c => c.Open).Select(alert => alert.GetKey()),
+            _now
+        );
+        NotificationPlanner.Apply(_tx, due, over, _ids, _now);
+        return [.. GetQueue("all").Select(m => $"{(m.IsResolved ? "over " : "")}{m.Alert.GetKey()}")];
+    }
+}
