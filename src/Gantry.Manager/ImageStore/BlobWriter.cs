@@ -1,4 +1,5 @@
 using System.Buffers;
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Microsoft.Win32.SafeHandles;
 
@@ -11,9 +12,11 @@ internal sealed class BlobWriter(BlobStore store, string draft, TimeProvider tim
     public static readonly TimeSpan StallTimeout = TimeSpan.FromMinutes(2);
 
     private const int BufferBytes = 256 << 10;
+    private const int WritebackBytes = 4 << 20;
 
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private readonly SafeFileHandle _file = File.OpenHandle(draft, FileMode.Create, FileAccess.Write);
+    private long _writebackStart;
     private bool _isClosed;
 
     /// <summary>In bytes.</summary>
@@ -104,7 +107,22 @@ internal sealed class BlobWriter(BlobStore store, string draft, TimeProvider tim
         }
         catch (IOException ex)
         {
-            throw BlobStore.CreateFullError($"its manager cannot write to the disk ({ex.Message})");
+            throw BlobStore.CreateFullError($"the manager cannot write to its disk ({ex.Message})");
         }
+
+        if (Length - _writebackStart >= WritebackBytes)
+            StartWriteback();
     }
+
+    // The disk then works during the upload, and not only in the flush at its end. That flush also reports any error.
+    private void StartWriteback()
+    {
+        // source: sync_file_range(2)
+        const uint SyncFileRangeWrite = 2;
+        _ = SyncFileRange(_file, _writebackStart, Length - _writebackStart, SyncFileRangeWrite);
+        _writebackStart = Length;
+    }
+
+    [DllImport("libc", EntryPoint = "sync_file_range")]
+    private static extern int SyncFileRange(SafeFileHandle file, long offset, long count, uint flags);
 }
