@@ -1,4 +1,5 @@
 using Gantry.Model.Api;
+using Gantry.Model.Files;
 using Gantry.Model.Wire;
 
 namespace Gantry.Backup.Storage;
@@ -7,7 +8,7 @@ namespace Gantry.Backup.Storage;
 /// <param name="share">The part of the reserve that must stay free, up to 1.</param>
 internal sealed class DiskReserveStream(Stream file, DriveInfo disk, double share) : UnseekableStream
 {
-    private readonly long _reserveBytes = (long)(share * Math.Min(disk.TotalSize / 10, 1L << 30));
+    private readonly long _reserveBytes = (long)(share * DiskReserve.GetBytes(disk));
 
     public override bool CanRead => false;
 

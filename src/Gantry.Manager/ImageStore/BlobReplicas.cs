@@ -52,8 +52,7 @@ internal sealed class BlobReplicas(StateStore store, BlobStore blobs, PushLeases
         while (true)
         {
             var reported = _reported.Next;
-            var state = store.Current;
-            var managers = state.GetMembers().Where(m => m.Phase == ManagerPhase.Active).Select(m => m.NodeId).ToList();
+            var managers = GetActiveManagers(store.Current).ToList();
             var count = digests.Count(digest => managers.Count(node => Has(node, digest)) < managers.Count / 2);
             if (count == 0)
                 return;
@@ -74,12 +73,7 @@ internal sealed class BlobReplicas(StateStore store, BlobStore blobs, PushLeases
     public bool HaveOnlyCopy(IReadOnlyCollection<NodeId> leaving, NodeId? leader)
     {
         var (state, own) = (store.Current, blobs.ListDigests());
-        var staying = state
-            .GetMembers()
-            .Where(m => m.Phase == ManagerPhase.Active)
-            .Select(m => m.NodeId)
-            .Except(leaving)
-            .ToList();
+        var staying = GetActiveManagers(state).Except(leaving).ToList();
         return state.GetReferencedBlobs().Any(digest => IsOn(leaving, digest) && !IsOn(staying, digest));
 
         bool IsOn(IEnumerable<NodeId> nodes, string digest) =>
@@ -102,6 +96,9 @@ internal sealed class BlobReplicas(StateStore store, BlobStore blobs, PushLeases
             state.Settings.IsRestoring ? [] : [.. onFollower.Except(referenced).Except(onLeader)]
         );
     }
+
+    private static IEnumerable<NodeId> GetActiveManagers(Snapshot state) =>
+        state.GetMembers().Where(member => member.Phase == ManagerPhase.Active).Select(member => member.NodeId);
 
     private bool Has(NodeId follower, string digest) =>
         _inventories.TryGetValue(follower, out var inventory) && inventory.Contains(digest);

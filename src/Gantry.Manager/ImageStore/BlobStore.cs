@@ -139,9 +139,11 @@ internal sealed class BlobStore(string dataDirectory, TimeProvider time)
     internal void Reserve(int bytes, long limitBytes)
     {
         var disk = new DriveInfo(_drafts);
-        var reserve = Math.Min(disk.TotalSize / 10, 1L << 30);
+        var reserve = DiskReserve.GetBytes(disk);
         if (disk.AvailableFreeSpace - bytes < reserve)
-            throw CreateFullError($"its manager keeps {ByteSizeFormatter.Format(reserve)} of the disk free");
+            throw CreateFullError(
+                $"less than {ByteSizeFormatter.Format(reserve)} would remain free on the manager's disk"
+            );
         if (AddUsedBytes(bytes) > limitBytes && limitBytes > 0)
         {
             AddUsedBytes(-bytes);

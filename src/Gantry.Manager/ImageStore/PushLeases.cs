@@ -38,7 +38,7 @@ internal sealed class PushLeases(StateStore store, BlobStore blobs, TimeProvider
 
     /// <summary>Whether a client of the repository may read the blob.</summary>
     public bool IsVisible(string repository, string digest) =>
-        IsHeld(repository, digest) || store.Current.IsBlobOf(repository, digest);
+        IsHeld(repository, digest) || store.Current.HasBlob(repository, digest);
 
     public bool IsHeld(string repository, string digest)
     {

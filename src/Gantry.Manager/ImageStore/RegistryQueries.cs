@@ -55,8 +55,8 @@ internal static class RegistryQueries
         public long GetStoredSize(RegistryManifest manifest) =>
             state.Expand(manifest).SelectMany(m => m.GetBlobs()).DistinctBy(blob => blob.Digest).Sum(blob => blob.Size);
 
-        /// <summary>Whether a manifest of the repository consists of the blob.</summary>
-        public bool IsBlobOf(string repository, string digest) =>
+        /// <summary>Whether a manifest of the repository refers to the blob.</summary>
+        public bool HasBlob(string repository, string digest) =>
             state.GetManifests(repository).Any(manifest => manifest.GetBlobs().Any(blob => blob.Digest == digest));
 
         public HashSet<string> GetReferencedBlobs() =>
