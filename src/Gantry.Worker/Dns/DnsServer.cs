@@ -23,6 +23,9 @@ internal sealed partial class DnsServer : BackgroundService
     // The server that we replace may still hold the port for a moment. "Bound again within a second."
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>How often listeners that are bound are checked for a failure.</summary>
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
+
     private readonly DnsSettings _settings;
     private readonly TimeProvider _time;
     private readonly ILogger<DnsServer> _log;
@@ -109,7 +112,10 @@ internal sealed partial class DnsServer : BackgroundService
             while (true)
             {
                 await MatchListenersAsync(stoppingToken);
-                await Task.WhenAny(change, Task.Delay(RetryInterval, _time, stoppingToken));
+                await Task.WhenAny(
+                    change,
+                    Task.Delay(Problems.Count > 0 ? RetryInterval : CheckInterval, _time, stoppingToken)
+                );
                 stoppingToken.ThrowIfCancellationRequested();
                 if (change.IsCompleted)
                     change = _changes.Reader.ReadAsync(stoppingToken).AsTask();

@@ -95,12 +95,16 @@ internal static class LocalBridges
     private static List<IPAddress> GetAddresses(NetworkInterface nic) =>
         [.. nic.GetIPProperties().UnicastAddresses.Select(a => a.Address)];
 
+    // Synchronous, because the kernel answers from memory, and this runs for each container every few seconds.
+    // ReadAllBytes would fail, because a file in sysfs is shorter than its reported size.
+    private static string ReadValue(string file) => File.ReadAllText(file).Trim();
+
     private static async Task<bool> SetAsync(string file, bool on, string consequence, CancellationToken ct)
     {
         var value = on ? "1" : "0";
         try
         {
-            if ((await File.ReadAllTextAsync(file, ct)).Trim() == value)
+            if (ReadValue(file) == value)
                 return false;
             await File.WriteAllTextAsync(file, value, ct);
             return true;

@@ -18,12 +18,14 @@ internal sealed class NodeStatusCollector(
     EngineWatcher engine,
     NodeImageWatcher images,
     Func<NodeResourceUsage> usage,
-    Func<IReadOnlyList<TaskCgroupUsage>> tasks
+    Func<IReadOnlyList<TaskCgroupUsage>> tasks,
+    TimeProvider time
 )
 {
     // Reports must not wait for an engine that hangs.
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(2);
 
+    private readonly InterfaceAddressCache _addresses = new(time);
     private volatile CachedNodeProperties? _known;
 
     /// <summary>
@@ -164,7 +166,7 @@ internal sealed class NodeStatusCollector(
     {
         try
         {
-            var addresses = InterfaceAddressReader.Read();
+            var addresses = _addresses.Read();
             if (!addresses.SequenceEqual(known.Facts.Addresses))
                 known = known with { Facts = known.Facts with { Addresses = addresses } };
         }

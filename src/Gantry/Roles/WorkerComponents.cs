@@ -150,7 +150,7 @@ internal sealed class WorkerComponents : IDisposable
         var host = new HostUsageSampler(new HostUsageReader(ProcFolder), new HostIoReader(ProcFolder, "/sys"), time);
         var usage = new TaskUsageSampler(() => Tasks.Current, usageReader, time);
         var imageWatch = new NodeImageWatcher(_engine, time, logs.CreateLogger<NodeImageWatcher>());
-        Status = new NodeStatusCollector(_context, Engine, imageWatch, () => host.NodeUsage, usage.GetLoads);
+        Status = new NodeStatusCollector(_context, Engine, imageWatch, () => host.NodeUsage, usage.GetLoads, time);
         Ingress = new IngressProcessSupervisor(
             settings.Ingress,
             new IngressRuntimeFolder($"{IngressFolders}/{firstId}"),

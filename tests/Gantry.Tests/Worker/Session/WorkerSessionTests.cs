@@ -103,7 +103,8 @@ public sealed class WorkerSessionTests : IAsyncDisposable
                 _watch,
                 new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance),
                 () => _busy,
-                () => []
+                () => [],
+                _worker.Time
             ),
             new ManagerStreamRequestHandler(
                 _link,

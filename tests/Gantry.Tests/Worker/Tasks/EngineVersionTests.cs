@@ -67,7 +67,8 @@ public sealed class EngineVersionTests : IAsyncDisposable
             _watch,
             new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance),
             () => NodeResourceUsage.None,
-            () => []
+            () => [],
+            _worker.Time
         );
         await _worker.Tasks.StartAsync(Ct);
         await _watch.StartAsync(Ct);
@@ -102,7 +103,8 @@ public sealed class EngineVersionTests : IAsyncDisposable
             _watch,
             new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance),
             () => NodeResourceUsage.None,
-            () => []
+            () => [],
+            _worker.Time
         );
         _worker.Engine.GoDown(withContainers: false);
 
