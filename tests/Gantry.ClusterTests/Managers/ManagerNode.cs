@@ -34,6 +34,8 @@ internal sealed class ManagerNode : IAsyncDisposable
     /// <summary>Arguments that follow <see cref="Command"/>, whatever that is.</summary>
     public IReadOnlyList<string> Options { get; set; } = [];
 
+    public Dictionary<string, string> Variables { get; } = [];
+
     public string Folder => _folder.FullName;
 
     public string DataDirectory => Path.Combine(Folder, "data");
@@ -61,7 +63,7 @@ internal sealed class ManagerNode : IAsyncDisposable
                 .. Options,
                 _machine is null ? "--no-worker" : $"--engine=unix://{_machine.Engine.SocketPath}",
             ],
-            new Dictionary<string, string>
+            new Dictionary<string, string>(Variables)
             {
                 ["GANTRY_NAME"] = Name,
                 ["GANTRY_ADVERTISE"] = Host,

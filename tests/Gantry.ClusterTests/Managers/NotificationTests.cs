@@ -68,8 +68,10 @@ public sealed class NotificationTests
                 .Count(body => $"{body?["alert"]?["kind"]}" == kind && (bool?)body?["isResolved"] == isResolved);
     }
 
-    [Fact]
-    public async Task Mail_reaches_a_real_server_and_a_password_is_not_sent_without_TLS()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task Mail_reaches_a_real_server_and_a_password_is_only_sent_with_TLS(bool hasTls)
     {
         Assert.SkipUnless(
             (await HostTool.TryRunAsync(Ct, "sh", "-c", "command -v mailpit")).ExitCode == 0,
@@ -78,6 +80,12 @@ public sealed class NotificationTests
         var (smtp, web) = ($"127.0.0.1:{Ports.FindFree()}", $"127.0.0.1:{Ports.FindFree()}");
         await using var cluster = new ManagerCluster(lab: null, size: 1, Ct);
         var node = cluster.Nodes[0];
+        var (certificate, key) = ($"{node.Folder}/mail.pem", $"{node.Folder}/mail.key");
+        await cluster.RunAsync(
+            node,
+            $"openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=mail -addext subjectAltName=IP:127.0.0.1 -keyout {key} -out {certificate} 2>&1"
+        );
+        node.Variables["SSL_CERT_FILE"] = certificate;
         using var mailpit = Process.Start(
             "mailpit",
             [
@@ -85,7 +93,9 @@ public sealed class NotificationTests
                 "--disable-version-check",
                 "--smtp-disable-rdns",
                 "--smtp-auth-accept-any",
-                "--smtp-auth-allow-insecure",
+                .. hasTls
+                    ? ["--smtp-tls-cert", certificate, "--smtp-tls-key", key]
+                    : (string[])["--smtp-auth-allow-insecure"],
                 "--smtp",
                 smtp,
                 "--listen",
@@ -103,13 +113,15 @@ public sealed class NotificationTests
                 $"""
                 curl -fs --retry 30 --retry-delay 1 --retry-all-errors http://{web}/readyz
                 gantry notification add open smtp://{smtp} {Addresses}; gantry notification test open
-                gantry notification add login smtp://ann:secret@{smtp} {Addresses}; ! gantry notification test login || exit 1
+                gantry notification add login smtp://ann:secret@{smtp} {Addresses}; {(
+                    hasTls ? "" : "!"
+                )} gantry notification test login || exit 1
                 curl -fs http://{web}/api/v1/messages
                 """
             );
 
             Assert.Contains("[Gantry] Test of channel open", inbox, StringComparison.Ordinal);
-            Assert.DoesNotContain("channel login", inbox, StringComparison.Ordinal);
+            Assert.Equal(hasTls, inbox.Contains("channel login", StringComparison.Ordinal));
         }
         finally
         {

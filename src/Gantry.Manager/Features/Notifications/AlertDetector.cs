@@ -152,7 +152,7 @@ internal sealed class AlertDetector(Snapshot state, Func<NodeId, bool> isManager
             AlertKind.BackupFailed,
             status.Name,
             $"The backup of {status.Name} failed",
-            status.LastSuccessAt is { } at ? $"The last good backup is of {at:u}." : "There is no good backup.",
+            status.LastSuccessAt is { } at ? $"The last good backup was made at {at:u}." : "There is no good backup.",
             "See why: gantry events --filter type=backup.failed"
         )
         {
@@ -195,7 +195,7 @@ internal sealed class AlertDetector(Snapshot state, Func<NodeId, bool> isManager
             service.FullName,
             title,
             WithoutOutput(explanation.Summary, service),
-            $"{Truncate(explanation.Fix ?? "")}\nFor details: gantry explain {service.FullName}".Trim()
+            $"{Truncate(WithoutCommands(explanation.Fix ?? "", service))}\nFor details: gantry explain {service.FullName}".Trim()
         )
         {
             Stacks = [service.Stack],
@@ -206,6 +206,7 @@ internal sealed class AlertDetector(Snapshot state, Func<NodeId, bool> isManager
     private string WithoutOutput(string reason, Service service)
     {
         const string Quoting = "health check failed";
+        reason = WithoutCommands(reason, service);
         var quoted = reason.IndexOf($"{Quoting}:", StringComparison.Ordinal) is >= 0 and var index
             ? index + Quoting.Length
             : reason.Length;
@@ -219,6 +220,23 @@ internal sealed class AlertDetector(Snapshot state, Func<NodeId, bool> isManager
             .Min();
         return Truncate(end == reason.Length ? reason : $"{reason[..end].TrimEnd(' ', ':')}.");
     }
+
+    /// <summary>Removes the command lines that advice and the engine's errors quote. Arguments may be passwords.</summary>
+    private string WithoutCommands(string text, Service service) =>
+        state
+            .GetRevisions(service.Id)
+            .Select(revision => revision.Container)
+            .SelectMany(container =>
+                (string?[])
+                    [
+                        string.Join(' ', container.HealthCheck?.Test ?? []),
+                        container.Entrypoint?.ElementAtOrDefault(0),
+                        container.Command?.ElementAtOrDefault(0),
+                    ]
+            )
+            .OfType<string>()
+            .Where(command => command.Contains(' ', StringComparison.Ordinal))
+            .Aggregate(text, (rest, command) => rest.Replace(command, "…", StringComparison.Ordinal));
 
     private static string Truncate(string text) =>
         text.Length > MaxTextLength ? $"{string.Concat(text.EnumerateRunes().Take(MaxTextLength))}…" : text;

@@ -55,6 +55,31 @@ public sealed class AlertTests : IAsyncLifetime
     }
 
     [Fact]
+    public void A_message_does_not_quote_a_command_line()
+    {
+        var (task, service) = (_tx.State.Tasks.Single(), _tx.State.Services.Single());
+        var revision = _tx.State.FindRevision(service.Id, task.Revision)!;
+        var container = revision.Container with
+        {
+            Command = ["app -p hunter2"],
+            HealthCheck = new(["CMD", "ping", "-a", "hunter3"]),
+        };
+        _tx.Put(revision with { Container = container });
+        _tx.Put(task with { Observed = task.Observed with { Health = TaskHealth.Unhealthy } });
+        _tx.Put(
+            service with
+            {
+                Rollback = new RecordedRollback(service.Revision, "exec: \"app -p hunter2\": not found", _now),
+            }
+        );
+
+        Advance(TimeSpan.Zero);
+
+        Assert.Equal(["release_failed shop", "service_degraded shop_web"], Advance(AlertDetector.Grace));
+        Assert.All(GetQueue("all"), message => Assert.DoesNotContain("hunter", $"{message}", StringComparison.Ordinal));
+    }
+
+    [Fact]
     public void A_service_is_reported_after_a_minute_and_without_the_output_of_its_health_check()
     {
         var task = _tx.State.Tasks.Single();
