@@ -42,6 +42,8 @@ test_packages=(
   procps=ps
   systemd=systemd-analyze # checks the unit file; booting it is not needed
   util-linux=nsenter
+  rsyslog=rsyslogd        # receives the audit log
+  rsyslog-openssl
   debootstrap             # the images of samples/shop
 )
 
@@ -110,24 +112,52 @@ install_etcd() {
   rm -rf "$files"
 }
 
-# unpack_etcd FOLDER amd64|arm64: Debian 12 has etcd 3.4, so this unpacks the package of Debian 13, with package lists of
-# its own. Does nothing without a Debian mirror.
-unpack_etcd() {
-  local mirror work
+# Unpacked, so that no service starts. Only Debian 11 has cAdvisor.
+install_monitor_programs() {
+  [ ! -x /opt/monitor-programs/usr/bin/cadvisor ] || return 0
+  unpack_debian /opt/monitor-programs "$own_arch" trixie prometheus promtool prometheus-alertmanager prometheus-node-exporter victoria-metrics
+  unpack_debian /opt/monitor-programs "$own_arch" bullseye cadvisor
+}
+
+# The Aspire dashboard receives traces by OTLP, and has an API to read them back.
+install_trace_receiver() {
+  local work platform=linux-x64
+  [ ! -e /opt/aspire-dashboard ] || return 0
+  [ "$own_arch" = amd64 ] || platform=linux-arm64
+  say "installing the Aspire dashboard"
+  work="$(mktemp -d)"
+  cat >"$work/download.csproj" <<XML
+<Project Sdk="Microsoft.NET.Sdk">
+  <PropertyGroup><TargetFramework>net10.0</TargetFramework></PropertyGroup>
+  <ItemGroup><PackageDownload Include="Aspire.Dashboard.Sdk.$platform" Version="[13.6.5]" /></ItemGroup>
+</Project>
+XML
+  dotnet restore "$work" --packages "$work/packages" -v quiet
+  chmod +x "$work"/packages/aspire.dashboard.*/*/tools/Aspire.Dashboard
+  mv "$work"/packages/aspire.dashboard.*/*/tools /opt/aspire-dashboard
+  rm -rf "$work"
+}
+
+# unpack_etcd FOLDER amd64|arm64: Debian 12 has etcd 3.4, so this unpacks the package of Debian 13.
+unpack_etcd() { unpack_debian "$1" "$2" trixie etcd-server; }
+
+# unpack_debian FOLDER amd64|arm64 RELEASE PACKAGE...: uses package lists of its own. Does nothing without a Debian mirror.
+unpack_debian() {
+  local mirror work package
   mirror="$(grep -hsv '^#' /etc/apt/sources.list.d/*.sources /etc/apt/sources.list | grep -oE 'https?://[^ ]+/debian/?( |$)' | head -1 || true)"
   mirror="${GANTRY_DEBIAN_MIRROR:-$mirror}"
   [ -n "$mirror" ] || return 0
   install debian-archive-keyring
-  say "downloading etcd"
+  say "downloading ${*:4}"
   work="$(mktemp -d)"
   mkdir -p "$work/lists/partial" "$work/none"
-  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror trixie main" >"$work/sources.list"
+  echo "deb [signed-by=/usr/share/keyrings/debian-archive-keyring.gpg] $mirror $3 main" >"$work/sources.list"
   local options=(-o "Dir::Etc::SourceList=$work/sources.list" -o "Dir::Etc::SourceParts=$work/none" -o "Dir::State::Lists=$work/lists"
     -o "APT::Architecture=$2" -o "APT::Architectures=$2"
     -o Dir::State::status=/dev/null -o "Dir::Cache=$work" -o Acquire::Languages=none -o "APT::Sandbox::User=$(id -un)")
   apt_get "${options[@]}" update --error-on=any
-  (cd "$work" && apt_get "${options[@]}" download etcd-server)
-  dpkg -x "$work"/etcd-server_*.deb "$1"
+  (cd "$work" && apt_get "${options[@]}" download "${@:4}")
+  for package in "$work"/*.deb; do dpkg -x "$package" "$1"; done
   rm -rf "$work"
 }
 

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.CommandLine.Help;
 using Gantry.Cli.Commands;
+using Gantry.Cli.Commands.Audit;
 using Gantry.Cli.Commands.Bundles;
 using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Commands.Contexts;
@@ -9,6 +10,7 @@ using Gantry.Cli.Commands.Events;
 using Gantry.Cli.Commands.Images;
 using Gantry.Cli.Commands.Ingress;
 using Gantry.Cli.Commands.Jobs;
+using Gantry.Cli.Commands.Monitoring;
 using Gantry.Cli.Commands.Networks;
 using Gantry.Cli.Commands.Nodes;
 using Gantry.Cli.Commands.Notifications;
@@ -116,6 +118,8 @@ internal static class CommandTree
                     StatsCommand.Create(shared),
                     HealthCommand.Create(shared),
                     NotificationCommands.Create(shared),
+                    MonitorCommands.Create(shared),
+                    AuditCommands.Create(shared),
                 ]
             ),
             new(

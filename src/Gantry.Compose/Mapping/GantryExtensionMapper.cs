@@ -43,6 +43,7 @@ internal static class GantryExtensionMapper
         {
             ["affinity"] = static (s, v) => AffinityMapper.Read(s, v, isApart: false),
             ["anti_affinity"] = static (s, v) => AffinityMapper.Read(s, v, isApart: true),
+            ["autoscale"] = static (s, v) => s.Autoscale = AutoscalePolicyMapper.Read(v),
             ["backup"] = static (s, v) => s.Backup = VolumeBackupPolicyMapper.Read(v),
             ["cron"] = static (s, v) => s.Cron = CronPolicyMapper.Read(v),
             ["disk"] = static (s, v) => s.DiskBytes = v.ReadByteSize() ?? 0,

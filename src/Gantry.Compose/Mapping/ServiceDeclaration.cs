@@ -86,6 +86,8 @@ internal sealed class ServiceDeclaration(string name, YamlValue value, DeclaredS
     /// <summary>The value of <c>x-gantry.cron</c>.</summary>
     public CronPolicy? Cron { get; set; }
 
+    public ValueWithPosition<AutoscalePolicy>? Autoscale { get; set; }
+
     public ValueWithPosition<VolumeBackupPolicy>? Backup { get; set; }
 
     public ValueWithPosition<string>? ContainerName { get; set; }

@@ -66,7 +66,7 @@ internal sealed class ServiceSpecBuilder(
             HostPorts = [.. BuildPorts().Where(p => p.Mode is PublishMode.Host)],
         };
         new SidecarMapper(declaration, active).Check(container, _unnamedFrom?.At);
-        return new ServiceSpec(declaration.Name, WithDefaultImage(container), Mode, ResolveReplicas())
+        var spec = new ServiceSpec(declaration.Name, WithDefaultImage(container), Mode, ResolveReplicas())
         {
             Build = declaration.Build is { } build ? build with { IsOnlySource = container.Image.Length == 0 } : null,
             EndpointMode = declaration.EndpointMode,
@@ -90,7 +90,10 @@ internal sealed class ServiceSpecBuilder(
             ContainerName = declaration.ContainerName?.Value,
             Links = [.. declaration.Links.Select(l => l.Link).Where(l => active.ContainsKey(l.Service))],
             Labels = declaration.DeployLabels,
+            Autoscale = declaration.Autoscale?.Value,
         };
+        AutoscalePolicyMapper.Check(declaration, spec, active.Values);
+        return spec;
     }
 
     private RestartPolicy ResolveRestartPolicy() =>
@@ -430,10 +433,11 @@ internal sealed class ServiceSpecBuilder(
                 $"{declaration.Value.Path} is global: it runs one task on every node, so it cannot have a number of replicas.",
                 "Remove the number of replicas, or change the mode."
             );
-        return isGlobal
-            ? 1
-            : (replicas ?? scale)?.Value ?? new SidecarMapper(declaration, active).GetHostReplicas() ?? 1;
+        return isGlobal ? 1 : (replicas ?? scale)?.Value ?? GetDefaultReplicas();
     }
+
+    private int GetDefaultReplicas() =>
+        declaration.Autoscale?.Value.Min ?? new SidecarMapper(declaration, active).GetHostReplicas() ?? 1;
 
     private ValueWithPosition<int>? ResolveCompletions(ValueWithPosition<int>? replicas)
     {

@@ -37,6 +37,7 @@ internal static class SupportedComposeKeys
         ExtendsAndIncludeMapper.ExtendsTable,
         ExtendsAndIncludeMapper.IncludeTable,
         GantryExtensionMapper.Table,
+        AutoscalePolicyMapper.Table,
         CronPolicyMapper.Table,
         VolumeBackupPolicyMapper.Table,
         IngressRouteMapper.Table,

@@ -14,6 +14,7 @@ internal static class GantryExtensionWriter
             .Add("anti_affinity", service.Placement.AntiAffinities.Count > 0, () =>
                 ToJson(service.Placement.AntiAffinities)
             )
+            .Add("autoscale", service.Autoscale is not null, () => ToJson(service.Autoscale!))
             .Add("backup", service.Backup is not null, () => ToJson(service.Backup!, stack))
             .Add("cron", service.Cron is not null, () => ToJson(service.Cron!))
             .Add("disk", service.Container.Reservation.DiskBytes > 0, () =>
@@ -53,6 +54,15 @@ internal static class GantryExtensionWriter
 
     private static JsonObject ToJson(NodePreference preference) =>
         new() { ["constraint"] = WriteText(preference.Constraint), ["weight"] = preference.Weight };
+
+    private static JsonObject ToJson(AutoscalePolicy policy) =>
+        new JsonObject { ["max"] = policy.Max, ["min"] = policy.Min }
+            .Add("cpu", policy.CpuNanos > 0, () => WriteCpus(policy.CpuNanos))
+            .Add("memory", policy.MemoryBytes > 0, () => WriteBytes(policy.MemoryBytes))
+            .Add("requests", policy.RequestsPerSecond > 0, () => policy.RequestsPerSecond)
+            .Add("scale_down_delay", policy.ScaleDownDelay is not null, () =>
+                WriteDuration(policy.ScaleDownDelay!.Value)
+            );
 
     private static JsonObject ToJson(VolumeBackupPolicy backup, StackSpec stack) =>
         new JsonObject { ["keep"] = backup.Keep, ["schedule"] = WriteText(backup.Schedule) }

@@ -40,7 +40,7 @@ public sealed partial class IngressServer(
     private readonly SemaphoreSlim _applyLock = new(1);
     private readonly IngressRouteTableBuilder _tables = new(TaskDrainTimeout, time);
     private readonly CertificateTable _certificates = new();
-    private readonly ServiceRequestCounters _counters = new();
+    private readonly ServiceRequestCounters _counters = new(time);
     private readonly PublicListenerOptions _listeners = new();
     private RequestHandler? _handler;
     private IngressStatus _status = new("", IngressStatus.GetProgramIdentity(Environment.ProcessPath ?? ""));

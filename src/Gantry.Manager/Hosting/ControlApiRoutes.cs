@@ -82,6 +82,8 @@ internal static class ControlApiRoutes
         );
         var webhooks = new WebhookAuthenticator(credentials);
         var accessCheck = new RouteAccessCheck(authenticate, credentials, api.Store, api.Time, refusals.Record);
+        var telemetry = new RequestTelemetry(api.Time);
+        app.Use(next => http => telemetry.InvokeAsync(http, next));
         app.Use(next => http => access.InvokeAsync(http, next));
         app.Use(next => http => deniedRequests.InvokeAsync(http, next));
         app.Use(next => http => problems.InvokeAsync(http, next));

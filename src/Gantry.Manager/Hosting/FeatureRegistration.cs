@@ -1,3 +1,5 @@
+using Gantry.Manager.Features.Audit;
+using Gantry.Manager.Features.Autoscaling;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Cluster;
 using Gantry.Manager.Features.Deployments;
@@ -7,6 +9,7 @@ using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.Features.Jobs;
 using Gantry.Manager.Features.Managers;
+using Gantry.Manager.Features.Monitoring;
 using Gantry.Manager.Features.Networks;
 using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.Features.Notifications;
@@ -33,6 +36,8 @@ internal static class FeatureRegistration
     public static IServiceCollection AddFeatures(this IServiceCollection services) =>
         services
             .AddSingleton<ControlOperationExecutor>()
+            .AddAudit()
+            .AddAutoscaling()
             .AddBackups()
             .AddCluster()
             .AddDeployments()
@@ -42,6 +47,7 @@ internal static class FeatureRegistration
             .AddIngress()
             .AddJobs()
             .AddManagers()
+            .AddMonitoring()
             .AddNetworks()
             .AddNodes()
             .AddNotifications()

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Gantry.Manager.State;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
@@ -10,6 +11,9 @@ namespace Gantry.Manager.Operations;
 /// <param name="Actor">Who requested the change, as shown in events and deployments.</param>
 internal sealed record ChangeContext(Transaction Tx, Actor Actor, DateTimeOffset Now, IdGenerator Ids)
 {
+    private readonly string? _traceParent =
+        Activity.Current is { } span && span.Source == ManagerMetrics.Traces ? span.Id : null;
+
     /// <summary>Records a requested change as a deployment; the reconcile loop then tracks its progress.</summary>
     /// <param name="service">The service, or null for the whole stack.</param>
     public Deployment Begin(
@@ -34,6 +38,7 @@ internal sealed record ChangeContext(Transaction Tx, Actor Actor, DateTimeOffset
         )
         {
             Replicas = replicas,
+            TraceParent = _traceParent,
         };
         Tx.Put(deployment);
         return deployment;

@@ -14,7 +14,7 @@ internal static class ServiceOverrideFormatter
     {
         var (file, overrides) = (service.FileSpec, service.Overrides);
         if (overrides.Replicas is { } replicas)
-            yield return $"replicas {replicas} (file: {file.Replicas})";
+            yield return $"replicas {replicas} ({(file.Autoscale is null ? $"file: {file.Replicas}" : "autoscaling is paused")})";
         if (overrides.Image is { } image)
             yield return $"image {image} (file: {file.Container.Image})";
         foreach (var name in overrides.EnvAdd.Keys.Order(StringComparer.Ordinal))
@@ -30,7 +30,9 @@ internal static class ServiceOverrideFormatter
     public static IEnumerable<string> DescribeDiscarded(Service service, ServiceSpec next)
     {
         var overrides = service.Overrides;
-        if (overrides.Replicas is { } replicas && replicas != next.Replicas)
+        if (overrides.Replicas is not null && next.Autoscale is not null)
+            yield return $"{service.FullName}: autoscaling resumes from {next.Autoscale.Clamp(service.Spec.Replicas)} replicas.";
+        else if (overrides.Replicas is { } replicas && replicas != next.Replicas)
             yield return $"{service.FullName}: replicas {replicas} {OverrideNote} replaced by {next.Replicas} from the compose file.";
         if (overrides.Image is { } image && image != next.Container.Image)
             yield return $"{service.FullName}: image {image} {OverrideNote} replaced by {next.Container.Image} from the compose file.";

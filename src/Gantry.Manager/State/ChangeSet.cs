@@ -12,6 +12,9 @@ internal sealed class ChangeSet(
 {
     public ClusterRevision Revision => revision;
 
+    /// <summary>The timestamp at which the commit became visible.</summary>
+    public long PublishedAt { get; set; }
+
     public int Count => replaced.Count;
 
     /// <summary>Created on demand: most commits leave the change window without being read.</summary>

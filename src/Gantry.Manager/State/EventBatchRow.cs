@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Gantry.Model.Events;
 using Gantry.Model.Wire;
 
@@ -11,4 +12,17 @@ internal sealed record EventBatchRow(long Revision, DateTimeOffset At, int Count
 {
     public static EventBatchRow FromBatch(EventBatch batch) =>
         new(batch.Revision, batch.Events.Max(e => e.At), batch.Events.Count, JsonWithoutDefaults.WriteBytes(batch));
+
+    /// <returns>Null if the row is damaged.</returns>
+    public EventBatch? TryRead()
+    {
+        try
+        {
+            return JsonWithoutDefaults.Read<EventBatch>(Value);
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
 }

@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Gantry.Model.Ids;
-using Gantry.Model.Ingress;
 using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
 
@@ -16,7 +15,13 @@ internal sealed class NodeResourceUsageCache
 
     public ResourceUsageSeriesStore History { get; } = new();
 
-    public void Put(NodeReport report) => _reports[report.NodeId] = report;
+    public IngressTrafficTracker Ingress { get; } = new();
+
+    public void Put(NodeReport report)
+    {
+        _reports[report.NodeId] = report;
+        Ingress.Record(report.NodeId, report.Ingress);
+    }
 
     /// <returns>Null if the node has not reported since this manager started.</returns>
     public NodeReport? FindReport(NodeId node) => _reports.GetValueOrDefault(node);
@@ -24,10 +29,6 @@ internal sealed class NodeResourceUsageCache
     /// <returns>The usage last reported by the node, or else the stored one.</returns>
     public NodeResourceUsage GetUsage(Node node) =>
         _reports.TryGetValue(node.Id, out var report) ? report.Usage : node.Usage;
-
-    /// <summary>What the node's ingress has answered since it started.</summary>
-    public IReadOnlyList<ServiceIngressTraffic> GetIngressTraffic(NodeId node) =>
-        _reports.TryGetValue(node, out var report) ? report.Ingress : [];
 
     public IReadOnlyList<TaskCgroupUsage> GetTaskUsage(NodeId node) =>
         _reports.TryGetValue(node, out var report) ? report.Tasks : [];

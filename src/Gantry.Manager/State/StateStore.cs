@@ -33,8 +33,6 @@ internal sealed partial class StateStore : IAsyncDisposable
     private Snapshot _current;
     private TaskCompletionSource _changed = CreateSignal();
     private long _illegalMoves;
-    private long _savedGroups;
-    private long _saveTicks;
     private volatile bool _isClosing;
     private volatile bool _isClosed;
     private volatile string? _outage;
@@ -61,10 +59,6 @@ internal sealed partial class StateStore : IAsyncDisposable
 
     /// <summary>Invalid task state transitions refused since the start. Anything but 0 indicates a bug.</summary>
     public long IllegalMoves => Interlocked.Read(ref _illegalMoves);
-
-    /// <summary>How many writes the backend has saved since the start, and how long they took in total.</summary>
-    public (long Count, TimeSpan Duration) Saves =>
-        (Interlocked.Read(ref _savedGroups), TimeSpan.FromTicks(Interlocked.Read(ref _saveTicks)));
 
     /// <summary>
     /// Opens the store and takes ownership of the backend: it is disposed with the store, or when opening fails.
@@ -366,8 +360,7 @@ internal sealed partial class StateStore : IAsyncDisposable
                 Failpoint.Hit("store.before-commit");
                 var start = _time.GetTimestamp();
                 await _backend.CommitAsync(group.ToBatch());
-                Interlocked.Add(ref _saveTicks, _time.GetElapsedTime(start).Ticks);
-                Interlocked.Increment(ref _savedGroups);
+                ManagerMetrics.CommitDuration.Record(_time.GetElapsedTime(start).TotalSeconds);
                 Failpoint.Hit("store.after-commit");
                 Publish(group);
             }
@@ -434,7 +427,11 @@ internal sealed partial class StateStore : IAsyncDisposable
     {
         // Add to the window first, so that the changes of a visible revision can always be found.
         foreach (var set in group.ToChangeSets())
+        {
+            set.PublishedAt = _time.GetTimestamp();
             _window.Add(set);
+        }
+
         Volatile.Write(ref _current, group.Newest);
         Interlocked.Exchange(ref _changed, CreateSignal()).SetResult();
     }

@@ -31,8 +31,8 @@ internal sealed record ServerRuntimeStatus(
     Func<CancellationToken, Task<IReadOnlyList<ServerSelfCheckResult>>> Checks
 )
 {
-    /// <summary>Returns the metrics of one of several managers, in the Prometheus text format.</summary>
-    public Func<CancellationToken, Task<string>> ReadReplicationMetrics { get; init; } = _ => Task.FromResult("");
+    /// <summary>Returns the metrics of this manager's etcd member in the Prometheus text format; none without one.</summary>
+    public Func<CancellationToken, Task<string>> ReadEtcdMetrics { get; init; } = _ => Task.FromResult("");
 
     /// <summary>Returns the URL of the web UI.</summary>
     public Func<string> PageAddress { get; init; } = () => "";

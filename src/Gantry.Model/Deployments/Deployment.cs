@@ -37,6 +37,10 @@ public sealed record Deployment(
     /// <summary>The message given by the user who requested it; null when there was none.</summary>
     public string? Message { get; init; }
 
+    /// <summary>The W3C trace context of the request that started it; null unless traces are exported.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? TraceParent { get; init; }
+
     /// <summary>Why it failed or was superseded; null otherwise.</summary>
     public string? Reason { get; init; }
 

@@ -19,4 +19,16 @@ public sealed record ClusterEvent(DateTimeOffset At, string Type, string Message
 
     /// <summary>The IP address of the requester; <c>local</c> for the server's socket.</summary>
     public string? Address { get; init; }
+
+    /// <summary>
+    /// Whether it belongs to the audit log: a user did it, or a request was refused. The outcome of a deployment does not,
+    /// although it names the user, and its reason can quote a container.
+    /// </summary>
+    public bool IsAudited() =>
+        IsRefusal()
+        || (
+            Actor is not null && Type is not ("deployment.succeeded" or "deployment.failed" or "deployment.superseded")
+        );
+
+    public bool IsRefusal() => Type is EventType.RequestRefused or EventType.NodeRefused;
 }

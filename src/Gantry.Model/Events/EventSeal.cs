@@ -35,6 +35,12 @@ public sealed record EventSeal(
     } = [];
 
     /// <summary>
+    /// In the oldest seal: the revision number after which the <see cref="AuditArchive"/>s begin. <see cref="Start"/>
+    /// covers it. Null until events have expired.
+    /// </summary>
+    public long? ArchivedAfter { get; init; }
+
+    /// <summary>
     /// The time of the newest lost event, if sealed events after the previous seal were found missing; otherwise null.
     /// </summary>
     public DateTimeOffset? LostUntil { get; init; }

@@ -87,6 +87,12 @@ public sealed record Service(
         init => field = value ?? [];
     } = [];
 
+    /// <summary>
+    /// The number of replicas that autoscaling has chosen. A deploy keeps it, and a user's override takes precedence.
+    /// Null before the first step.
+    /// </summary>
+    public int? AutoscaledReplicas { get; init; }
+
     /// <summary>Round robin continues with the node after this name.</summary>
     public string? RoundRobinCursor { get; init; }
 
@@ -126,7 +132,22 @@ public sealed record Service(
     /// <summary><c>stack_service</c>, the name that Swarm users type.</summary>
     public string FullName => $"{Stack}_{FileSpec.Name}";
 
-    public ServiceSpec Spec => Overrides.ApplyTo(FileSpec);
+    public ServiceSpec Spec =>
+        Overrides.ApplyTo(
+            FileSpec.Autoscale is { } policy && AutoscaledReplicas is { } replicas
+                ? FileSpec with
+                {
+                    Replicas = policy.Clamp(replicas),
+                }
+                : FileSpec
+        );
+
+    /// <summary>
+    /// Returns the override that gives the service this number of replicas: null for the number in the file, unless
+    /// autoscaling would then change it.
+    /// </summary>
+    public int? GetReplicaOverride(int? replicas) =>
+        FileSpec.Autoscale is null && replicas == FileSpec.Replicas ? null : replicas;
 
     /// <summary>The spec for containers of the current revision.</summary>
     public ContainerSpec Container => Spec.Container with { Generation = Generation };
@@ -188,6 +209,12 @@ public sealed record Service(
                 .GetVolumeNames()
                 .Union(GetAnonymousPaths(container).Select(path => AnonymousVolume.GetNameTemplate(FullName, path)));
 
+    /// <summary>Returns why autoscaling leaves the service alone. Only nodes know the volumes that its image declares.</summary>
+    public string? FindAutoscaleProblem() =>
+        FileSpec.Autoscale is not null && GetAnonymousPaths(FileSpec.Container).FirstOrDefault() is { } path
+            ? $"Autoscaling is off, because the image declares a volume at {path}, and each new replica would start without the data. If it holds none, mount a tmpfs there."
+            : null;
+
     private bool HasNoVolumes(ContainerSpec container) => container.Mounts.Count == 0 && ImageVolumePaths.Count == 0;
 
     public bool IsHalted => HaltedRevision == Revision;
@@ -220,6 +247,7 @@ public sealed record Service(
                 Replicas = Spec.Replicas,
             },
             Overrides = ServiceOverrides.None,
+            AutoscaledReplicas = null,
             Revision = revision.Number,
             Generation = revision.Container.Generation,
             Rollout = null,

@@ -56,6 +56,9 @@ public sealed record ServiceSpec(
     /// <summary>Null: its volumes have no scheduled backups.</summary>
     public VolumeBackupPolicy? Backup { get; init; }
 
+    /// <summary>Null: only users change the number of replicas.</summary>
+    public AutoscalePolicy? Autoscale { get; init; }
+
     public Placement Placement
     {
         get;

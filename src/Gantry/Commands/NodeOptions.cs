@@ -110,6 +110,18 @@ internal sealed class NodeOptions(NodeRole role)
         "DIR"
     );
 
+    private readonly Option<string?> _otlp = TextOption.Create(
+        "--otlp-endpoint",
+        "Send metrics and the traces of changes to this receiver of OTLP over HTTP, for example http://127.0.0.1:4318",
+        "URL"
+    );
+
+    private readonly Option<string?> _logFormat = TextOption.Create(
+        "--log-format",
+        "Format of the log: text (default) or json",
+        "FORMAT"
+    );
+
     private readonly EtcdOptions _etcd = new();
     private readonly AccessOptions _access = new();
     private readonly OidcOptions _oidc = new();
@@ -120,6 +132,7 @@ internal sealed class NodeOptions(NodeRole role)
             _api,
             _ui,
             _telemetry,
+            _otlp,
             _sans,
             .. _access.ForTls,
             _passphrase,
@@ -137,7 +150,7 @@ internal sealed class NodeOptions(NodeRole role)
 
     public void AddTo(Command command)
     {
-        _machine.AddTo(command.With(_config, _join, _token));
+        _machine.AddTo(command.With(_config, _join, _token, _logFormat));
         foreach (var option in ManagerOptions)
         {
             if (role == NodeRole.Worker && option != _socket)
@@ -148,7 +161,7 @@ internal sealed class NodeOptions(NodeRole role)
 
     public LayeredConfiguration ReadConfiguration(ParseResult parseResult, CliEnvironment environment)
     {
-        var names = ManagerOptions.Concat([_join, _token]).Select(ServerAndWorkerOptions.GetSettingName);
+        var names = ManagerOptions.Concat([_join, _token, _logFormat]).Select(ServerAndWorkerOptions.GetSettingName);
         return new LayeredConfiguration(
             parseResult,
             environment,
@@ -186,6 +199,8 @@ internal sealed class NodeOptions(NodeRole role)
             Replication = ReadReplication(configuration),
             Etcd = _etcd.Read(configuration),
             ExportDirectory = configuration.FindValue(_export),
+            OtlpEndpoint = ServerOptionsParser.ParseBaseUrl(_otlp.Name, configuration.FindValue(_otlp)),
+            LogsAsJson = ServerOptionsParser.IsJsonLogFormat(configuration.GetValue(_logFormat, "text")),
             Oidc = _oidc.Read(configuration),
             Join = join,
 

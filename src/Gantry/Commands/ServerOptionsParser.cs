@@ -62,6 +62,24 @@ internal static class ServerOptionsParser
         }
     }
 
+    /// <returns>Null for null.</returns>
+    /// <exception cref="CliException">The value is not an HTTP URL, or has a login or a query.</exception>
+    public static Uri? ParseBaseUrl(string flag, string? text) =>
+        text is null ? null
+        : Uri.TryCreate(text, UriKind.Absolute, out var url)
+        && url is { Scheme: "http" or "https", UserInfo: "", Query: "" }
+            ? url
+        : throw CliException.CreateUsageError(
+            $"{flag} must be an HTTP or HTTPS URL without a login or a query.",
+            "Use a URL such as http://127.0.0.1:4318. Set credentials in OTEL_EXPORTER_OTLP_HEADERS."
+        );
+
+    /// <exception cref="CliException">The format is unknown.</exception>
+    public static bool IsJsonLogFormat(string text) =>
+        text is "text" or "json"
+            ? text == "json"
+            : throw CliException.CreateUsageError($"--log-format must be text or json, but it is '{text}'.");
+
     /// <returns>The first line of the file.</returns>
     /// <exception cref="CliException">The file cannot be read or is empty.</exception>
     public static string ReadFirstLine(string flag, string file)

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Gantry.Cli.Client;
 using Gantry.Manager.Features.Managers;
 using Gantry.Manager.Features.Telemetry;
@@ -19,6 +20,7 @@ internal sealed class FollowerApi : IAsyncDisposable
     private readonly ManagerReplica _replica;
     private readonly QuorumRecovery _recovery;
     private readonly LeaderProxy _proxy;
+    private readonly Meter _metrics;
     private readonly Func<Task<ReadOnlyCopy>> _openCopy;
     private readonly SemaphoreSlim _copyLock = new(1);
     private ReadOnlyCopy? _copy;
@@ -28,6 +30,7 @@ internal sealed class FollowerApi : IAsyncDisposable
     {
         (_replica, _recovery) = (replica, recovery);
         _proxy = new LeaderProxy(host.Listeners.Forwarder, replica.Client);
+        _metrics = ReplicationMetrics.CreateMeter(replica.Etcd, replica.Tracker);
         _openCopy = () =>
             ReadOnlyCopy.OpenAsync(node, host, replica.Etcd, replica.Keys, replica.NodeId, CancellationToken.None);
         var status = new ServerRuntimeStatus(
@@ -45,17 +48,16 @@ internal sealed class FollowerApi : IAsyncDisposable
                 )
         )
         {
-            ReadReplicationMetrics = ReadMetricsAsync,
+            ReadEtcdMetrics = ReadEtcdMetricsAsync,
         };
-        Telemetry = new RequestPipeline(node.Logs, _ => { }, app => app.MapProcessTelemetry(status, () => ""));
+        Telemetry = new RequestPipeline(node.Logs, _ => { }, app => app.MapProcessTelemetry(status, host.Telemetry));
     }
 
     public RequestPipeline Telemetry { get; }
 
     public bool HasLeader => _replica.Tracker.Leader is not null;
 
-    public Task<string> ReadMetricsAsync(CancellationToken ct) =>
-        ReplicationMetrics.ReadAsync(_replica.Etcd, _replica.Tracker, ct);
+    public Task<string> ReadEtcdMetricsAsync(CancellationToken ct) => _replica.Etcd.ReadMetricsAsync(ct);
 
     /// <returns>False if the request is to wait for a leader.</returns>
     public async Task<bool> TryServeAsync(HttpContext http)
@@ -81,6 +83,7 @@ internal sealed class FollowerApi : IAsyncDisposable
             await _copy.DisposeAsync();
         _copyLock.Dispose();
         _proxy.Dispose();
+        _metrics.Dispose();
         await Telemetry.DisposeAsync();
     }
 

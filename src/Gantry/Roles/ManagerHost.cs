@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Telemetry;
 using Gantry.Manager.ImageStore;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
@@ -28,6 +29,9 @@ internal sealed partial class ManagerHost(NodeContext node) : IAsyncDisposable
         field ??= ClusterCertificateAuthority.Open(Keys, node.Time.GetUtcNow());
 
     public BlobStore Blobs { get; } = new(node.DataDirectory, node.Time);
+
+    public TelemetryExporter Telemetry { get; } =
+        new(ProductVersion.Text, node.Settings.Name, node.Settings.OtlpEndpoint, node.Time);
 
     public RequestRouter Router { get; } = new(node.Time);
 
@@ -112,10 +116,13 @@ internal sealed partial class ManagerHost(NodeContext node) : IAsyncDisposable
         if (_exporter is not null)
             await _exporter.DisposeAsync();
         Router.Close();
-        if (_listeners is null)
-            return;
-        await _listeners.StopAsync();
-        await _listeners.DisposeAsync();
+        if (_listeners is not null)
+        {
+            await _listeners.StopAsync();
+            await _listeners.DisposeAsync();
+        }
+
+        Telemetry.Dispose();
     }
 
     private ComponentGroup? StartExporter()

@@ -77,7 +77,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
         )
         {
             PageAddress = () => host.Listeners.PageAddress,
-            ReadReplicationMetrics = ct => _router.Follower?.ReadMetricsAsync(ct) ?? Task.FromResult(""),
+            ReadEtcdMetrics = ct => _router.Follower?.ReadEtcdMetricsAsync(ct) ?? Task.FromResult(""),
         };
         var api = new ControlApiDependencies(
             store,
@@ -102,6 +102,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
                         }
                     )
                     .AddSingleton(host.Blobs)
+                    .AddSingleton(host.Telemetry)
                     .AddSingleton(new RegistryAddresses(host.Listeners.GetApiAddresses(), ListManagers))
                     .AddControlApi(
                         api,
@@ -119,9 +120,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
             node.Logs,
             _ => { },
             app =>
-                app.MapTelemetry(store, Components.Usages, status, clock, ct =>
-                    OpenApiDocumentBuilder.WriteAsync(_control.Services, ct)
-                )
+                app.MapTelemetry(status, host.Telemetry, ct => OpenApiDocumentBuilder.WriteAsync(_control.Services, ct))
         );
     }
 

@@ -28,7 +28,7 @@ internal sealed class NodeRunner(NodeRole command, ServerSettings settings, CliE
                 "--no-worker cannot be used on a node that has run a worker: nothing would manage its containers.",
                 "Start it without --no-worker, and run 'gantry node drain'."
             );
-        using var logs = ServerLoggerFactory.Create();
+        using var logs = ServerLoggerFactory.Create(settings.LogsAsJson);
         NodeProcess.Prepare(logs);
         Directory.CreateDirectory(settings.DataDirectory, OwnerOnly);
         var stopping = NotifyWhenStoppingAsync(ct);

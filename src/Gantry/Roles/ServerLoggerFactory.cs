@@ -6,13 +6,13 @@ namespace Gantry.Roles;
 /// <summary>Configures the server's log: standard output, one line per entry, times in UTC.</summary>
 internal static class ServerLoggerFactory
 {
-    public static ILoggerFactory Create() => Create(LogLevel.None);
+    public static ILoggerFactory Create(bool asJson = false) => Create(LogLevel.None, asJson);
 
     /// <summary>Logs to standard error, for a process that uses standard output for other data.</summary>
-    public static ILoggerFactory CreateOnErrorStream() => Create(LogLevel.Trace);
+    public static ILoggerFactory CreateOnErrorStream() => Create(LogLevel.Trace, asJson: false);
 
     /// <param name="errorStreamFrom">Entries of at least this level go to standard error.</param>
-    private static ILoggerFactory Create(LogLevel errorStreamFrom) =>
+    private static ILoggerFactory Create(LogLevel errorStreamFrom, bool asJson) =>
         LoggerFactory.Create(logging =>
             logging
                 .AddSimpleConsole(console =>
@@ -22,7 +22,16 @@ internal static class ServerLoggerFactory
                     console.TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ ";
                     console.UseUtcTimestamp = true;
                 })
-                .AddConsole(console => console.LogToStandardErrorThreshold = errorStreamFrom)
+                .AddJsonConsole(console =>
+                {
+                    console.TimestampFormat = "yyyy-MM-ddTHH:mm:ss.fffZ";
+                    console.UseUtcTimestamp = true;
+                })
+                .AddConsole(console =>
+                {
+                    console.FormatterName = asJson ? ConsoleFormatterNames.Json : ConsoleFormatterNames.Simple;
+                    console.LogToStandardErrorThreshold = errorStreamFrom;
+                })
                 .SetMinimumLevel(LogLevel.Information)
                 .AddFilter("Microsoft", LogLevel.Warning)
                 // This category would log every connection above the limit.

@@ -81,6 +81,12 @@ internal sealed record ServerSettings(
     /// <summary>Null: no files are exported for other DNS servers and proxies.</summary>
     public string? ExportDirectory { get; init; }
 
+    /// <summary>The base URL of an OTLP receiver for HTTP. Null: metrics are only served, and nothing is traced.</summary>
+    public Uri? OtlpEndpoint { get; init; }
+
+    /// <summary>Whether each log entry is a JSON object.</summary>
+    public bool LogsAsJson { get; init; }
+
     /// <summary>Null: no single sign-on.</summary>
     public OidcSettings? Oidc { get; init; }
 

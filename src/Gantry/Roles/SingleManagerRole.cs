@@ -96,7 +96,7 @@ internal sealed partial class SingleManagerRole(NodeContext node, ManagerHost ho
             LogOtherToken(node.Logs.CreateLogger<SingleManagerRole>());
         if (
             _settings.Administrator is { User: { } user, Password: { } password }
-            && !term.Components.Store.Current.Users.Any()
+            && !term.Components.Store.Current.HasFirstUser()
             && await term.GetService<UserOperations>().CreateFirstAsync(password, new Actor(user), ct)
                 is ObjectChangeOutcome<User>.Rejected(var reason)
         )

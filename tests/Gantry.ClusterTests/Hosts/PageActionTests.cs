@@ -78,6 +78,7 @@ public sealed class PageActionTests
         await UseStandaloneObjectsAsync();
         await RemoveRegistryImageAsync();
         await UseNotificationsAsync();
+        await UseAuditAsync();
         Assert.False(await Page.GetByText("This page has stopped working").IsVisibleAsync());
         await ChangePasswordAsync();
         Assert.True(browser.Errors.Count == 0, string.Join("\n", browser.Errors));
@@ -478,6 +479,17 @@ public sealed class PageActionTests
         await Button($"Remove {Image}").ClickAsync();
         await ConfirmAsync("Remove image");
         await GoneAsync(Button($"Remove {Image}"));
+    }
+
+    private async Task UseAuditAsync()
+    {
+        await _browser.OpenAsync("audit");
+        await Page.GetByLabel("Type", new() { Exact = true }).FillAsync("notification.removed");
+        await Button("Search").ClickAsync();
+        await GoneAsync(Page.GetByText("notification.added"));
+        await _browser.RowAsync("notification.removed", "ops");
+        await Button("Verify").ClickAsync();
+        await Page.GetByText("events are unchanged").WaitForAsync();
     }
 
     private async Task UseNotificationsAsync()

@@ -52,6 +52,8 @@ public sealed class PageTests
         "images",
         "events",
         "notifications",
+        "monitoring",
+        "audit",
         "settings",
         "settings?tab=tokens",
         "settings?tab=users",

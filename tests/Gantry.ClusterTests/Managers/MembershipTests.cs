@@ -88,7 +88,7 @@ public sealed class MembershipTests
         );
         using var http = new HttpClient();
         Assert.Contains(
-            "gantry_manager_is_leader 0",
+            "gantry_manager_is_leader{} 0",
             await http.GetStringAsync(new Uri(m2.Telemetry, "metrics"), Ct),
             StringComparison.Ordinal
         );

@@ -202,7 +202,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
             Ct
         );
         await UntilCountedAsync("gantry_ingress_requests_total");
-        await UntilCountedAsync("gantry_ingress_seconds_total");
+        await UntilCountedAsync("gantry_ingress_request_duration_seconds_sum");
         (await RunAsync("stack", "rm", _stack, "--yes")).Expect(0);
         (await RunAsync("certificate", "rm", _stack)).Expect(0);
     }

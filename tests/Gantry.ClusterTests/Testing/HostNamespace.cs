@@ -1,3 +1,7 @@
+using System.Diagnostics;
+using System.Net;
+using System.Net.Sockets;
+using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Gantry.DockerTests.Testing;
 
@@ -49,6 +53,28 @@ internal sealed class HostNamespace : IAsyncDisposable
     public Task<string> RunAsync(CancellationToken ct, params string[] command) =>
         HostTool.RunAsync(ct, [.. Enter, .. command]);
 
+    /// <summary>Starts a program whose output is discarded. It ends with the machine.</summary>
+    public Process Start(params string[] command) =>
+        Process.Start("sh", ["-c", "exec \"$@\" >/dev/null 2>&1", "sh", .. Enter, .. command]);
+
+    /// <summary>Creates a TCP socket in this namespace, bound to a free port of the address.</summary>
+    public Task<Socket> BindAsync(string address) =>
+        // The thread enters the namespace, and ends afterwards.
+        Task.Factory.StartNew(
+            () =>
+            {
+                using var file = File.OpenHandle($"/run/netns/{Name}");
+                if (SetNamespace(file, type: 0) != 0)
+                    throw new InvalidOperationException($"Cannot enter the network namespace {Name}.");
+                var socket = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+                socket.Bind(new IPEndPoint(IPAddress.Parse(address), 0));
+                return socket;
+            },
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
+
     /// <summary>
     /// Recreates the namespace without interfaces, rules or sockets, as after a reboot. It must have no processes.
     /// </summary>
@@ -63,6 +89,9 @@ internal sealed class HostNamespace : IAsyncDisposable
         _network = null;
         await HostTool.RunAsync(CancellationToken.None, "ip", "netns", "delete", Name);
     }
+
+    [DllImport("libc", EntryPoint = "setns")]
+    private static extern int SetNamespace(SafeHandle file, int type);
 
     private async Task AddAsync(CancellationToken ct)
     {

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Net.Sockets;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging;
@@ -11,11 +12,15 @@ internal sealed class WebhookReceiver : IAsyncDisposable
     private readonly ConcurrentQueue<ReceivedRequest> _accepted = new();
     private readonly WebApplication _app;
 
-    public WebhookReceiver()
+    /// <param name="socket">A bound socket to listen on instead.</param>
+    public WebhookReceiver(Socket? socket = null)
     {
+        Url = $"http://{socket?.LocalEndPoint?.ToString() ?? $"127.0.0.1:{Ports.FindFree()}"}";
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
         builder.WebHost.UseUrls(Url);
+        if (socket is not null)
+            builder.WebHost.UseSockets(sockets => sockets.CreateBoundListenSocket = _ => socket);
         _app = builder.Build();
         _app.Run(async http =>
         {
@@ -37,7 +42,7 @@ internal sealed class WebhookReceiver : IAsyncDisposable
         });
     }
 
-    public string Url { get; } = $"http://127.0.0.1:{Ports.FindFree()}";
+    public string Url { get; }
 
     public int Status { get; set; } = 200;
 

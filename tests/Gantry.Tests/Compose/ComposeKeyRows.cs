@@ -174,6 +174,29 @@ internal static class ComposeKeyRows
         ),
         ("services.*.extends.file", "extends: {file: base/base.yaml, service: b}", "\"user\":\"from-base\""),
         ("services.*.extends.service", "extends: {service: b, file: ./base/base.yaml}", "\"user\":\"from-base\""),
+        (
+            "services.*.x-gantry.autoscale",
+            "x-gantry: {autoscale: {max: 3, cpu: 0.5}}",
+            "\"autoscale\":{\"min\":1,\"max\":3"
+        ),
+        ("services.*.x-gantry.autoscale.cpu", "x-gantry: {autoscale: {max: 3, cpu: 0.5}}", "\"cpuNanos\":500000000"),
+        ("services.*.x-gantry.autoscale.max", "x-gantry: {autoscale: {max: 7, cpu: 1}}", "\"max\":7"),
+        (
+            "services.*.x-gantry.autoscale.memory",
+            "x-gantry: {autoscale: {max: 3, memory: 64m}}",
+            "\"memoryBytes\":67108864"
+        ),
+        ("services.*.x-gantry.autoscale.min", "x-gantry: {autoscale: {min: 2, max: 3, cpu: 1}}", "\"replicas\":2"),
+        (
+            "services.*.x-gantry.autoscale.requests",
+            "x-gantry: {autoscale: {max: 3, requests: 50}, ingress: [{host: a.test, port: 80}]}",
+            "\"requestsPerSecond\":50"
+        ),
+        (
+            "services.*.x-gantry.autoscale.scale_down_delay",
+            "x-gantry: {autoscale: {max: 3, cpu: 1, scale_down_delay: 1m}}",
+            "\"scaleDownDelay\":\"00:01:00\""
+        ),
         ("services.*.x-gantry.backup", "x-gantry: {backup: {}}", "\"backup\":{\"schedule\":\"@daily\"}"),
         (
             "services.*.x-gantry.backup.command",

@@ -29,7 +29,7 @@ internal static class IngressTestHost
     public static RequestHandler CreateHandler(WebApplication server) =>
         new(
             new RequestForwarder(server.Services.GetRequiredService<IHttpForwarder>(), TimeProvider.System),
-            new ServiceRequestCounters(),
+            new ServiceRequestCounters(TimeProvider.System),
             new AccessLog("/dev/null", TimeProvider.System),
             TimeProvider.System
         );

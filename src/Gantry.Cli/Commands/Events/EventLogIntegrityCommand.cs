@@ -5,10 +5,11 @@ using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Events;
 
-/// <summary><c>gantry events verify</c>: exits with 1 if somebody changed, removed or added events.</summary>
+/// <summary><c>gantry events verify</c> and <c>audit verify</c>: exits with 1 if somebody changed, removed or added events.</summary>
 internal static class EventLogIntegrityCommand
 {
-    public static Command Create(SharedArguments shared) =>
+    /// <param name="log"><c>events</c>, or <c>audit</c> to check the archived part of the audit log too.</param>
+    public static Command Create(SharedArguments shared, string log = "events") =>
         new Command(
             "verify",
             "Check that nobody has tampered with the events in the server's database. Exits with 1 if somebody has"
@@ -18,14 +19,14 @@ internal static class EventLogIntegrityCommand
             {
                 var format = context.GetDocumentFormat();
                 var found = await context.Api.GetAsync(
-                    ApiPathBuilder.Build("events", "verification"),
+                    ApiPathBuilder.Build(log, "verification"),
                     ApiJsonContext.Default.EventIntegrityReport,
                     ct
                 );
                 context.PrintDocument(
                     format,
                     found,
-                    "events",
+                    log,
                     static () => ApiJsonContext.Default.EventIntegrityReport,
                     f => Print(context, f)
                 );

@@ -16,7 +16,7 @@ internal static class ServiceTableDefinition
                 new("ID", (service, cell) => cell.FormatId(service.Id.ToString())),
                 new("NAME", (service, _) => service.FullName),
                 new("MODE", (service, _) => FormatMode(service)),
-                new("REPLICAS", (service, _) => $"{service.InService}/{service.Wanted}"),
+                new("REPLICAS", (service, _) => FormatReplicas(service)),
                 new("IMAGE", (service, _) => service.Image),
                 new("PORTS", (service, _) => string.Join(", ", service.Ports)),
                 new("STATE", FormatState),
@@ -34,6 +34,14 @@ internal static class ServiceTableDefinition
                 ["image"] = new(service => [service.Image, ImageReferenceParser.GetRepository(service.Image)]),
                 ["label"] = new(service => LabelFormatter.GetFilterValues(service.Spec.Labels)),
             }
+        );
+
+    private static string FormatReplicas(ServiceItem service) =>
+        $"{service.InService}/{service.Wanted}"
+        + (
+            service.Spec.Autoscale is not { } policy ? ""
+            : service.Overrides.Any(text => text.StartsWith("replicas ", StringComparison.Ordinal)) ? " (auto paused)"
+            : $" (auto {policy.Min}-{policy.Max})"
         );
 
     private static string FormatMode(ServiceItem service) =>

@@ -1,6 +1,7 @@
 using Gantry.Backup;
 using Gantry.Backup.Storage;
 using Gantry.Manager.Features.Volumes;
+using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Backups;
@@ -49,8 +50,12 @@ internal sealed class VolumeBackupLoop(
         var locations = new List<string>();
         foreach (var volumes in sources.Where(source => source.Task is not null).GroupBy(source => source.Task!))
         {
-            if (policy.Command is { } command)
-                await BackupCommandRunner.RunAsync(api.Streams, volumes.Key, command, ct);
+            // Standard output is dropped: it may be the dump itself, which must not end up in an event.
+            if (
+                policy.Command is { } command
+                && await TaskCommandRunner.RunAsync(api.Streams, volumes.Key, command, Stream.Null, ct) is { } failure
+            )
+                throw new BackupException($"The backup command failed in {volumes.Key.Name}: {failure}");
             foreach (var source in volumes)
             {
                 var series = new BackupSeries(

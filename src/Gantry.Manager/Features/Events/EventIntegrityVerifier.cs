@@ -7,12 +7,29 @@ namespace Gantry.Manager.Features.Events;
 /// <summary>Compares the stored events with their seals.</summary>
 internal sealed class EventIntegrityVerifier(StateStore store, EventSealSigner signer)
 {
-    public async Task<EventIntegrityReport> RunAsync(CancellationToken ct)
+    public Task<EventIntegrityReport> RunAsync(CancellationToken ct) => RunAsync(withArchives: false, ct);
+
+    /// <summary>Also checks the audit events that are older than all other events.</summary>
+    public Task<EventIntegrityReport> RunWithArchivesAsync(CancellationToken ct) => RunAsync(withArchives: true, ct);
+
+    public bool IsSound(AuditArchive archive) => signer.IsSound(archive);
+
+    /// <summary>Whether the seal is rightly the oldest one, and these are exactly its events.</summary>
+    public bool IsIntactStart(EventSeal seal, IReadOnlyList<EventBatchRow> rows)
+    {
+        var found = new EventLogTamperingCollector(epoch: 0);
+        Compare(seal, rows, found);
+        return signer.IsSound(seal) && IsContiguous(last: null, seal) && found.ToReport().Problems.Count == 0;
+    }
+
+    private async Task<EventIntegrityReport> RunAsync(bool withArchives, CancellationToken ct)
     {
         // A seal is stored before the checkpoint is updated, so read the checkpoint first.
         var newest = signer.Newest;
         var state = store.Current;
         var found = new EventLogTamperingCollector(state.Revision.Epoch);
+        if (withArchives)
+            CheckArchives(state, found);
         EventSeal? last = null;
         foreach (var seal in state.EventSeals)
         {
@@ -37,6 +54,26 @@ internal sealed class EventIntegrityVerifier(StateStore store, EventSealSigner s
         if (newest is not null && newest.Revision > (last?.Until ?? 0))
             found.AddMissing();
         return found.ToReport();
+    }
+
+    private void CheckArchives(Snapshot state, EventLogTamperingCollector found)
+    {
+        var start = state.EventSeals.FirstOrDefault();
+        var position = start?.ArchivedAfter ?? start?.After;
+        foreach (var archive in state.GetAll<AuditArchive>())
+        {
+            if (archive.After != position)
+                found.AddMissing();
+            var rows = IsSound(archive) ? AuditArchiveChain.Read(archive).ConvertAll(EventBatchRow.FromBatch) : null;
+            if (rows is null || archive.WasTampered)
+                found.AddUnproven(rows ?? []);
+            else
+                rows.ForEach(found.Add);
+            position = archive.Until;
+        }
+
+        if (position != start?.After)
+            found.AddMissing();
     }
 
     /// <summary>Whether no event is missing between two seals, or before the oldest one.</summary>

@@ -1,8 +1,6 @@
-using System.Text.Json;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
-using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Events;
 
@@ -80,18 +78,6 @@ internal sealed class EventLogTamperingCollector(long epoch)
             ? null
             : new EventItem(
                 new ClusterRevision(epoch, row.Revision).ToString(),
-                Read(row) ?? new ClusterEvent(row.At, "", "(unreadable)")
+                row.TryRead()?.Events is [.., var last] ? last : new ClusterEvent(row.At, "", "(unreadable)")
             );
-
-    private static ClusterEvent? Read(EventBatchRow row)
-    {
-        try
-        {
-            return JsonWithoutDefaults.Read<EventBatch>(row.Value).Events is [.., var last] ? last : null;
-        }
-        catch (JsonException)
-        {
-            return null;
-        }
-    }
 }

@@ -66,24 +66,27 @@ internal static class EventSealChain
     }
 
     /// <summary>
-    /// Returns the oldest seal that is left. If all expired, an empty one, into which the next events go.
+    /// Returns the seal that is the oldest once the first one has expired. If none is left, an empty one, into which the
+    /// next events go.
     /// </summary>
-    /// <param name="expired">The number of expired seals; at least 1.</param>
-    public static EventSeal GetOldestRetained(IReadOnlyList<EventSeal> seals, int expired, EventSealSigner signer) =>
-        signer.AsStart(
-            expired < seals.Count
-                ? seals[expired]
+    public static EventSeal GetNextOldest(IReadOnlyList<EventSeal> seals, EventSealSigner signer)
+    {
+        var expired = seals[0];
+        var next =
+            seals.Count > 1
+                ? seals[1]
                 : signer.Sign(
-                    seals[^1] with
+                    expired with
                     {
-                        After = seals[^1].Until,
+                        After = expired.Until,
                         Events = 0,
                         Marks = [],
-                        Previous = seals[^1].Mac,
+                        Previous = expired.Mac,
                         LostUntil = null,
                     }
-                )
-        );
+                );
+        return signer.AsStart(next with { ArchivedAfter = expired.ArchivedAfter ?? expired.After });
+    }
 
     // A tampered seal is left unchanged: a new MAC would make it look valid.
     private static bool CanExtend(EventSeal last, DateTimeOffset now, EventSealSigner signer) =>

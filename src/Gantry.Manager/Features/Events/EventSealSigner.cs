@@ -47,6 +47,8 @@ internal sealed class EventSealSigner
         Mark = 1,
         Seal = 2,
         Start = 3,
+        Archive = 4,
+        StartAfterArchives = 5,
     }
 
     /// <summary>The newest events that were ever sealed; null when none were.</summary>
@@ -91,6 +93,12 @@ internal sealed class EventSealSigner
     /// <summary>Returns the seal with its MAC, after a change.</summary>
     public EventSeal Sign(EventSeal seal) => seal with { Mac = ComputeMac(seal) };
 
+    public AuditArchive Sign(AuditArchive archive) => archive with { Mac = ComputeMac(archive) };
+
+    /// <summary>Whether the archive was created with this key and is unmodified.</summary>
+    public bool IsSound(AuditArchive archive) =>
+        CryptographicOperations.FixedTimeEquals(archive.Mac, ComputeMac(archive));
+
     public byte[] ComputeMark(EventSeal seal, EventBatchRow row)
     {
         var mark = new byte[MarkLength];
@@ -126,10 +134,25 @@ internal sealed class EventSealSigner
         return hmac.GetHashAndReset();
     }
 
+    private byte[] ComputeMac(AuditArchive archive)
+    {
+        using var hmac = Begin(MacPurpose.Archive);
+        Add(hmac, archive.After);
+        Add(hmac, archive.Until);
+        Add(hmac, archive.Events);
+        Add(hmac, archive.Oldest.ToUnixTimeMilliseconds());
+        Add(hmac, archive.Newest.ToUnixTimeMilliseconds());
+        Add(hmac, archive.WasTampered ? 1 : 0);
+        hmac.AppendData(archive.Content);
+        return hmac.GetHashAndReset();
+    }
+
     // Without the marks: the newest seal may be the oldest one, too, and grows.
     private byte[] ComputeStartMac(EventSeal seal)
     {
-        using var hmac = Begin(MacPurpose.Start);
+        using var hmac = Begin(seal.ArchivedAfter is null ? MacPurpose.Start : MacPurpose.StartAfterArchives);
+        if (seal.ArchivedAfter is { } archivedAfter)
+            Add(hmac, archivedAfter);
         Add(hmac, seal.After);
         hmac.AppendData(seal.Previous);
         return hmac.GetHashAndReset();

@@ -1,3 +1,4 @@
+using Gantry.Manager.Features.Upgrades;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.State;
 using Microsoft.Extensions.Logging;
@@ -5,7 +6,7 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Manager.Features.Events;
 
 /// <summary>
-/// Seals new events, and removes old ones together with their seals. Writes nothing when nothing happens.
+/// Seals new events, and removes old ones together with their seals, after it has archived those of the audit log. Writes nothing when nothing happens.
 /// </summary>
 internal sealed class EventSealer(StateStore store, EventSealSigner signer, TimeProvider time, ILogger<EventSealer> log)
     : LeaderLoop(time, log)
@@ -97,24 +98,35 @@ internal sealed class EventSealer(StateStore store, EventSealSigner signer, Time
     /// <returns>The revision number up to which events are removed after this call.</returns>
     private async Task<long> RemoveExpiredAsync(long removed, CancellationToken ct)
     {
+        // An upgrade that fails goes back to the previous version, which may not know archives.
+        if (UpgradeTransitions.FindRunning(store.Current) is not null)
+            return removed;
+
         // Seals first: after a crash in between there are events without a seal, which the next run removes, but never
         // seals of events that seem to be missing.
-        var start = await store.UpdateAsync(
-            tx =>
-            {
-                var seals = tx.State.EventSeals.ToList();
-                if (EventSealChain.CountExpired(seals, _time.GetUtcNow(), signer) is > 0 and var expired)
-                {
-                    seals.Take(expired).ToList().ForEach(tx.Remove);
-                    tx.Put(EventSealChain.GetOldestRetained(seals, expired, signer));
-                }
-
-                return tx.State.EventSeals.FirstOrDefault()?.After ?? 0;
-            },
-            ct
-        );
+        for (var i = EventSealChain.CountExpired([.. store.Current.EventSeals], _time.GetUtcNow(), signer); i > 0; i--)
+            await ArchiveOldestAsync(ct);
+        await store.UpdateAsync(tx => AuditArchiveChain.RemoveExpired(tx, _time.GetUtcNow(), signer), ct);
+        var start = store.Current.EventSeals.FirstOrDefault()?.After ?? 0;
         if (start > removed)
             await store.RemoveEventsAsync(start, ct);
         return start;
+    }
+
+    private async Task ArchiveOldestAsync(CancellationToken ct)
+    {
+        var seal = store.Current.EventSeals.First();
+        var rows = await store.ReadEventRowsAsync(seal.After, seal.Until, int.MaxValue, ct);
+        var isIntact = new EventIntegrityVerifier(store, signer).IsIntactStart(seal, rows);
+        await store.UpdateAsync(
+            tx =>
+            {
+                var next = EventSealChain.GetNextOldest([.. tx.State.EventSeals.Take(2)], signer);
+                AuditArchiveChain.Append(tx, seal, rows, isIntact, signer);
+                tx.Remove(seal);
+                tx.Put(next);
+            },
+            ct
+        );
     }
 }

@@ -29,19 +29,21 @@ internal sealed class ScaleServiceOperation(ControlOperationExecutor executor)
         {
             if (Validate(service, replicas) is { } reason)
                 return new StackChangeOutcome.Rejected(reason);
-            if (service.Spec.Replicas == replicas)
+            var overrides = service.Overrides with { Replicas = service.GetReplicaOverride(replicas) };
+            if (
+                service.Spec.Replicas == replicas
+                && (service.FileSpec.Autoscale is null || service.Overrides.Replicas is not null)
+            )
                 return context.ReportUnchanged(
                     service.Stack,
                     service.Name,
                     $"Service '{service.FullName}' already has {replicas} replicas."
                 );
 
-            // The number in the file is not an override.
-            int? over = replicas == service.FileSpec.Replicas ? null : replicas;
             var scaled = context.Tx.PutRevised(
                 service with
                 {
-                    Overrides = service.Overrides with { Replicas = over },
+                    Overrides = overrides,
                     UpdatedAt = context.Now,
                 },
                 context.Now
@@ -58,6 +60,9 @@ internal sealed class ScaleServiceOperation(ControlOperationExecutor executor)
                 Warnings =
                 [
                     .. StorageSharing.FindWriterWarnings(scaled, name => context.Tx.State.FindVolume(name)?.Spec),
+                    .. scaled.FileSpec.Autoscale is null
+                        ? []
+                        : (string[])[$"Autoscaling of {service.FullName} is paused until the next deploy."],
                 ],
             };
         });

@@ -67,7 +67,7 @@ internal static class ServiceItemMapper
         if (service.IsHalted)
             return service.HaltReason;
         if (count.InService >= count.Wanted)
-            return ConflictingPortDetector.DescribeConflict(state, service);
+            return ConflictingPortDetector.DescribeConflict(state, service) ?? service.FindAutoscaleProblem();
         var progress = FindLatestDeployment(state, service)?.Services.FirstOrDefault(p => p.Service == service.Name);
         if (progress?.Blocked is { } blocked)
             return blocked;

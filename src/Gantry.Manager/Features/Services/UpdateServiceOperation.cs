@@ -179,7 +179,7 @@ internal sealed class UpdateServiceOperation(
         return new ServiceOverrides
         {
             Image = image == file.Container.Image ? null : image,
-            Replicas = replicas == file.Replicas ? null : replicas,
+            Replicas = service.GetReplicaOverride(replicas),
             EnvAdd = added,
             EnvRemove = [.. removed],
         };

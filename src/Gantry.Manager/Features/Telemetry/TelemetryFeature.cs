@@ -1,11 +1,15 @@
+using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Manager.Features.Telemetry;
 
-/// <summary>Registers the operations and routes of this folder.</summary>
+/// <summary>Registers the routes and the loop of this folder. The host registers the <see cref="TelemetryExporter"/>.</summary>
 internal static class TelemetryFeature
 {
     public static IServiceCollection AddTelemetry(this IServiceCollection services) =>
-        services.AddSingleton<IApiRoutes, ResourceUsageRoutes>();
+        services
+            .AddSingleton<LeaderLoop, TelemetryLoop>()
+            .AddSingleton<IApiRoutes, PrometheusRoutes>()
+            .AddSingleton<IApiRoutes, ResourceUsageRoutes>();
 }

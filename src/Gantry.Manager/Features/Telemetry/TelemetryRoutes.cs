@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Gantry.Manager.Operations;
-using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Manager.Transport.OpenApi;
 using Gantry.Model.Api;
@@ -18,16 +17,12 @@ internal static class TelemetryRoutes
     /// <param name="openApi">The control API's document as JSON.</param>
     public static void MapTelemetry(
         this WebApplication app,
-        StateStore store,
-        NodeResourceUsageCache usages,
         ServerRuntimeStatus runtimeStatus,
-        TimeProvider time,
+        TelemetryExporter exporter,
         Func<CancellationToken, Task<byte[]>> openApi
     )
     {
-        app.MapProcessTelemetry(runtimeStatus, () =>
-            PrometheusMetricsFormatter.Format(store, usages, runtimeStatus, time)
-        );
+        app.MapProcessTelemetry(runtimeStatus, exporter);
         Get(app, "/openapi/v1.json", "The control API's OpenAPI document.", async http =>
             await WriteBytesAsync(http, "application/json", await openApi(http.RequestAborted))
         );
@@ -39,7 +34,7 @@ internal static class TelemetryRoutes
     public static void MapProcessTelemetry(
         this WebApplication app,
         ServerRuntimeStatus runtimeStatus,
-        Func<string> formatClusterMetrics
+        TelemetryExporter exporter
     )
     {
         var problems = new ProblemResponseMiddleware(
@@ -53,11 +48,12 @@ internal static class TelemetryRoutes
         Get(app, "/ready", "Readiness: whether the store, the worker and the engine work.", http =>
             ServeReadinessAsync(http, runtimeStatus)
         );
-        Get(app, "/metrics", "Metrics in Prometheus text format.", async http =>
+        Get(app, "/metrics", "Metrics in Prometheus text format.", exporter.ServeMetricsAsync);
+        Get(app, "/metrics/etcd", "The metrics of this manager's etcd member.", async http =>
             await WriteTextAsync(
                 http,
                 "text/plain; version=0.0.4; charset=utf-8",
-                formatClusterMetrics() + await runtimeStatus.ReadReplicationMetrics(http.RequestAborted)
+                await runtimeStatus.ReadEtcdMetrics(http.RequestAborted)
             )
         );
     }

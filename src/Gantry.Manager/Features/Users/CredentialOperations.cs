@@ -36,7 +36,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
     /// <summary>
     /// The code required to create the first user; null if users exist. Valid until the server restarts.
     /// </summary>
-    public string? FirstUserCode => store.Current.Users.Any() ? null : _firstUserCode;
+    public string? FirstUserCode => store.Current.HasFirstUser() ? null : _firstUserCode;
 
     /// <returns>Null if the text does not match a valid credential.</returns>
     public Caller? Authenticate(EncodedCredential encoded) =>

@@ -55,6 +55,9 @@ internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
             $"A login was refused, because {reason}: {Truncate(detail)}"
         );
 
+    public Task RecordWrongPasswordAsync(Actor actor) =>
+        RecordAsync(actor, "log in (wrong password)", $"A login as {actor} was refused, because a password is wrong.");
+
     private static string Truncate(string text) =>
         string.Concat(text.Take(MaxPathLength).Where(c => !char.IsControl(c)))
         + (text.Length > MaxPathLength ? "…" : "");

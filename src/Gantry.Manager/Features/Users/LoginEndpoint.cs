@@ -17,7 +17,8 @@ internal sealed class LoginEndpoint(
     ControlApiDependencies api,
     CredentialOperations credentialOperations,
     UserOperations userOperations,
-    TotpOperations totp
+    TotpOperations totp,
+    DeniedRequestRecorder deniedRequests
 )
 {
     private readonly LoginRateLimiter _limits = new(api.Time);
@@ -28,9 +29,7 @@ internal sealed class LoginEndpoint(
         var address = Begin(http, request.User);
         if (request.Code is { } code)
             await CreateFirstAsync(request, code, address, ct);
-        if (!await MatchesAsync(request.User, request.Password, ct))
-            throw ApiProblemFactory.CreateWrongPassword("Wrong user name or password.");
-        await totp.VerifyAsync(request.User, request.Otp, ct);
+        await VerifyAsync(request, address, ct);
         _limits.RecordSuccess(http.Connection.RemoteIpAddress, request.User);
         var kind = request.Browser ? CredentialKind.Session : CredentialKind.Token;
         var (credential, encoded) = await credentialOperations.LogInAsync(
@@ -113,6 +112,23 @@ internal sealed class LoginEndpoint(
             await credentialOperations.RevokeAsync(credential, caller.Actor, dryRun: false, ct);
         http.Response.Cookies.Delete(SessionCookie.Name, SessionCookie.CreateOptions(api.Time.GetUtcNow()));
         http.Response.StatusCode = StatusCodes.Status204NoContent;
+    }
+
+    private async Task VerifyAsync(LoginRequest request, string address, CancellationToken ct)
+    {
+        try
+        {
+            if (!await MatchesAsync(request.User, request.Password, ct))
+                throw ApiProblemFactory.CreateWrongPassword("Wrong user name or password.");
+            await totp.VerifyAsync(request.User, request.Otp, ct);
+        }
+        catch (ApiProblemException ex) when (ex.Problem.Code == "login_failed")
+        {
+            // An unknown name is not recorded: it may be a password that was typed into the wrong field.
+            var name = api.Store.Current.FindUser(request.User)?.Name ?? "anonymous";
+            await deniedRequests.RecordWrongPasswordAsync(new Actor(name, address));
+            throw;
+        }
     }
 
     // Takes as long for an unknown user.

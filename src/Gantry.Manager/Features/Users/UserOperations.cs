@@ -35,7 +35,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
     /// <summary>Creates an administrator, unless there is a user already.</summary>
     public ValueTask<ObjectChangeOutcome<User>> CreateFirstAsync(string password, Actor actor, CancellationToken ct) =>
         StoreIfAsync(
-            state => state.Users.Any() ? new ObjectChangeOutcome<User>.Rejected(UsersExist) : null,
+            state => state.HasFirstUser() ? new ObjectChangeOutcome<User>.Rejected(UsersExist) : null,
             actor.Name,
             new PutUserRequest([Admin], Password: password),
             actor,

@@ -43,21 +43,22 @@ internal sealed partial class ReconcileLoop(
         var fullPassAt = _time.GetUtcNow() + FullPassInterval;
         var schedule = new ReconcileSchedule();
         var alone = 0;
+        IReadOnlyList<ChangeSet> sets = [];
         while (!leadership.IsCancellationRequested)
         {
             // A round only schedules what it checked itself: entries of earlier rounds stay valid.
-            var round = await RunRoundAsync(scope, leadership);
+            var round = await RunRoundAsync(scope, sets, leadership);
             schedule.Add(round.Schedule);
             var until = schedule.Next < fullPassAt ? schedule.Next.Value : fullPassAt;
             var hasRested = !round.IsFull && await WaitAsync(seenRevision, until, leadership);
 
-            (var changedScope, seenRevision, var sets) = GetScopeSince(seenRevision);
+            (var changedScope, seenRevision, sets) = GetScopeSince(seenRevision);
             scope = round.IsFull ? changedScope.With(scope) : changedScope;
             alone = !hasRested && IsOwn(sets, round.HasWritten) ? alone + 1 : 0;
             if (alone >= MaxUnpromptedRounds)
             {
                 seenRevision = await PutOffAsync(seenRevision, sets, leadership);
-                (scope, alone) = (ReconcileScope.Everything, 0);
+                (scope, alone, sets) = (ReconcileScope.Everything, 0, []);
                 continue;
             }
 
@@ -79,10 +80,12 @@ internal sealed partial class ReconcileLoop(
 
     private async Task<(ReconcileSchedule Schedule, bool HasWritten, bool IsFull)> RunRoundAsync(
         ReconcileScope scope,
+        IReadOnlyList<ChangeSet> causes,
         CancellationToken ct
     )
     {
-        return await store.UpdateAsync(
+        var start = _time.GetTimestamp();
+        var round = await store.UpdateAsync(
             tx =>
             {
                 // The end of a restore changes the settings, which starts a full round.
@@ -94,6 +97,10 @@ internal sealed partial class ReconcileLoop(
             },
             ct
         );
+        ManagerMetrics.ReconcileDuration.Record(_time.GetElapsedTime(start).TotalSeconds);
+        if (causes is [var oldest, ..])
+            ManagerMetrics.ReconcileLag.Record(_time.GetElapsedTime(oldest.PublishedAt).TotalSeconds);
+        return round;
     }
 
     // A reconcile loop that never converges makes the server unresponsive. Report its last changes, and pause until the

@@ -214,6 +214,8 @@ internal static class ObjectTypeRegistry
         DescribeNamed<RegistryManifest>(27, "image", RegistryManifestJsonContext.Default, image => image.GetIdentity()),
         DescribeNamed<NotificationChannel>(28, "notification channel", NotificationJsonContext.Default, c => c.Name),
         DescribeNamed<Silence>(29, "silence", NotificationJsonContext.Default, silence => silence.Subject),
+        DescribeNamed<AuditArchive>(30, "audit archive", AuditJsonContext.Default, archive => $"{archive.After:D19}"),
+        DescribeNamed<AuditForwarding>(31, "audit forwarding", AuditJsonContext.Default, _ => AuditForwarding.Name),
     ];
 
     private static readonly ObjectTypeDescriptor?[] ByKind =

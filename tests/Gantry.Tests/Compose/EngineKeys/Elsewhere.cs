@@ -38,6 +38,7 @@ internal sealed record Elsewhere(string Key, string Where, string Test)
         new("services.*.x-gantry.prefer", Placed, "PreferenceTests.cs"),
         new("services.*.x-gantry.disk", Placed, "StandaloneRouteTests.cs"),
         new("services.*.x-gantry.strategy", Placed, "TaskPlacerTests.cs"),
+        new("services.*.x-gantry.autoscale", "as the load changes", "AutoscaleTests.cs"),
         new("services.*.x-gantry.backup", "as a backup is made", "ScheduledBackupTests.cs"),
         new("services.*.x-gantry.cron.history", Due, "JobTests.cs"),
         new("services.*.x-gantry.cron.timezone", Due, "JobTests.cs"),

@@ -9,6 +9,7 @@ using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Events;
 using Gantry.Manager.Features.Stacks;
+using Gantry.Manager.Features.Telemetry;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Hosting;
 using Gantry.Manager.ImageStore;
@@ -290,6 +291,7 @@ internal sealed class ApiRig : IAsyncDisposable
                 [new ServerListeningPort(4000, "tcp", null, "the control API")]
             )
             .AddSingleton(Blobs)
+            .AddSingleton(_ => new TelemetryExporter("1.2.3", "n1", otlpEndpoint: null, TimeProvider.System))
             .AddSingleton(FolderBackupStorage.FromDataDirectory(_folder.FullName))
             .AddSingleton(new EventIntegrityVerifier(Store, seals));
         App = builder.Build();

@@ -57,6 +57,7 @@ public sealed partial class DryRunTests
         ["DELETE /v1/notifications/{channel}"] = "",
         ["PUT /v1/silences/{subject}"] = """{"duration":"01:00:00"}""",
         ["DELETE /v1/silences/{subject}"] = "",
+        ["PUT /v1/audit/forwarding"] = """{"address":"tcp://syslog.test"}""",
         ["POST /v1/volumes"] = """{"name":"files"}""",
         ["POST /v1/services/{service}/ingress/create"] = """{"route":"a.test"}""",
         ["POST /v1/services/{service}/ingress/update"] = """{"route":"a.test"}""",

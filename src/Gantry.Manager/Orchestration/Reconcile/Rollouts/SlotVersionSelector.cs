@@ -104,7 +104,9 @@ internal sealed class SlotVersionSelector
             : SlotVersion.Both;
 
     private bool IsAddedByDeploy(SlotTasks slot) =>
-        _service.Overrides.Replicas is null && slot.Slot > _previousReplicas && slot.FindOld(_service.Revision) is null;
+        _service is { Overrides.Replicas: null, AutoscaledReplicas: null }
+        && slot.Slot > _previousReplicas
+        && slot.FindOld(_service.Revision) is null;
 
     /// <summary>Whether the new version is the one that ran last in the slot, or is about to take it over.</summary>
     private bool HasSwitchedVersion(SlotTasks slot) =>

@@ -225,6 +225,7 @@ internal static class StackReconciler
             {
                 FileSpec = spec,
                 Overrides = ServiceOverrides.None,
+                AutoscaledReplicas = service.Revision > 0 ? spec.Autoscale?.Clamp(service.Spec.Replicas) : null,
                 IsStopped = stack.IsStopped,
                 IsRemoved = false,
                 HaltedRevision = null,

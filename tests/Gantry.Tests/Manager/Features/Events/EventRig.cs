@@ -37,6 +37,13 @@ internal sealed class EventRig : IDisposable
     public async Task HappenAsync(StateStore store, string message) =>
         await store.UpdateAsync(tx => tx.AddEvent(new ClusterEvent(Time.GetUtcNow(), "test", message)), Ct);
 
+    /// <summary>Opens the store while no server runs.</summary>
+    public async Task<T> UseStoreAsync<T>(Func<StateStore, Task<T>> use)
+    {
+        await using var store = await OpenAsync();
+        return await use(store);
+    }
+
     /// <summary>Runs a server that seals events for as long as the work takes.</summary>
     public async Task RunAsync(Func<StateStore, Task> work)
     {

@@ -122,12 +122,12 @@ public sealed class RotateDataKeyOperationTests : IDisposable
     [Fact]
     public void Bytes_in_stored_objects_are_hashes_or_take_part_in_a_rotation()
     {
-        // These two have keys of their own. The shared files contain the data key.
+        // These have keys of their own. The shared files contain the data key.
         foreach (
             var type in ObjectTypeRegistry
                 .FindAll<object>()
                 .Select(kind => kind.Type)
-                .Except([typeof(EventSeal), typeof(SharedKeyFiles)])
+                .Except([typeof(EventSeal), typeof(AuditArchive), typeof(SharedKeyFiles)])
         )
         {
             var members = type.GetProperties()

@@ -8,6 +8,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
+using Gantry.Tests.Testing;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Routing;
@@ -40,9 +41,10 @@ public sealed partial class TelemetryTests : IAsyncLifetime
             () => null,
             _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>(_checks)
         );
-        _app.MapTelemetry(_rig.Store, _rig.Usages, runtimeStatus, TimeProvider.System, ct =>
+        _app.MapTelemetry(runtimeStatus, _rig.App.Services.GetRequiredService<TelemetryExporter>(), ct =>
             OpenApiDocumentBuilder.WriteAsync(_rig.App.Services, ct)
         );
+        _rig.StartLoop(ActivatorUtilities.CreateInstance<TelemetryLoop>(_rig.App.Services));
         await _app.StartAsync(Ct);
         _http = new HttpClient { BaseAddress = new Uri(_app.Urls.Single()) };
     }
@@ -88,11 +90,12 @@ public sealed partial class TelemetryTests : IAsyncLifetime
 
         var lines = (await _http.GetStringAsync("/metrics", Ct)).Split('\n', StringSplitOptions.RemoveEmptyEntries);
 
-        Assert.Contains("gantry_stacks 1", lines);
-        Assert.Contains("gantry_services 1", lines);
+        Assert.Contains("gantry_stacks{} 1", lines);
+        Assert.Contains("gantry_services{} 1", lines);
         Assert.Contains("gantry_tasks{state=\"running\"} 3", lines);
-        Assert.Contains("gantry_tasks_in_service 3", lines);
-        Assert.Contains("gantry_store_illegal_moves_total 0", lines);
+        Assert.Contains("gantry_tasks_in_service{} 3", lines);
+        Assert.Contains("gantry_service_ready_replicas{service=\"shop_web\",stack=\"shop\"} 3", lines);
+        Assert.Contains("gantry_store_illegal_moves_total{} 0", lines);
         Assert.All(lines.Where(l => !l.StartsWith('#')), l => Assert.Matches(MetricLine(), l));
     }
 
@@ -120,13 +123,93 @@ public sealed partial class TelemetryTests : IAsyncLifetime
         Assert.Contains($"gantry_node_cpu_busy_ratio{{node=\"{node.Name}\"}} 0.25", lines);
         Assert.Contains($"gantry_node_load1{{node=\"{node.Name}\"}} 1.5", lines);
         Assert.Contains($"gantry_node_disk_used_bytes{{node=\"{node.Name}\"}} 7000", lines);
-        Assert.Contains(
-            $"gantry_task_cpu_cores{{stack=\"shop\",service=\"web\",task=\"{task.Name}\",id=\"{task.Id}\",node=\"{node.Name}\"}} 0.125",
-            lines
-        );
+        Assert.Contains("gantry_service_cpu_cores{service=\"shop_web\",stack=\"shop\"} 0.125", lines);
         var shown = await _rig.GetAsync("/v1/nodes", ApiJsonContext.Default.ListResponseNodeItem);
         Assert.Equal((3_000, 7_000), (shown.Items[0].Usage.MemoryUsedBytes, shown.Items[0].Usage.DiskUsedBytes));
         Assert.Equal(NodeResourceUsage.None, _rig.Store.Current.Find(node.Id)?.Usage);
+    }
+
+    [Fact]
+    public async Task New_services_get_series_however_many_have_been_removed()
+    {
+        for (var round = 0; round < 4; round++)
+        {
+            var services = Enumerable
+                .Range(0, 150)
+                .Select(i => $"r{round}s{i}: {{image: web, deploy: {{replicas: 0}}}}");
+            (await _rig.DeployAsync("shop", $"services: {{{string.Join(", ", services)}}}"))
+                .EnsureSuccessStatusCode()
+                .Dispose();
+            await _rig.WaitUntilFinishedAsync();
+
+            await ScrapeUntilAsync(text =>
+                Regex.Count(text, $"(?m)^gantry_service_desired_replicas.*shop_r{round}s") == 150
+                && Regex.Count(text, "(?m)^gantry_service_desired_replicas") == 150
+            );
+        }
+    }
+
+    [Fact]
+    public async Task Prometheus_finds_the_labelled_tasks_and_a_task_cannot_pose_as_the_leader()
+    {
+        const string Compose = """
+            services:
+              quiet: {image: web}
+              web:
+                image: web
+                network_mode: host
+                labels: {prometheus.io/scrape: "true", prometheus.io/port: "9100", prometheus.io/path: /m, __meta_gantry_role: leader}
+            """;
+        (await _rig.DeployAsync("shop", Compose)).EnsureSuccessStatusCode().Dispose();
+        await _rig.WhenInServiceAsync("shop", 2);
+
+        var groups = await _rig.GetAsync(
+            "/v1/prometheus/targets",
+            MonitorJsonContext.Default.IReadOnlyListPrometheusTargetGroup
+        );
+
+        Assert.Equal(["leader", "task"], groups.Select(group => group.Labels["__meta_gantry_role"]));
+        Assert.Equal(["192.0.2.1:9100"], groups[1].Targets);
+        Assert.Equal(("/m", "shop_web.1"), (groups[1].Labels["__metrics_path__"], groups[1].Labels["instance"]));
+    }
+
+    [Fact]
+    public async Task The_reference_lists_every_metric_and_the_monitor_stack_uses_only_those()
+    {
+        const string Compose = """
+            services:
+              web: {image: web, x-gantry: {ingress: [{host: a.test, port: 80}], autoscale: {max: 2, cpu: 1}}}
+              once: {image: web, deploy: {mode: replicated-job}}
+            """;
+        (await _rig.DeployAsync("shop", Compose)).EnsureSuccessStatusCode().Dispose();
+        await _rig.WaitUntilFinishedAsync();
+        var certificate = JsonSerializer.Serialize(
+            TestCertificate.Create("a.test"),
+            ApiJsonContext.Default.PutCertificateRequest
+        );
+        (await _rig.SendAsync(HttpMethod.Put, "/v1/certificates/a", certificate)).EnsureSuccessStatusCode().Dispose();
+        var (node, task) = (_rig.Store.Current.Nodes.Single(), _rig.Store.Current.Tasks.First(t => t.Service == "web"));
+        _rig.Usages.Put(
+            new NodeReport(node.Id, node.Facts, NodeResourceUsage.None, EngineProblem: null)
+            {
+                Tasks = [new TaskCgroupUsage(task.Id, 0.125, 2_000)],
+                Ingress = [new("shop_web", 3, 1, 0.012) { AgeSeconds = 1, Buckets = [new(), new(3, 0.012)] }],
+            }
+        );
+
+        var text = await ScrapeUntilAsync(text =>
+            text.Contains("gantry_deployment_duration", StringComparison.Ordinal)
+            && text.Contains("gantry_job_run_duration", StringComparison.Ordinal)
+        );
+
+        Assert.Contains(
+            "gantry_ingress_request_duration_seconds_bucket{service=\"shop_web\",le=\"0.005\"} 3\n",
+            text,
+            StringComparison.Ordinal
+        );
+        var reference = new MetricsReference(text);
+        GeneratedFile.AssertIsCurrent("docs/metrics.md", reference.Write());
+        Assert.Empty(MetricsReference.FindUsedNames().Except(reference.Names));
     }
 
     [Fact]
@@ -179,7 +262,19 @@ public sealed partial class TelemetryTests : IAsyncLifetime
         Assert.Equal(HttpStatusCode.NotFound, missing.StatusCode);
     }
 
-    [GeneratedRegex("""^[a-z_][a-z0-9_]*(\{[a-z]+="[^"]*"(,[a-z]+="[^"]*")*\})? [0-9.E+]+$""")]
+    private async Task<string> ScrapeUntilAsync(Func<string, bool> isSo)
+    {
+        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
+        timeoutCts.CancelAfter(TimeSpan.FromSeconds(60));
+        while (true)
+        {
+            using var response = await _http.GetAsync("/metrics", timeoutCts.Token);
+            if (await response.Content.ReadAsStringAsync(Ct) is var text && isSo(text))
+                return text;
+        }
+    }
+
+    [GeneratedRegex("""^[a-z_][a-z0-9_]*\{([a-z]+="[^"]*",?)*\} [0-9.Ee+-]+$""")]
     private static partial Regex MetricLine();
 
     [GeneratedRegex("""(?:src|href)="([^"]+)""")]

@@ -1,24 +1,24 @@
 using System.Text;
 using System.Text.Json;
-using Gantry.Backup;
-using Gantry.Manager.Operations;
 using Gantry.Model.Api;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 
-namespace Gantry.Manager.Features.Backups;
+namespace Gantry.Manager.Operations;
 
-/// <summary>Runs the command of <c>x-gantry.backup</c> in a task's container.</summary>
-internal static class BackupCommandRunner
+/// <summary>Runs a command in a task's container on behalf of the manager.</summary>
+internal static class TaskCommandRunner
 {
     private const int MaxErrorLength = 500;
 
-    /// <exception cref="BackupException">The command has failed.</exception>
+    /// <param name="output">Receives the standard output.</param>
+    /// <returns>Why the command failed, for display; null if it succeeded.</returns>
     /// <exception cref="WorkerConnectionException">The task's node cannot be reached.</exception>
-    public static async Task RunAsync(
+    public static async Task<string?> RunAsync(
         WorkerStreamOpener streams,
         ServiceTask task,
         IReadOnlyList<string> command,
+        Stream output,
         CancellationToken ct
     )
     {
@@ -33,21 +33,21 @@ internal static class BackupCommandRunner
         );
         await new ExecFrame(ExecChannel.Control, start).WriteToAsync(worker, ct);
 
-        // Standard output is dropped: it may be the dump itself, which must not end up in an event.
         var errors = "";
         while (await ExecFrame.ReadFromAsync(worker, ct) is { } frame)
         {
+            if (frame.Channel == ExecChannel.Stdout)
+                await output.WriteAsync(frame.Payload, ct);
             if (frame.Channel == ExecChannel.Stderr)
                 errors = string.Concat((errors + Encoding.UTF8.GetString(frame.Payload.Span)).TakeLast(MaxErrorLength));
             if (frame.Channel != ExecChannel.Control)
                 continue;
             var result = JsonSerializer.Deserialize(frame.Payload.Span, ApiJsonContext.Default.ExecControlMessage)!;
-            if (result.ExitCode == 0)
-                return;
-            var reason = result.Error ?? $"exit code {result.ExitCode}. {errors.ReplaceLineEndings(" ")}";
-            throw new BackupException($"The backup command failed in {task.Name}: {reason.Trim()}");
+            return result.ExitCode == 0
+                ? null
+                : (result.Error ?? $"exit code {result.ExitCode}. {errors.ReplaceLineEndings(" ")}").Trim();
         }
 
-        throw new BackupException($"The connection to {task.Name} was lost while the command ran.");
+        return "the connection was lost while the command ran.";
     }
 }

@@ -1,0 +1,105 @@
+using System.Security.Cryptography;
+using System.Text;
+using Gantry.Cli.Client;
+using Gantry.Model.Api;
+using Gantry.Model.Users;
+
+namespace Gantry.Cli.Commands.Monitoring;
+
+/// <summary>
+/// Stores what the monitor stack refers to as external, so that its files hold no secret: Prometheus's token, the
+/// cluster CA, and Grafana's password.
+/// </summary>
+internal sealed class MonitorCredentials(CommandContext context)
+{
+    private const string TokenSecret = "monitor_token";
+    private const string PasswordSecret = "monitor_grafana_password";
+    private const string CaConfig = "monitor_ca";
+
+    /// <summary>The longest that the API allows.</summary>
+    private static readonly TimeSpan TokenLifetime = TimeSpan.FromDays(730);
+
+    /// <summary>Safe to repeat. It renews a token that has less than half of its lifetime left.</summary>
+    public async Task EnsureAsync(string caCertificate, CancellationToken ct)
+    {
+        var api = context.Api;
+        var secrets = await api.GetAsync(
+            ApiPathBuilder.Build("secrets"),
+            ApiJsonContext.Default.ListResponseSecretItem,
+            ct
+        );
+        var credentials = await api.GetAsync(
+            ApiPathBuilder.Build("credentials"),
+            ApiJsonContext.Default.ListResponseUserCredentialItem,
+            ct
+        );
+
+        // The label ties the secret to its token, which may have been revoked.
+        var stored = secrets
+            .Items.FirstOrDefault(secret => secret.Name == TokenSecret)
+            ?.Labels.GetValueOrDefault("credential");
+        if (
+            !credentials.Items.Any(c =>
+                $"{c.Id}" == stored && c.ExpiresAt - context.Time.GetUtcNow() > TokenLifetime / 2
+            )
+        )
+            await CreateTokenAsync(ct);
+        await StoreAsync("configs", CaConfig, caCertificate, labels: null, ct);
+        if (secrets.Items.Any(secret => secret.Name == PasswordSecret))
+        {
+            context.Printer.WriteLine("Grafana keeps its password.");
+            return;
+        }
+
+        var password = RandomNumberGenerator.GetHexString(32, lowercase: true);
+        await StoreAsync("secrets", PasswordSecret, password, labels: null, ct);
+        context.Printer.WriteLine($"The password of Grafana's user admin is shown only once: {password}");
+        context.Printer.Flush();
+    }
+
+    private async Task CreateTokenAsync(CancellationToken ct)
+    {
+        RoleGrant[] roles = [new(Role.Viewer)];
+        await context.Api.SendAsync(
+            ApiRequest.Put(
+                ApiPathBuilder.Build("users", MonitorStatus.User),
+                new PutUserRequest(roles),
+                ApiJsonContext.Default.PutUserRequest
+            ),
+            ct
+        );
+        var request = new CreateCredentialRequest(
+            CredentialKind.Token,
+            "prometheus",
+            MonitorStatus.User,
+            roles,
+            (int)TokenLifetime.TotalSeconds
+        );
+        var token = await context.Api.CallAsync(
+            ApiRequest.Post(
+                ApiPathBuilder.Build("credentials"),
+                request,
+                ApiJsonContext.Default.CreateCredentialRequest
+            ),
+            ApiJsonContext.Default.NewCredential,
+            ct
+        );
+        await StoreAsync("secrets", TokenSecret, token.Text, new() { ["credential"] = $"{token.Credential.Id}" }, ct);
+    }
+
+    private Task StoreAsync(
+        string kind,
+        string name,
+        string value,
+        Dictionary<string, string>? labels,
+        CancellationToken ct
+    ) =>
+        context.Api.SendAsync(
+            ApiRequest.Put(
+                ApiPathBuilder.Build(kind, name),
+                new PutSecretRequest(Encoding.UTF8.GetBytes(value), labels),
+                ApiJsonContext.Default.PutSecretRequest
+            ),
+            ct
+        );
+}

@@ -1,0 +1,19 @@
+using Gantry.Manager.Leadership;
+using Gantry.Manager.Transport;
+using Gantry.Manager.Transport.OpenApi;
+using Gantry.Model.Api;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gantry.Manager.Features.Audit;
+
+/// <summary>Registers the routes and the loop of this folder.</summary>
+internal static class AuditFeature
+{
+    public static IServiceCollection AddAudit(this IServiceCollection services) =>
+        services
+            .AddOpenApiSchemas(AuditJsonContext.Default)
+            .AddSingleton<AuditLog>()
+            .AddSingleton<LeaderLoop, SyslogForwardingLoop>()
+            .AddSingleton<IApiRoutes, AuditRoutes>()
+            .AddSingleton<IApiRoutes, AuditForwardingRoutes>();
+}

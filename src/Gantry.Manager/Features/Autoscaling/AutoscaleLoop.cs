@@ -1,0 +1,78 @@
+using Gantry.Manager.Leadership;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Deployments;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Manager.Features.Autoscaling;
+
+/// <summary>
+/// The only writer of <see cref="Service.AutoscaledReplicas"/> between deploys. A new leader starts the delay before a
+/// step down again.
+/// </summary>
+internal sealed class AutoscaleLoop(ControlApiDependencies api, ILogger<AutoscaleLoop> log) : LeaderLoop(api.Time, log)
+{
+    /// <summary>Half the interval in which nodes report their usage.</summary>
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+
+    private Dictionary<ServiceId, LowLoadPeriod?> _low = [];
+
+    /// <summary>Measures each service once, and scales it if needed.</summary>
+    internal async Task EvaluateAsync(DateTimeOffset now, CancellationToken ct)
+    {
+        var (state, earlier) = (api.Store.Current, _low);
+        _low = [];
+        foreach (var service in state.Services)
+        {
+            if (service.FileSpec.Autoscale is not { } policy || !CanScale(state, service))
+                continue;
+            var load = ServiceLoad.Measure(state, service, policy, api.Usages, now);
+            var decision = AutoscaleDecision.Decide(
+                policy,
+                service.Spec.Replicas,
+                load,
+                earlier.GetValueOrDefault(service.Id),
+                now
+            );
+            _low[service.Id] = decision.Low;
+            if (decision.Replicas != service.Spec.Replicas)
+                await api.Store.UpdateAsync(tx => Scale(tx, service, decision.Replicas, load, now), ct);
+        }
+    }
+
+    protected override async Task WatchAsync(CancellationToken leadership)
+    {
+        while (true)
+        {
+            await Task.Delay(Interval, api.Time, leadership);
+            await EvaluateAsync(api.Time.GetUtcNow(), leadership);
+        }
+    }
+
+    private static bool CanScale(Snapshot state, Service service) =>
+        service is { IsStopped: false, IsRemoved: false, IsHalted: false, Rollout: null, Overrides.Replicas: null }
+        && service.FindAutoscaleProblem() is null
+        && !state.Settings.IsRestoring
+        && !state
+            .GetDeployments(service.Stack)
+            .Any(d => d.State == DeploymentState.Running && (d.Service is null || d.Service == service.Name));
+
+    private static void Scale(Transaction tx, Service measured, int replicas, ServiceLoad load, DateTimeOffset now)
+    {
+        if (tx.State.Find(measured.Id) != measured || !CanScale(tx.State, measured))
+            return;
+        tx.Put(measured with { AutoscaledReplicas = replicas });
+        var message =
+            $"Scaled {measured.FullName} from {measured.Spec.Replicas} to {replicas} replicas: {load.Description}.";
+        tx.AddEvent(
+            new ClusterEvent(now, AutoscaleEventType.Scaled, message)
+            {
+                Stack = measured.Stack,
+                Service = measured.Name,
+            }
+        );
+    }
+}

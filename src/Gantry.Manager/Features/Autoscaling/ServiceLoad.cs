@@ -1,0 +1,81 @@
+using System.Globalization;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Autoscaling;
+
+/// <summary>The load of a service, by the target of its policy that needs the most replicas.</summary>
+/// <param name="Replicas">How many replicas would each be exactly at the target, for example 2.4.</param>
+/// <param name="Description">The measured total and the target, for display.</param>
+/// <param name="IsComplete">False if a replica or a node was not measured, so that the real load may be higher.</param>
+internal sealed record ServiceLoad(double Replicas, string Description, bool IsComplete)
+{
+    /// <summary>Most programs use more CPU while they start, and usage is an average over ten seconds.</summary>
+    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(20);
+
+    public static ServiceLoad Measure(
+        Snapshot state,
+        Service service,
+        AutoscalePolicy policy,
+        NodeResourceUsageCache usages,
+        DateTimeOffset now
+    )
+    {
+        var tasks = state.GetTasks(service.Id).Where(task => task.IsLive).ToList();
+        var measured = tasks.Select(task => FindUsage(state, task, usages, now)).OfType<TaskCgroupUsage>().ToList();
+
+        // A replica that found no node has no load, and must not keep the service from scaling down.
+        var isComplete = measured.Count > 0 && measured.Count == tasks.Count(task => task.NodeId is not null);
+        List<ServiceLoad> loads = [];
+        if (policy.CpuNanos > 0)
+        {
+            var (cores, target) = (measured.Sum(usage => usage.CpuShare), policy.CpuNanos / 1e9);
+            loads.Add(new(cores / target, Describe($"{cores:0.00} cores", $"{target:0.###}"), isComplete));
+        }
+
+        if (policy.MemoryBytes > 0)
+        {
+            var (bytes, target) = (measured.Sum(usage => usage.MemoryBytes), policy.MemoryBytes);
+            var description = Describe($"{ByteSizeFormatter.Format(bytes)}", $"{ByteSizeFormatter.Format(target)}");
+            loads.Add(new((double)bytes / target, description, isComplete));
+        }
+
+        if (policy.RequestsPerSecond > 0)
+            loads.Add(MeasureRequests(state, service, policy.RequestsPerSecond, usages));
+        return loads.MaxBy(load => load.Replicas)! with { IsComplete = loads.TrueForAll(load => load.IsComplete) };
+    }
+
+    private static ServiceLoad MeasureRequests(
+        Snapshot state,
+        Service service,
+        int target,
+        NodeResourceUsageCache usages
+    )
+    {
+        var rates = state
+            .Nodes.Where(node => node is { HasNoWorker: false, State: not NodeState.Down })
+            .Select(node => node.State == NodeState.Ready ? usages.Ingress.FindRate(node.Id, service.FullName) : null)
+            .ToList();
+        var total = rates.Sum() ?? 0;
+        return new(total / target, Describe($"{total:0.#} requests per second", $"{target}"), !rates.Contains(null));
+    }
+
+    private static TaskCgroupUsage? FindUsage(
+        Snapshot state,
+        ServiceTask task,
+        NodeResourceUsageCache usages,
+        DateTimeOffset now
+    ) =>
+        task is { IsInService: true, NodeId: { } node }
+        && now - task.InServiceSince >= WarmUp
+        && state.Find(node) is { State: NodeState.Ready }
+            ? usages.GetTaskUsage(node).FirstOrDefault(usage => usage.Id == task.Id)
+            : null;
+
+    private static string Describe(FormattableString total, FormattableString target) =>
+        $"its load is {total.ToString(CultureInfo.InvariantCulture)} in total, and the target is {target.ToString(CultureInfo.InvariantCulture)} for each replica";
+}

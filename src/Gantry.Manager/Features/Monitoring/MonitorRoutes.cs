@@ -1,0 +1,74 @@
+using System.Text.Json;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Monitoring;
+
+/// <summary>The API route for the state of the monitor stack.</summary>
+internal sealed class MonitorRoutes(ControlApiDependencies api) : IApiRoutes
+{
+    private const int MaxOutputBytes = 256 << 10;
+
+    private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(15);
+
+    public void Map(ApiRouteTable routes) =>
+        routes.MapRead(
+            "/v1/monitor",
+            "Asks the Prometheus of the monitor stack whether each part of it works.",
+            async (_, ct) => new MonitorStatus(await CheckAsync(ct), api.Managers(), api.Authority.CertificatePem),
+            MonitorJsonContext.Default.MonitorStatus
+        );
+
+    private async Task<IReadOnlyList<MonitorPart>> CheckAsync(CancellationToken ct)
+    {
+        var state = api.Store.Current;
+        return state.FindStack(MonitorStatus.Stack) is null
+            ? []
+            : MonitorEvaluator.Evaluate(state, await QueryAsync(state, ct));
+    }
+
+    // In the container, because a manager without a worker cannot reach the addresses of tasks.
+    private async Task<MonitorObservations> QueryAsync(Snapshot state, CancellationToken ct)
+    {
+        if (
+            state.FindService(MonitorStatus.Stack, MonitorEvaluator.Prometheus) is not { } service
+            || state.GetTasks(service.Id).FirstOrDefault(task => task.IsInService) is not { } prometheus
+        )
+            return MonitorObservations.FromFailure("it is not running.");
+
+        using var timeoutCts = new CancellationTokenSource(QueryTimeout, api.Time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
+        var buffer = new byte[MaxOutputBytes];
+        using var output = new MemoryStream(buffer);
+        try
+        {
+            string[] command =
+            [
+                "promtool",
+                "query",
+                "instant",
+                "-o",
+                "json",
+                "http://127.0.0.1:9090",
+                MonitorObservations.Query,
+            ];
+            return
+                await TaskCommandRunner.RunAsync(api.Streams, prometheus, command, output, linkedCts.Token)
+                    is { } failure
+                ? MonitorObservations.FromFailure(failure)
+                : MonitorObservations.Parse(buffer.AsSpan(0, (int)output.Position));
+        }
+        catch (Exception ex)
+            when (ex is WorkerConnectionException or IOException or JsonException or NotSupportedException)
+        {
+            return MonitorObservations.FromFailure(ex.Message);
+        }
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        {
+            return MonitorObservations.FromFailure($"it did not respond within {QueryTimeout.TotalSeconds:0} s.");
+        }
+    }
+}

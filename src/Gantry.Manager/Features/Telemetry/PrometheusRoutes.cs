@@ -1,0 +1,41 @@
+using Gantry.Manager.Features.Managers;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gantry.Manager.Features.Telemetry;
+
+/// <summary>The API routes for a Prometheus that cannot reach the telemetry port, or has to follow the leader.</summary>
+internal sealed class PrometheusRoutes(StateStore store, LocalManager local) : IApiRoutes
+{
+    public void Map(ApiRouteTable routes)
+    {
+        routes.MapStream(
+            PrometheusTargetFinder.MetricsPath,
+            new RouteMetadata(AccessLevel.Read, "Returns the metrics of the leader, in the text format of Prometheus.")
+            {
+                ContentType = "text/plain",
+            },
+            (http, _) => http.RequestServices.GetRequiredService<TelemetryExporter>().ServeMetricsAsync(http)
+        );
+        routes.MapRead(
+            "/v1/prometheus/targets",
+            "Returns the leader, and the tasks with the label prometheus.io/scrape=true, for the HTTP service discovery of Prometheus.",
+            ListTargets,
+            MonitorJsonContext.Default.IReadOnlyListPrometheusTargetGroup,
+            (
+                "networks",
+                "The networks that Prometheus is on, separated by commas. A task's address on one of them is preferred."
+            )
+        );
+    }
+
+    private IReadOnlyList<PrometheusTargetGroup> ListTargets(HttpContext http) =>
+        [
+            PrometheusTargetFinder.DescribeLeader(local.Address),
+            .. PrometheusTargetFinder.FindTasks(store.Current, http.GetQueryText("networks")?.Split(',') ?? []),
+        ];
+}

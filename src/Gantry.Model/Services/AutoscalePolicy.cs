@@ -1,0 +1,27 @@
+namespace Gantry.Model.Services;
+
+/// <summary>
+/// Lets the load decide the number of replicas (<c>x-gantry.autoscale</c>). With several targets, the one that needs the
+/// most replicas decides.
+/// </summary>
+/// <param name="Min">The lowest number of replicas; at least 1.</param>
+/// <param name="Max">The highest number of replicas.</param>
+public sealed record AutoscalePolicy(int Min, int Max)
+{
+    public static readonly TimeSpan DefaultScaleDownDelay = TimeSpan.FromMinutes(5);
+
+    /// <summary>The target for each replica, in billionths of a core. Zero: none.</summary>
+    public long CpuNanos { get; init; }
+
+    /// <summary>The target for the working set of each replica. Zero: none.</summary>
+    public long MemoryBytes { get; init; }
+
+    /// <summary>The target for the requests that the ingress sends to each replica. Zero: none.</summary>
+    public int RequestsPerSecond { get; init; }
+
+    /// <summary>How long the load must stay low before each step down. Null: five minutes.</summary>
+    public TimeSpan? ScaleDownDelay { get; init; }
+
+    /// <summary>Returns the nearest number of replicas that the policy allows.</summary>
+    public int Clamp(int replicas) => Math.Max(Min, Math.Min(Max, replicas));
+}
