@@ -29,6 +29,7 @@ internal sealed partial class BenchServer : IAsyncDisposable
         _begin = _time.GetTimestamp();
         var ports = FreePorts(2);
         Https = new Uri($"https://127.0.0.1:{ports[0]}");
+        Telemetry = new Uri($"http://127.0.0.1:{ports[1]}");
         Http = new HttpClient(UnixSocketHttp.CreateHandler(SocketPath))
         {
             BaseAddress = new Uri("http://gantry"),
@@ -69,6 +70,8 @@ internal sealed partial class BenchServer : IAsyncDisposable
     public HttpClient Http { get; }
 
     public Uri Https { get; }
+
+    public Uri Telemetry { get; }
 
     public int ProcessId => _process.Id;
 
