@@ -89,13 +89,17 @@ public sealed class MonitorInitTests : IAsyncLifetime
     public async Task A_revoked_token_is_replaced()
     {
         await InitAsync("a", "--registry", Mirror);
-        (await _rig.SendAsync(HttpMethod.Delete, $"/v1/users/{MonitorStatus.User}"))
-            .EnsureSuccessStatusCode()
-            .Dispose();
+        var revoked = _rig.Store.Current.Credentials.Single().Id;
+        const string Other =
+            $$"""{"kind":"token","name":"other","user":"{{MonitorStatus.User}}","lifeSeconds":60000000}""";
+        (await _rig.SendAsync(HttpMethod.Post, "/v1/credentials", Other)).EnsureSuccessStatusCode().Dispose();
+        (await _rig.SendAsync(HttpMethod.Delete, $"/v1/credentials/{revoked}")).EnsureSuccessStatusCode().Dispose();
 
         await InitAsync("a");
 
-        Assert.Single(_rig.Store.Current.Credentials, credential => credential.User == MonitorStatus.User);
+        Assert.Single(_rig.Store.Current.Credentials, credential =>
+            credential.Name == "prometheus" && credential.Id != revoked
+        );
     }
 
     private Task<CliResult> InitAsync(string folder, params string[] options) =>

@@ -55,13 +55,19 @@ public sealed class AuditArchiveTests : IDisposable
         Assert.Equal([EventLogTamperingKind.Missing], await VerifyAsync());
     }
 
-    [Fact]
-    public async Task A_changed_archive_is_reported_and_not_shown()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_changed_archive_is_reported_and_not_shown(bool isReadable)
     {
         await RecordAsync("a");
         await ExpireAsync();
 
-        await ChangeAsync(tx => tx.Put(tx.State.GetAll<AuditArchive>().Single() with { Content = [1, 2, 3] }));
+        await ChangeAsync(tx =>
+        {
+            var archive = tx.State.GetAll<AuditArchive>().Single();
+            tx.Put(isReadable ? archive with { Events = 0 } : archive with { Content = [1, 2, 3] });
+        });
 
         Assert.Equal([EventLogTamperingKind.Unproven], await VerifyAsync());
         Assert.Equal("", await ReadAsync(new(ClusterRevision.None, 100)));

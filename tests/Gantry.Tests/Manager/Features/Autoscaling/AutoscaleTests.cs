@@ -56,6 +56,16 @@ public sealed class AutoscaleTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_step_down_removes_at_most_half_of_an_odd_number()
+    {
+        await DeployAsync("max: 5, cpu: 0.5");
+
+        Assert.Equal(5, await MeasureAsync(cores: 9));
+        Assert.Equal(5, await MeasureAsync(cores: 0));
+        Assert.Equal(3, await MeasureAsync(cores: 0, after: Delay));
+    }
+
+    [Fact]
     public async Task Missing_usage_never_scales_down_and_starts_the_delay_again()
     {
         await DeployAsync("max: 4, cpu: 0.5");
