@@ -157,6 +157,8 @@ internal sealed class LeaderTracker(
             return;
         if (!response.IsMember)
         {
+            // As a worker, the node can no longer ask etcd for the leader.
+            node.AddManager(address);
             _dismissed.TrySetResult(response.Epoch);
             return;
         }

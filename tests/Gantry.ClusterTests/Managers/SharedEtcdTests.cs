@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 using Gantry.Manager.State.Etcd;
@@ -33,6 +34,7 @@ public sealed class SharedEtcdTests : IDisposable
 
         // The demoted manager still has access to etcd, and finds no leader there.
         await m3.Process.KillAsync(Ct);
+        ForgetOtherManagers(m1);
         m1.Start();
         await WaitForLogAsync(cluster, m1, "This node was demoted");
         m3.Start();
@@ -136,6 +138,17 @@ public sealed class SharedEtcdTests : IDisposable
             () => node.Process.Log.Contains(text, StringComparison.Ordinal),
             $"{node.Name} logs '{text}'"
         );
+
+    // As if the node had died before it stored the addresses of the managers that it had just promoted.
+    private static void ForgetOtherManagers(ManagerNode node)
+    {
+        var file = Directory.GetFiles(node.DataDirectory, "node.json", SearchOption.AllDirectories).Single();
+        var identity = JsonNode.Parse(File.ReadAllText(file))!;
+        var managers = identity["managers"]!.AsArray();
+        managers.RemoveAll(address => $"{address}".TrimEnd('/') != node.Address);
+        Assert.Single(managers);
+        File.WriteAllText(file, identity.ToJsonString());
+    }
 
     private static Task WaitUntilWorkerAsync(ManagerCluster cluster, ManagerNode node) =>
         cluster.WaitUntilAsync(() => EtcdStoreMarker.Read(node.DataDirectory) is null, $"{node.Name} is a worker");

@@ -204,6 +204,24 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
         }
     }
 
+    /// <summary>Adds the address of a manager to the stored ones, unless it is among them.</summary>
+    public void AddManager(string address)
+    {
+        lock (_lock)
+        {
+            var known = Credentials;
+            if (known.Managers.Contains(address))
+                return;
+            var response = ToJoinResponse(
+                known,
+                known.Name,
+                known.Authorities.ExportCertificatePems(),
+                [.. known.Managers, address]
+            );
+            Volatile.Write(ref _credentials, folder.Save(response));
+        }
+    }
+
     public void Dispose() => CloseConnections();
 
     private ManagerConnection Main =>
@@ -299,17 +317,12 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
         {
             var known = Credentials;
             var held = known.Authorities.ExportCertificatePems();
-            var response = new JoinResponse(
-                known.Id,
+            var response = ToJoinResponse(
+                known,
                 helloResponse.NodeName,
-                known.ClusterId,
-                known.Certificate.ExportCertificatePem(),
                 helloResponse.Authorities.Length > 0 ? helloResponse.Authorities : held,
                 helloResponse.Managers
-            )
-            {
-                IssuedAt = known.IssuedAt,
-            };
+            );
             var isNews =
                 !helloResponse.Managers.SequenceEqual(known.Managers)
                 || helloResponse.NodeName != known.Name
@@ -318,6 +331,17 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
                 Volatile.Write(ref _credentials, folder.Save(response));
         }
     }
+
+    private static JoinResponse ToJoinResponse(
+        NodeCredentials known,
+        string name,
+        string authorities,
+        IReadOnlyList<string> managers
+    ) =>
+        new(known.Id, name, known.ClusterId, known.Certificate.ExportCertificatePem(), authorities, managers)
+        {
+            IssuedAt = known.IssuedAt,
+        };
 
     private static string RemoveLineEndings(string pem) => pem.ReplaceLineEndings("");
 }
