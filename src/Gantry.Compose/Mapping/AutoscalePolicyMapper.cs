@@ -78,7 +78,7 @@ internal static class AutoscalePolicyMapper
             return "its target is `requests`, and the service has no route in the ingress";
         if (HasFixedIdentity(service))
             return "only one replica can have the container_name or the fixed address of the service";
-        if (container.SidecarOf is not null || active.Any(other => UsesContainersOf(other, service.Name)))
+        if (container.SidecarOf is not null || active.Any(other => HasReferenceTo(other, service.Name)))
             return "the service shares namespaces or volumes with another one";
         return container.Mounts.FirstOrDefault(mount => IsLocalData(declaration, mount)) is { } data
             ? $"the service can write to storage of its node at {data.Target}, which new replicas would not share safely"
@@ -89,7 +89,7 @@ internal static class AutoscalePolicyMapper
         service.ContainerName is not null
         || service.Container.Networks.Any(n => (n.Ipv4Address ?? n.Ipv6Address ?? n.MacAddress) is not null);
 
-    private static bool UsesContainersOf(ServiceDeclaration other, string service) =>
+    private static bool HasReferenceTo(ServiceDeclaration other, string service) =>
         other.SharesWith.Any(shared => shared.Service == service)
         || other.VolumesFrom.Any(from => from.Service == service);
 
