@@ -18,6 +18,7 @@ public sealed class AutoscaleTests : IAsyncLifetime
     private static readonly TimeSpan Delay = AutoscalePolicy.DefaultScaleDownDelay;
 
     private DateTimeOffset _now = TimeProvider.System.GetUtcNow() + TimeSpan.FromHours(1);
+    private long _memoryBytes;
     private ApiRig _rig = null!;
     private AutoscaleLoop _loop = null!;
 
@@ -53,6 +54,16 @@ public sealed class AutoscaleTests : IAsyncLifetime
         );
         Assert.Equal(4, events.Count);
         Assert.Matches("from 2 to 6 .* 9.00 cores .* 0.5 ", events[0].Event.Message);
+    }
+
+    [Fact]
+    public async Task The_target_that_needs_the_most_replicas_decides()
+    {
+        await DeployAsync("max: 9, cpu: 0.5, memory: 64m");
+        _memoryBytes = 150 << 20;
+
+        Assert.Equal(3, await MeasureAsync(cores: 0.1));
+        Assert.Equal(4, await MeasureAsync(cores: 1.9));
     }
 
     [Fact]
@@ -190,7 +201,9 @@ public sealed class AutoscaleTests : IAsyncLifetime
             {
                 Tasks =
                 [
-                    .. tasks.Skip(unreported).Select(task => new TaskCgroupUsage(task.Id, cores / tasks.Count, 0)),
+                    .. tasks
+                        .Skip(unreported)
+                        .Select(task => new TaskCgroupUsage(task.Id, cores / tasks.Count, _memoryBytes / tasks.Count)),
                 ],
                 Ingress = traffic,
             }
