@@ -164,7 +164,7 @@ internal sealed class NetworkLab : IAsyncDisposable
 
     public static async Task<string> GetFromContainerAsync(string container, string url, CancellationToken ct)
     {
-        // Avoid "wget -T", which crashes Debian's busybox-static.
+        // The wget of Debian's busybox-static has crashed here, so it gets as few options as possible.
         var run = await HostTool.TryRunAsync(ct, "docker", "exec", container, "timeout", "3", "wget", "-qO-", url);
         return run.ExitCode == 0 ? run.Output.Trim() : run.Errors.Trim();
     }
