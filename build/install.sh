@@ -44,6 +44,9 @@ test_packages=(
   util-linux=nsenter
   rsyslog=rsyslogd        # receives the audit log
   rsyslog-openssl
+  nfs-ganesha nfs-ganesha-vfs # exports shared volumes
+  libnfs-utils            # reads and writes them without a mount
+  openssl                 # the certificate of the K3s stand-in
   debootstrap             # the images of samples/shop
 )
 
@@ -88,7 +91,19 @@ install_conda_tools() {
   command -v crane >/dev/null || install_from_conda crane 0.21.6 crane "the test of the registry"
   command -v oras >/dev/null || install_from_conda oras 1.2.3 oras "the test of the registry"
   command -v mailpit >/dev/null || install_from_conda mailpit 1.30.1 mailpit "the test of notifications by mail"
+  command -v minio >/dev/null || install_from_conda minio 2025.01.20 minio "the test of S3 stores" minio-server
+  command -v weed >/dev/null || install_from_conda weed 4.18 weed "the test of S3 stores" seaweedfs
+  [ -x /opt/kubernetes/bin/kubelet ] || install_kubernetes
   command -v actionlint >/dev/null || install_from_conda actionlint 1.7.12 actionlint "the workflow check"
+}
+
+# For the K3s stand-in. It stays out of PATH.
+install_kubernetes() {
+  if command -v micromamba >/dev/null; then
+    say "installing Kubernetes"
+    micromamba create -y -q -p /opt/kubernetes -c conda-forge kubernetes-{server,node,client}=1.34.3 >/dev/null && return 0
+  fi
+  say "the test of K3s is skipped: it needs Kubernetes 1.34 in /opt/kubernetes/bin, or micromamba to install it"
 }
 
 install_oidc_provider() {
@@ -161,14 +176,14 @@ unpack_debian() {
   rm -rf "$work"
 }
 
-# install_from_conda PROGRAM VERSION COMMAND TEST
+# install_from_conda PROGRAM VERSION COMMAND TEST [PACKAGE]
 install_from_conda() {
   if ! command -v micromamba >/dev/null; then
     say "$4 is skipped: it needs $1 $2 as the command $3, or micromamba to install it"
     return 0
   fi
   say "installing $1"
-  micromamba create -y -q -p "/opt/$3" -c conda-forge "$1=$2" >/dev/null ||
+  micromamba create -y -q -p "/opt/$3" -c conda-forge "${5:-$1}=$2" >/dev/null ||
     { say "$4 is skipped: micromamba could not install $1"; return 0; }
   ln -sf "/opt/$3/bin/$1" "/usr/local/bin/$3"
 }

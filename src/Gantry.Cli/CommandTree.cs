@@ -8,16 +8,21 @@ using Gantry.Cli.Commands.Contexts;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Commands.Events;
 using Gantry.Cli.Commands.Images;
+using Gantry.Cli.Commands.Imports;
 using Gantry.Cli.Commands.Ingress;
 using Gantry.Cli.Commands.Jobs;
+using Gantry.Cli.Commands.Manifests;
 using Gantry.Cli.Commands.Monitoring;
 using Gantry.Cli.Commands.Networks;
 using Gantry.Cli.Commands.Nodes;
 using Gantry.Cli.Commands.Notifications;
+using Gantry.Cli.Commands.Operations;
+using Gantry.Cli.Commands.Provisioning;
 using Gantry.Cli.Commands.Registries;
 using Gantry.Cli.Commands.Secrets;
 using Gantry.Cli.Commands.Services;
 using Gantry.Cli.Commands.Stacks;
+using Gantry.Cli.Commands.Swarms;
 using Gantry.Cli.Commands.Tasks;
 using Gantry.Cli.Commands.Usage;
 using Gantry.Cli.Commands.Users;
@@ -65,7 +70,7 @@ internal static class CommandTree
                 "Common commands",
                 [
                     DeployCommand.Create(shared),
-                    PlanCommand.Create(shared),
+                    PlanCommand.Create(shared, ManifestCommands.TryPlanAsync),
                     ValidateCommand.Create(shared),
                     TaskListCommands.CreatePs(shared),
                     LogsCommand.Create(shared, isOfTask: false),
@@ -108,6 +113,17 @@ internal static class CommandTree
                     CaCommands.Create(shared),
                     RebalanceCommand.Create(shared),
                     UnlockCommand.Create(shared),
+                ]
+            ),
+            new(
+                "Provisioning",
+                [
+                    ManifestCommands.CreateApply(shared),
+                    ImportCommands.Create(shared),
+                    S3Commands.Create(shared),
+                    SwarmCommands.Create(shared),
+                    K3sCommands.Create(shared),
+                    OperationCommands.Create(shared),
                 ]
             ),
             new(

@@ -34,6 +34,15 @@ public sealed class S3BackupStorage : IBackupStorage, IDisposable
 
     public string GetLocation(string path) => $"{S3Address.Scheme}{_bucket}/{GetKey(path)}";
 
+    /// <summary>Creates the bucket, unless it exists.</summary>
+    /// <exception cref="BackupException">The server cannot be reached, or refuses.</exception>
+    public async Task EnsureBucketAsync(CancellationToken ct)
+    {
+        var existing = (await TranslateErrorsAsync("", _s3.ListBucketsAsync(ct))).Buckets ?? [];
+        if (!existing.Exists(bucket => bucket.BucketName == _bucket))
+            await TranslateErrorsAsync("", _s3.PutBucketAsync(_bucket, ct));
+    }
+
     public async Task WriteAsync(string path, Func<Stream, Task> write, CancellationToken ct)
     {
         var key = GetKey(path);

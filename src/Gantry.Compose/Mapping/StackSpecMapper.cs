@@ -80,7 +80,8 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
             var builder = new ImmutableRecordBuilder<VolumeSpec>(new VolumeSpec(""));
             VolumeSpecMapper.Table.Read(value, builder);
             var spec = VolumeSpecMapper.WithHostPath(builder.Value, value, bundle);
-            return spec with { Name = ResolveName(entry, value, spec.Name, spec.External, isExclusive: true) };
+            spec = spec with { Name = ResolveName(entry, value, spec.Name, spec.External, isExclusive: true) };
+            return VolumeSpecMapper.CompleteShared(spec, value);
         });
 
     private Dictionary<string, SecretSpec> ReadSecrets(YamlValue? section) => ReadSection(section, (entry, value) =>

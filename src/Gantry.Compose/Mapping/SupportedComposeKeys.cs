@@ -72,6 +72,8 @@ internal static class SupportedComposeKeys
         IpamMapper.Table,
         IpamMapper.ConfigTable,
         VolumeSpecMapper.Table,
+        VolumeSpecMapper.ExtensionTable,
+        VolumeSpecMapper.SharedTable,
         SecretSpecMapper.Table,
         ConfigSpecMapper.Table,
     ];

@@ -145,7 +145,11 @@ internal static class ComposeDocumentBuilder
 
     private static JsonObject WriteVolume(VolumeSpec volume) =>
         volume.External
-            ? new JsonObject { ["external"] = true, ["name"] = volume.Name }
+            ? new JsonObject { ["external"] = true, ["name"] = volume.Name }.Add(
+                "x-gantry",
+                volume.SharedOn is not null,
+                () => new JsonObject { ["shared"] = new JsonObject { ["node"] = WriteText(volume.SharedOn!) } }
+            )
             : new JsonObject { ["name"] = volume.Name, ["driver"] = volume.Driver }
                 .Add("driver_opts", volume.Options.Count > 0, () => WriteTexts(volume.Options))
                 .Add("labels", volume.Labels.Count > 0, () => WriteTexts(volume.Labels));

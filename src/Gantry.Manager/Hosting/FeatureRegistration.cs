@@ -6,15 +6,19 @@ using Gantry.Manager.Features.Deployments;
 using Gantry.Manager.Features.Distribution;
 using Gantry.Manager.Features.Events;
 using Gantry.Manager.Features.Images;
+using Gantry.Manager.Features.Imports;
 using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.Features.Jobs;
 using Gantry.Manager.Features.Managers;
 using Gantry.Manager.Features.Monitoring;
 using Gantry.Manager.Features.Networks;
+using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.Features.Notifications;
+using Gantry.Manager.Features.Provisioning;
 using Gantry.Manager.Features.Registries;
 using Gantry.Manager.Features.Restore;
+using Gantry.Manager.Features.S3;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Services;
 using Gantry.Manager.Features.SingleSignOn;
@@ -44,15 +48,19 @@ internal static class FeatureRegistration
             .AddDistribution()
             .AddEvents()
             .AddImages()
+            .AddImports()
             .AddIngress()
             .AddJobs()
             .AddManagers()
             .AddMonitoring()
             .AddNetworks()
+            .AddNodeOperations()
             .AddNodes()
             .AddNotifications()
+            .AddProvisioning()
             .AddRegistries()
             .AddRestore()
+            .AddS3()
             .AddSecrets()
             .AddServices()
             .AddSingleSignOn()

@@ -73,6 +73,14 @@ internal static class ApiProblemFactory
             $"Idempotency-Key '{key}' was already used for a different request within the last ten minutes. Use a new key."
         );
 
+    public static ApiProblemException CreateVolumeIsShared(string name) =>
+        Create(
+            409,
+            "Shared volume",
+            VolumeItem.SharedProblemCode,
+            $"Volume {name} is shared. Remove it with DELETE /v1/shared-volumes/{name}."
+        );
+
     public static ApiProblemException CreateAmbiguous(string detail) =>
         Create(409, "Ambiguous name", "ambiguous_name", detail);
 

@@ -8,6 +8,13 @@ namespace Gantry.Manager.Transport;
 /// <summary>Maps the outcome of a change to an HTTP response.</summary>
 internal static class ChangeResponseMapper
 {
+    /// <exception cref="ApiProblemException">The change was refused.</exception>
+    public static void ThrowIfRefused(StackChangeReport report)
+    {
+        if (report.Outcome.IsRefusal)
+            ToResponse(report, isMinimal: true);
+    }
+
     /// <param name="isMinimal">Whether to omit the details of the plan from the response.</param>
     public static ApiResponse ToResponse(StackChangeReport report, bool isMinimal) =>
         report.Outcome switch

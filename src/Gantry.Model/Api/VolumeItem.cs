@@ -14,6 +14,9 @@ public sealed record VolumeItem(
     IReadOnlyList<string> UsedBy
 )
 {
+    /// <summary>The problem code with which <c>DELETE /v1/volumes/{volume}</c> refuses a shared volume.</summary>
+    public const string SharedProblemCode = "volume_is_shared";
+
     /// <summary>
     /// How the existing volume differs from what the file asks for, by node name: <c>options: ~device</c>. Empty when
     /// it does not.
@@ -52,6 +55,9 @@ public sealed record VolumeItem(
 
     /// <summary>It was created with <c>gantry volume create</c>.</summary>
     public bool IsStandalone { get; init; }
+
+    /// <summary>The node that exports it, if it is a shared volume.</summary>
+    public string? SharedOn { get; init; }
 }
 
 /// <summary>A <see cref="Volumes.VolumeMove"/>, with the names of its nodes.</summary>

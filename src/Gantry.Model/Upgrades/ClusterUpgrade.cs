@@ -22,6 +22,9 @@ public sealed record ClusterUpgrade(string Version, string Checksum, TimeSpan No
     /// <summary>The one node that may restart now.</summary>
     public NodeId? Current { get; init; }
 
+    /// <summary>The ID of the operation that upgrades <see cref="Current"/>. Null until it is queued.</summary>
+    public int? Operation { get; init; }
+
     /// <summary>The names of the upgraded nodes, in order.</summary>
     public IReadOnlyList<string> Upgraded
     {

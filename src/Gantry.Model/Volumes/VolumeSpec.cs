@@ -22,6 +22,12 @@ public sealed record VolumeSpec(string Name, bool External = false)
     /// </summary>
     public long? StaleUpTo { get; init; }
 
+    /// <summary>The name of the node that exports it, if it is a shared volume. Otherwise null.</summary>
+    public string? SharedOn { get; init; }
+
+    /// <summary>From manager to worker: why tasks must wait before they mount it. Otherwise null.</summary>
+    public string? WaitReason { get; init; }
+
     /// <summary>
     /// Whether its data is tied to one node. False for volumes that every node can access (nfs, cifs, other drivers)
     /// and for those that store nothing (tmpfs).

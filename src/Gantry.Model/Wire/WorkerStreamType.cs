@@ -94,4 +94,7 @@ public enum WorkerStreamType
     /// repeats it while the node is ready.
     /// </summary>
     RunBinary,
+
+    /// <summary>Runs one command of a node operation, see <see cref="NodeOperations.NodeCommandMessage"/>.</summary>
+    RunCommand,
 }

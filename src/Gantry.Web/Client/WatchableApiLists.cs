@@ -2,6 +2,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Jobs;
 using Gantry.Model.Notifications;
+using Gantry.Model.Provisioning;
 
 namespace Gantry.Web.Client;
 
@@ -25,6 +26,25 @@ public static class WatchableApiLists
             () => NotificationJsonContext.Default.ListResponseChannelItem,
             () => NotificationJsonContext.Default.WatchEventChannelItem
         );
+
+    public static WatchableApiList<NodeOperationItem> Operations { get; } =
+        new(
+            "v1/operations",
+            operation => $"{operation.Id}",
+            () => ProvisioningJsonContext.Default.ListResponseNodeOperationItem,
+            () => ProvisioningJsonContext.Default.WatchEventNodeOperationItem
+        );
+
+    /// <summary>One list for each kind of provisioned resource.</summary>
+    public static IReadOnlyList<WatchableApiList<ResourceItem>> Resources { get; } =
+    [
+        .. ResourceKindNames.All.Select(names => new WatchableApiList<ResourceItem>(
+            $"v1/{names.Path}",
+            resource => resource.Name,
+            () => ProvisioningJsonContext.Default.ListResponseResourceItem,
+            () => ProvisioningJsonContext.Default.WatchEventResourceItem
+        )),
+    ];
 
     public static WatchableApiList<Silence> Silences { get; } =
         new(

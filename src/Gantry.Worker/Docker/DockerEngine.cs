@@ -16,7 +16,10 @@ internal sealed class DockerEngine : IEngine, IDisposable
         Images = new DockerImageApi(_http);
         Networks = new DockerNetworkApi(_http);
         Volumes = new DockerVolumeApi(_http);
+        Json = new DockerJsonApi(_http);
     }
+
+    public DockerJsonApi Json { get; }
 
     public DockerContainerApi Containers { get; }
 

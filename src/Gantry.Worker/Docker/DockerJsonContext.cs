@@ -1,3 +1,4 @@
+using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
 using Gantry.Worker.Docker.Wire;
 
@@ -10,6 +11,7 @@ namespace Gantry.Worker.Docker;
 )]
 [JsonSerializable(typeof(Dictionary<string, IReadOnlyList<string>>), TypeInfoPropertyName = "FilterTerms")]
 [JsonSerializable(typeof(EngineRegistryAuth))]
+[JsonSerializable(typeof(JsonNode))]
 [JsonSerializable(typeof(EngineError))]
 [JsonSerializable(typeof(EngineVersion))]
 [JsonSerializable(typeof(EngineInfo))]

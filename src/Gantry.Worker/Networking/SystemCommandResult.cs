@@ -14,20 +14,25 @@ internal sealed record SystemCommandResult(int ExitCode, string Output, string E
 
     /// <returns>Null if the tool is not installed.</returns>
     /// <exception cref="NetworkingException">The tool did not finish in time and was killed.</exception>
-    public static async Task<SystemCommandResult?> TryRunAsync(
+    public static Task<SystemCommandResult?> TryRunAsync(
         string tool,
         IReadOnlyList<string> arguments,
         string input,
         CancellationToken ct
+    ) => TryRunAsync(new ProcessStartInfo(tool, arguments), input, CommandTimeout, ct);
+
+    /// <inheritdoc cref="TryRunAsync(string, IReadOnlyList{string}, string, CancellationToken)"/>
+    public static async Task<SystemCommandResult?> TryRunAsync(
+        ProcessStartInfo start,
+        string input,
+        TimeSpan timeout,
+        CancellationToken ct
     )
     {
+        var command = string.Join(' ', [start.FileName, .. start.ArgumentList]);
+        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
         using var process = new Process();
-        process.StartInfo = new ProcessStartInfo(tool, arguments)
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
+        process.StartInfo = start;
         try
         {
             process.Start();
@@ -38,7 +43,7 @@ internal sealed record SystemCommandResult(int ExitCode, string Output, string E
         }
 
         using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        timeoutCts.CancelAfter(CommandTimeout);
+        timeoutCts.CancelAfter(timeout);
         try
         {
             var output = process.StandardOutput.ReadToEndAsync(timeoutCts.Token);
@@ -52,16 +57,11 @@ internal sealed record SystemCommandResult(int ExitCode, string Output, string E
         {
             process.Kill(entireProcessTree: true);
             ct.ThrowIfCancellationRequested();
-            throw new NetworkingException(
-                $"'{tool} {string.Join(' ', arguments)}' timed out after {CommandTimeout.TotalSeconds:0} s and was killed."
-            );
+            throw new NetworkingException($"'{command}' timed out after {timeout.TotalSeconds:0} s and was killed.");
         }
         catch (IOException ex)
         {
-            throw new NetworkingException(
-                $"'{tool} {string.Join(' ', arguments)}' exited before it read its input.",
-                ex
-            );
+            throw new NetworkingException($"'{command}' exited before it read its input.", ex);
         }
     }
 }

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
+using Gantry.Worker.Provisioning;
 using Gantry.Worker.Tasks;
 using Gantry.Worker.Upgrades;
 using Microsoft.Extensions.Logging;
@@ -17,6 +18,7 @@ internal sealed partial class ManagerStreamRequestHandler(
     TaskUsageSampler usage,
     ImageGarbageCollector images,
     NodeUpgrader upgrader,
+    NodeCommandRunner commands,
     TimeProvider time,
     ILogger<ManagerStreamRequestHandler> log
 )
@@ -56,8 +58,11 @@ internal sealed partial class ManagerStreamRequestHandler(
                 case WorkerStreamType.ReceiveImage:
                     await context.Images.ReceiveAsync(request.Image, stream, ct);
                     break;
+                case WorkerStreamType.RunCommand:
+                    await commands.RunAsync(stream, ct);
+                    break;
                 case var kind when request.Upgrade is { } upgrade:
-                    await upgrader.RunAsync(kind, upgrade, stream, ct);
+                    await UpgradeAsync(kind, upgrade, stream, ct);
                     break;
                 default:
                     await _volumes.RunAsync(request, stream, ct);
@@ -78,6 +83,11 @@ internal sealed partial class ManagerStreamRequestHandler(
             _open.TryRemove(request.Id, out _);
         }
     }
+
+    private Task UpgradeAsync(WorkerStreamType kind, NodeUpgradeRequest upgrade, Stream stream, CancellationToken ct) =>
+        commands.RefusesOperations && kind is WorkerStreamType.CheckBinary or WorkerStreamType.RunBinary
+            ? stream.WriteMessageAsync(new NodeUpgradeResult(NodeCommandRunner.Refusal), ct)
+            : upgrader.RunAsync(kind, upgrade, stream, ct);
 
     private async Task<byte[]> ReadAsync(WorkerStreamRequest request, CancellationToken ct) =>
         request.Kind == WorkerStreamType.NetworkStatus ? JsonWithoutDefaults.WriteBytes(await network.ReadAsync(ct))

@@ -293,6 +293,9 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     /// <returns>The reason for waiting; null if the volume is ready.</returns>
     private async Task<string?> TryEnsureAsync(VolumeSpec spec, bool mustBePlain, CancellationToken ct)
     {
+        if (spec.WaitReason is { } reason)
+            return reason;
+
         if (await FindAsync(spec.Name, ct) is { } found)
         {
             if (mustBePlain)

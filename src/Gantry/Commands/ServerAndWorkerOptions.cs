@@ -7,6 +7,7 @@ using Gantry.Model.Ingress;
 using Gantry.Roles;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Ingress;
+using Gantry.Worker.Provisioning;
 
 namespace Gantry.Commands;
 
@@ -63,6 +64,16 @@ internal sealed class ServerAndWorkerOptions
         "CIDR[,CIDR]"
     );
 
+    private readonly Option<string?> _operations = TextOption.Create(
+        "--node-operations",
+        "Whether administrators may reboot, upgrade, provision or import from this machine: allow (default) or refuse",
+        "POLICY"
+    );
+    private readonly Option<string?> _sharedDir = TextOption.Create(
+        "--shared-dir",
+        "Shared volumes on this machine must be below this directory (default: the data directory with the suffix -shared)",
+        "DIR"
+    );
     private readonly IngressLimitOptions _ingressLimits = new();
 
     public IEnumerable<string> Names => All.Select(GetSettingName);
@@ -79,6 +90,8 @@ internal sealed class ServerAndWorkerOptions
             _advertise,
             _name,
             _meshPort,
+            _operations,
+            _sharedDir,
         ];
 
     public static Option<string?> CreateConfigOption() =>
@@ -98,7 +111,7 @@ internal sealed class ServerAndWorkerOptions
 
     public WorkerSettings Read(LayeredConfiguration configuration) =>
         new(
-            Path.GetFullPath(configuration.GetValue(_dataDir, "/var/lib/gantry")),
+            GetDataDirectory(configuration),
             ParseEngineAddress(configuration),
             ServerOptionsParser.ParseHost(
                 _advertise.Name,
@@ -109,6 +122,7 @@ internal sealed class ServerAndWorkerOptions
             ServerOptionsParser.ParsePort("--mesh-port", configuration.GetValue(_meshPort, "51820"))
         )
         {
+            Provisioning = ReadProvisioning(configuration),
             IsAdvertiseDetected = configuration.FindValue(_advertise) is null,
             Ingress = new IngressListenerSettings(
                 ParseListener(configuration, _ingress, $"[::]:{HttpPort}"),
@@ -129,6 +143,23 @@ internal sealed class ServerAndWorkerOptions
         configuration.GetValue(option, fallback) is var address && address == "off"
             ? null
             : ServerOptionsParser.ParseEndpoint(option.Name, address);
+
+    private string GetDataDirectory(LayeredConfiguration configuration) =>
+        Path.GetFullPath(configuration.GetValue(_dataDir, "/var/lib/gantry"));
+
+    private ProvisioningSettings ReadProvisioning(LayeredConfiguration configuration) =>
+        new(GetDataDirectory(configuration))
+        {
+            SharedDirectory = configuration.FindValue(_sharedDir) is { } folder ? Path.GetFullPath(folder) : null,
+            RefusesOperations = configuration.GetValue(_operations, "allow") switch
+            {
+                "allow" => false,
+                "refuse" => true,
+                var other => throw CliException.CreateUsageError(
+                    $"{_operations.Name} {other}: must be allow or refuse."
+                ),
+            },
+        };
 
     private IEnumerable<string> ParseRanges(string text) =>
         from word in text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)

@@ -8,6 +8,7 @@ using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;
+using Gantry.Worker.Provisioning;
 using Gantry.Worker.Session.Https;
 using Gantry.Worker.Tasks;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -83,7 +84,16 @@ internal static class WorkerUninstallCommand
                     NullLogger<PortRouteReconciler>.Instance
                 ).RemoveAllAsync(ct);
                 var firstId = new NodeCredentialsStore(folder).FindFirstId() ?? node.Id;
-                await new MeshInterface(WorkerComponents.GetMeshInterfaceName(firstId), key: null).RemoveAsync(ct);
+                var meshName = WorkerComponents.GetMeshInterfaceName(firstId);
+                using var provisioned = new ProvisionedServices(
+                    new ProvisioningSettings(folder),
+                    meshName,
+                    () => null,
+                    TimeProvider.System,
+                    NullLogger<ProvisionedServices>.Instance
+                );
+                await provisioned.StopAllAsync(ct);
+                await new MeshInterface(meshName, key: null).RemoveAsync(ct);
                 TaskSecretFiles.RemoveFolder(TaskSecretFiles.GetFolder(firstId));
                 Directory.Delete(folder, recursive: true);
                 printer.WriteLine(

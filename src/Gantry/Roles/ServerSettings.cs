@@ -8,6 +8,7 @@ using Gantry.Model.Nodes;
 using Gantry.Replication;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Ingress;
+using Gantry.Worker.Provisioning;
 
 namespace Gantry.Roles;
 
@@ -60,6 +61,8 @@ internal sealed record ServerSettings(
 
     public AcmeSettings Acme { get; init; } = new(AcmeSettings.LetsEncrypt);
 
+    public ProvisioningSettings Provisioning { get; init; } = new(DataDirectory);
+
     public IngressListenerSettings Ingress { get; init; } = new(null, null);
 
     /// <inheritdoc cref="WorkerSettings.IsAdvertiseDetected"/>
@@ -94,6 +97,7 @@ internal sealed record ServerSettings(
         new(DataDirectory, Engine, Advertise, Name, DnsListen, MeshPort)
         {
             Ingress = Ingress,
+            Provisioning = Provisioning,
             IsAdvertiseDetected = IsAdvertiseDetected,
         };
 

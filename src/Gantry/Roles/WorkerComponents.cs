@@ -1,15 +1,19 @@
+using System.Net;
 using Gantry.Cli.Client;
 using Gantry.Model.Ids;
 using Gantry.Model.Ingress;
+using Gantry.Model.Networks;
 using Gantry.Model.Wire;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Docker;
+using Gantry.Worker.Docker.Imports;
 using Gantry.Worker.Docker.Usage;
 using Gantry.Worker.Ingress;
 using Gantry.Worker.Memory;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;
 using Gantry.Worker.Probes;
+using Gantry.Worker.Provisioning;
 using Gantry.Worker.Session;
 using Gantry.Worker.Session.Https;
 using Gantry.Worker.Tasks;
@@ -161,6 +165,13 @@ internal sealed class WorkerComponents : IDisposable
             time,
             logs.CreateLogger<IngressProcessSupervisor>()
         );
+        var provisioned = new ProvisionedServices(
+            settings.Provisioning,
+            meshName,
+            () => mesh.Assigned?.Nodes.Select(n => $"{NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(n.Range))}"),
+            time,
+            logs.CreateLogger<ProvisionedServices>()
+        );
         var streamHandler = new ManagerStreamRequestHandler(
             managerClient,
             Identity,
@@ -170,6 +181,12 @@ internal sealed class WorkerComponents : IDisposable
             usage,
             imageCollector,
             UpgradeWatchdog.CreateUpgrader(Ingress.IsCurrentAsync, time),
+            new NodeCommandRunner(
+                settings.Provisioning,
+                provisioned,
+                _engine.Json,
+                new ImportCommandHandler(_engine, _engine.Json, volumes, time)
+            ),
             time,
             logs.CreateLogger<ManagerStreamRequestHandler>()
         );
@@ -202,6 +219,7 @@ internal sealed class WorkerComponents : IDisposable
             usage,
             imageCollector,
             imageWatch,
+            provisioned,
             new ManagerDisconnectMonitor(Contact, Tasks, time),
             new IdleMemoryTrimmer(time),
             Session,

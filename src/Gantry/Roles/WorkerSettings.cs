@@ -1,6 +1,7 @@
 using System.Net;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Ingress;
+using Gantry.Worker.Provisioning;
 
 namespace Gantry.Roles;
 
@@ -17,6 +18,8 @@ internal sealed record WorkerSettings(
     int MeshPort
 )
 {
+    public ProvisioningSettings Provisioning { get; init; } = new(DataDirectory);
+
     public IngressListenerSettings Ingress { get; init; } = new(null, null);
 
     /// <summary>Whether <see cref="Advertise"/> was detected rather than configured.</summary>

@@ -79,6 +79,7 @@ public sealed class PageActionTests
         await RemoveRegistryImageAsync();
         await UseNotificationsAsync();
         await UseAuditAsync();
+        await UseProvisioningAsync();
         Assert.False(await Page.GetByText("This page has stopped working").IsVisibleAsync());
         await ChangePasswordAsync();
         Assert.True(browser.Errors.Count == 0, string.Join("\n", browser.Errors));
@@ -479,6 +480,20 @@ public sealed class PageActionTests
         await Button($"Remove {Image}").ClickAsync();
         await ConfirmAsync("Remove image");
         await GoneAsync(Button($"Remove {Image}"));
+    }
+
+    private async Task UseProvisioningAsync()
+    {
+        var gantry = new GantryCommand(Server.Folder) { ["GANTRY_HOST"] = $"unix://{Server.SocketPath}" };
+        (await gantry.RunScriptAsync("gantry volume create outside --shared --node m1 --folder /", Ct)).Expect(1);
+        await _browser.OpenAsync("provisioning");
+        await _browser.RowAsync("outside", "--shared-dir");
+        await Button("Repair outside").ClickAsync();
+        await Button("Retry operation 2").ClickAsync();
+        await Page.GetByText("Operation 2 is queued again.").WaitForAsync();
+        await Button("Remove outside").ClickAsync();
+        await ConfirmAsync("Remove", "outside");
+        await GoneAsync(Button("Remove outside"));
     }
 
     private async Task UseAuditAsync()

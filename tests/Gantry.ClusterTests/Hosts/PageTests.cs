@@ -45,6 +45,7 @@ public sealed class PageTests
         "ingress",
         "networks",
         "volumes",
+        "provisioning",
         "backups",
         "managers",
         "secrets",

@@ -734,6 +734,21 @@ internal static class ComposeKeyRows
             "{\"name\":\"v\",\"external\":true"
         ),
         ("volumes.*.labels", "volumes: ['v:/v']\nFILE volumes: {v: {labels: {a: b}}}", "\"labels\":{\"a\":\"b\"}"),
+        (
+            "volumes.*.x-gantry",
+            "volumes: ['v:/v']\nFILE volumes: {v: {x-gantry: {shared: {node: one}}}}",
+            "\"sharedOn\":\"one\""
+        ),
+        (
+            "volumes.*.x-gantry.shared",
+            "volumes: ['v:/v']\nFILE volumes: {v: {x-gantry: {shared: {node: one}}}}",
+            "\"external\":true"
+        ),
+        (
+            "volumes.*.x-gantry.shared.node",
+            "volumes: ['v:/v']\nFILE volumes: {v: {x-gantry: {shared: {node: two}}}}",
+            "\"sharedOn\":\"two\""
+        ),
         ("volumes.*.name", "volumes: ['v:/v']\nFILE volumes: {v: {name: mine}}", "\"source\":\"mine\""),
         ("services.*.annotations", "annotations: [a=b]", "\"annotations\":{\"a\":\"b\"}"),
         ("services.*.blkio_config", "blkio_config: {weight: 300}", "\"blockIo\":{\"weight\":300}"),

@@ -80,7 +80,14 @@ internal static class MonitorCommands
             strict: false
         )
         {
-            Folder = files.Folder,
+            Files = new ComposeFileOptions(
+                [Path.Combine(files.Folder, "compose.yaml")],
+                [],
+                [],
+                MonitorStatus.Stack,
+                files.Folder,
+                AllowsOutside: false
+            ),
         };
         var (stack, request) = await builder.GatherAsync(isDryRun: false, ct);
         var before = await FindRevisionAsync(context, ct);

@@ -93,26 +93,31 @@ internal static class NodeAddCommand
                     ParseLabels(context.GetAll(labels)),
                     await BinaryUpload.CreateAsync(context.Get(binary), ct)
                 );
-                var folder = Directory.CreateTempSubdirectory("gantry-node-add-");
-                try
-                {
-                    if (context.Get(hostKey) is { } fingerprint)
-                        settings = await SshHostKeyReader.AcceptAsync(
-                            target,
-                            settings,
-                            fingerprint,
-                            folder.FullName,
-                            ct
-                        );
-                    return await new RemoteNodeInstaller(context, new RemoteShell(target, settings), request).RunAsync(
-                        ct
-                    );
-                }
-                finally
-                {
-                    folder.Delete(recursive: true);
-                }
+                return await AddAsync(context, target, settings, context.Get(hostKey), request, ct);
             });
+    }
+
+    /// <param name="hostKey">The expected fingerprint; null uses the user's known hosts.</param>
+    public static async Task<int> AddAsync(
+        CommandContext context,
+        SshTarget target,
+        SshSettings settings,
+        string? hostKey,
+        NodeAddOptions request,
+        CancellationToken ct
+    )
+    {
+        var folder = Directory.CreateTempSubdirectory("gantry-node-add-");
+        try
+        {
+            if (hostKey is not null)
+                settings = await SshHostKeyReader.AcceptAsync(target, settings, hostKey, folder.FullName, ct);
+            return await new RemoteNodeInstaller(context, new RemoteShell(target, settings), request).RunAsync(ct);
+        }
+        finally
+        {
+            folder.Delete(recursive: true);
+        }
     }
 
     private static SortedDictionary<string, string> ParseLabels(IReadOnlyList<string> texts)

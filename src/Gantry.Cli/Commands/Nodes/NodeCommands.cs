@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Cluster;
+using Gantry.Cli.Commands.Operations;
 using Gantry.Cli.Commands.Tasks;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
@@ -23,6 +24,7 @@ internal static class NodeCommands
             NodeAvailabilityCommands.CreateCordon(shared),
             NodeAvailabilityCommands.CreateUncordon(shared),
             NodeDrainCommand.Create(shared),
+            NodeRebootCommand.Create(shared),
             ManagerCommands.CreatePromote(shared),
             ManagerCommands.CreateDemote(shared),
             NodeRemovalCommands.CreateDeclareLost(shared),

@@ -82,7 +82,7 @@ internal static class DeployCommand
         });
     }
 
-    private static async Task<int> RunAsync(
+    public static async Task<int> RunAsync(
         CommandContext context,
         DeployRequestBuilder requestBuilder,
         bool allowsEmptyVolumes,

@@ -22,20 +22,19 @@ internal sealed class DeployRequestBuilder(
     /// <inheritdoc cref="DeployRequest.Labels"/>
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 
-    /// <summary>A folder whose compose.yaml is read instead of the files that the options name.</summary>
-    public string? Folder { get; init; }
+    /// <summary>Read instead of the files that the options name.</summary>
+    public ComposeFileOptions? Files { get; init; }
 
     private ComposeFileOptions Source =>
-        Folder is not null
-            ? new([Path.Combine(Folder, "compose.yaml")], [], [], stack, Folder, AllowsOutside: false)
-            : new(
-                context.GetAll(options.Files),
-                context.GetAll(options.EnvFiles),
-                context.GetAll(options.Profiles),
-                stack ?? context.Get(options.ProjectName),
-                context.Get(options.ProjectDirectory),
-                context.Get(options.AllowOutside)
-            );
+        Files
+        ?? new(
+            context.GetAll(options.Files),
+            context.GetAll(options.EnvFiles),
+            context.GetAll(options.Profiles),
+            stack ?? context.Get(options.ProjectName),
+            context.Get(options.ProjectDirectory),
+            context.Get(options.AllowOutside)
+        );
 
     /// <param name="isDryRun">If true, images are not sent to the cluster.</param>
     public async Task<(string Stack, DeployRequest Request)> GatherAsync(bool isDryRun, CancellationToken ct)

@@ -9,7 +9,13 @@ namespace Gantry.Cli.Commands.Stacks;
 /// <summary><c>gantry plan</c>: shows what a deploy would do, computed by the same code.</summary>
 internal static class PlanCommand
 {
-    public static Command Create(SharedArguments shared)
+    /// <param name="tryPlanManifest">
+    /// Gets the file and whether to prune. Returns whether there are changes, or null if the file is not a manifest.
+    /// </param>
+    public static Command Create(
+        SharedArguments shared,
+        Func<CommandContext, string, bool, CancellationToken, Task<bool?>> tryPlanManifest
+    )
     {
         var stack = SharedArguments.ToOptional(
             shared.CreateStackArgument(),
@@ -19,7 +25,7 @@ internal static class PlanCommand
         var prune = new Option<bool>("--prune")
         {
             Description =
-                "Include the removal of services that are no longer in the compose file (default). Use --prune=false to plan without it",
+                "Include the removal of services that are no longer in the compose file (default). Use --prune=false to plan without it. A manifest is pruned only if you pass this option",
             DefaultValueFactory = _ => true,
         };
         var strict = new Option<bool>("--strict") { Description = "Treat warnings as errors" };
@@ -30,7 +36,7 @@ internal static class PlanCommand
         };
         var command = new Command(
             "plan",
-            "Show which services and tasks a deploy would create, replace, update in place or remove, and on which nodes"
+            "Show which services and tasks a deploy would create, replace, update in place or remove, and on which nodes. For a manifest, show what apply would do"
         );
         files
             .AddTo(command)
@@ -44,8 +50,18 @@ internal static class PlanCommand
                 shared.Common.Format,
                 shared.Common.Quiet
             );
-        return command.WithAction(shared, (context, ct) =>
-            RunAsync(
+        return command.WithAction(shared, async (context, ct) =>
+        {
+            if (
+                context.GetAll(files.Files) is [var file]
+                && context.Get(stack) is null
+                && !command.Options.Except([files.Files, prune, detailed]).Any(context.IsGiven)
+                && await tryPlanManifest(context, file, context.IsGiven(prune) && context.Get(prune), ct)
+                    is { } hasChanges
+            )
+                return hasChanges && context.Get(detailed) ? ExitCode.PlanHasChanges : ExitCode.Ok;
+
+            return await RunAsync(
                 context,
                 new DeployRequestBuilder(
                     context,
@@ -57,8 +73,8 @@ internal static class PlanCommand
                 ),
                 context.Get(detailed),
                 ct
-            )
-        );
+            );
+        });
     }
 
     public static async Task<int> RunAsync(
@@ -68,8 +84,19 @@ internal static class PlanCommand
         CancellationToken ct
     )
     {
+        var response = await GetPlanAsync(context, requestBuilder, ct);
+        StackChangePlanFormatter.PrintAs(context, requestBuilder.WithUnsentImages(response));
+        return detailedExitCode && !response.Plan.IsEmpty ? ExitCode.PlanHasChanges : ExitCode.Ok;
+    }
+
+    public static async Task<StackChangeResponse> GetPlanAsync(
+        CommandContext context,
+        DeployRequestBuilder requestBuilder,
+        CancellationToken ct
+    )
+    {
         var (stack, request) = await requestBuilder.GatherAsync(isDryRun: true, ct);
-        var response = await context.Api.CallAsync(
+        return await context.Api.CallAsync(
             ApiRequest.Put(
                 ApiPathBuilder.With(ApiPathBuilder.Build("stacks", stack), ("dryRun", "true")),
                 request,
@@ -78,7 +105,5 @@ internal static class PlanCommand
             ApiJsonContext.Default.StackChangeResponse,
             ct
         );
-        StackChangePlanFormatter.PrintAs(context, requestBuilder.WithUnsentImages(response));
-        return detailedExitCode && !response.Plan.IsEmpty ? ExitCode.PlanHasChanges : ExitCode.Ok;
     }
 }

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using Gantry.Cli.Client;
+using Gantry.Cli.Commands.Provisioning;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
+using Gantry.Model.Provisioning;
 
 namespace Gantry.Cli.Commands.Volumes;
 
@@ -18,6 +20,7 @@ internal static class VolumeCommands
             VolumeMoveCommand.Create(shared),
             VolumeHomeCommands.CreateUse(shared),
             VolumeHomeCommands.CreateReset(shared),
+            new ResourceCommands(shared, ResourceKind.Volume).CreateRepair(),
             VolumeRemovalCommands.CreateRm(shared),
             VolumeRemovalCommands.CreatePrune(shared)
         );
@@ -60,7 +63,8 @@ internal static class VolumeCommands
     private static string FormatNodes(VolumeItem volume)
     {
         var nodes = string.Join(", ", volume.Nodes.Concat(volume.StaleNodes.Select(node => $"{node} (stale)")));
-        return volume.Move is { Message: null } move ? $"{nodes}; moving to {move.To}"
+        return volume.SharedOn is { } server ? $"{server} (shared)"
+            : volume.Move is { Message: null } move ? $"{nodes}; moving to {move.To}"
             : volume.Problem is not null ? $"{nodes}; unusable, see inspect".TrimStart(';', ' ')
             : nodes;
     }
@@ -68,15 +72,19 @@ internal static class VolumeCommands
     private static Command CreateLs(SharedArguments shared)
     {
         var size = CreateSizeOption();
+        var isShared = new Option<bool>("--shared")
+        {
+            Description = "List the shared volumes, with the state of their exports",
+        };
         return SharedArguments
             .CreateListCommand("List volumes")
             .WithListOptions(shared, canWatch: true)
-            .With(size)
-            .WithAction(shared, (context, ct) =>
-                context.Get(size)
-                    ? ListSizesAsync(context, ct)
-                    : context.ListAsync(ApiPathBuilder.Build("volumes"), () => DefineList(isMeasured: false), ct)
-            );
+            .With(size, isShared)
+            .WithAction(shared, (context, ct) => context.Get(size) && context.Get(isShared)
+                    ? throw CliException.CreateUsageError("--size cannot be used with --shared.")
+                : context.Get(size) ? ListSizesAsync(context, ct)
+                : context.Get(isShared) ? ResourceCommands.ListAsync(context, ResourceKind.Volume, ct)
+                : context.ListAsync(ApiPathBuilder.Build("volumes"), () => DefineList(isMeasured: false), ct));
     }
 
     private static async Task<int> ListSizesAsync(CommandContext context, CancellationToken ct)

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using Gantry.Cli.Client;
+using Gantry.Cli.Commands.Provisioning;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
+using Gantry.Model.Provisioning;
 
 namespace Gantry.Cli.Commands.Volumes;
 
@@ -22,10 +24,36 @@ internal static class VolumeCreateCommand
             HelpName = "KEY=VALUE",
         };
         var labels = LabelOption.Create();
+        var isShared = new Option<bool>("--shared")
+        {
+            Description = "Export it from --node with NFS, so that tasks on all nodes can mount it",
+        };
+        var node = shared.CreateNodeFilter("With --shared: the node that keeps the data");
+        var folder = TextOption.Create(
+            "--folder",
+            "With --shared: the folder to export, below the node's --shared-dir (default: the name of the volume)",
+            "PATH"
+        );
         return new Command("create", "Create a volume that services and stacks can share")
-            .With(name, driver, options, labels, shared.Common.DryRun)
+            .With(name, driver, options, labels, isShared, node, folder, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
+                Option[] excluded = context.Get(isShared) ? [driver, options, labels] : [node, folder];
+                if (excluded.FirstOrDefault(context.IsGiven) is { } misplaced)
+                    throw CliException.CreateUsageError(
+                        $"{misplaced.Name} cannot be used {(context.Get(isShared) ? "with" : "without")} --shared."
+                    );
+                if (context.Get(isShared))
+                {
+                    var server = context.Get(node)
+                        ?? throw CliException.CreateUsageError("--shared needs --node, the node that keeps the data.");
+                    return await new ResourceClient(context, ResourceKind.Volume).CreateAsync(
+                        context.Get(name),
+                        new ResourceSpec([server]) { Folder = context.Get(folder) },
+                        ct
+                    );
+                }
+
                 var request = new CreateVolumeRequest(
                     context.Get(name),
                     context.Get(driver) ?? "local",

@@ -1,7 +1,9 @@
 using System.CommandLine;
 using Gantry.Cli.Client;
+using Gantry.Cli.Commands.Provisioning;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
+using Gantry.Model.Provisioning;
 using Gantry.Model.Volumes;
 
 namespace Gantry.Cli.Commands.Volumes;
@@ -18,20 +20,36 @@ internal static class VolumeRemovalCommands
         var node = shared.CreateNodeFilter(
             "Only remove the copy on this node, for example a stale one (default: all copies)"
         );
+        var deleteData = new Option<bool>("--delete-data")
+        {
+            Description = "Also delete the folder of a shared volume, which is kept by default",
+        };
         var command = new Command("rm", "Remove one or more volumes and their data. No service may use the data")
         {
             Aliases = { "remove" },
         };
         return command
-            .With(volumes, node, shared.Common.Yes, shared.Common.DryRun)
+            .With(volumes, node, deleteData, shared.Common.Yes, shared.Common.DryRun)
             .WithAction(shared, (context, ct) => PerObjectCommandRunner.RunAsync(
                     context,
                     context.Get(volumes),
                     async name =>
                     {
-                        // The preview rejects unknown and in-use volumes before the confirmation prompt.
-                        var preview = await RemoveAsync(context, name, context.Get(node), isDryRun: true, ct);
-                        return await RemoveAllAsync(context, [preview], context.Get(node), ct);
+                        try
+                        {
+                            // The preview rejects unknown and in-use volumes before the confirmation prompt.
+                            var preview = await RemoveAsync(context, name, context.Get(node), isDryRun: true, ct);
+                            return await RemoveAllAsync(context, [preview], context.Get(node), ct);
+                        }
+                        catch (CliException ex) when (ex.Code == VolumeItem.SharedProblemCode)
+                        {
+                            return await new ResourceClient(context, ResourceKind.Volume).RemoveAsync(
+                                name,
+                                context.Get(deleteData),
+                                context.Get(context.Common.Yes),
+                                ct
+                            );
+                        }
                     },
                     ct
                 ));

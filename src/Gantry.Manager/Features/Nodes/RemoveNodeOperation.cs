@@ -78,6 +78,9 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
 
     private static string? DescribeVolumeData(Snapshot state, Node node)
     {
+        if (state.Volumes.FirstOrDefault(v => v.Spec.SharedOn == node.Name) is { } shared)
+            return $"Node {node.Name} has the only copy of the data of shared volume {shared.Name}. Back the volume up and remove it first, or retry with --force.";
+
         var volumes = state
             .Volumes.Where(v =>
                 !v.IsRemoved && v.FindHome(node.Id) is { } home && (home.Slots.Count > 0 || v.Homes.Count == 1)

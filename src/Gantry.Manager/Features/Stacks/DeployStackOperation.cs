@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.IO.Compression;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Images;
+using Gantry.Manager.Features.Provisioning;
 using Gantry.Manager.Features.Registries;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Volumes;
@@ -172,6 +173,7 @@ internal sealed class DeployStackOperation(
             .. VolumeSwitchFinder.Find(tx.State, spec, request.Prune).Select(change => change.Describe()),
         ];
         logins.Store(context, request.Logins);
+        SharedVolumeChanges.Declare(context, spec, request.Access);
         var next = StackHostPrivilegeDetector.WithPlain(
             tx.State,
             stack ?? new Stack(spec.Name, 0, 0, context.Now, context.Now, context.Actor.Name),

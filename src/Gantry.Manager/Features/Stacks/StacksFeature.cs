@@ -9,6 +9,7 @@ internal static class StacksFeature
     public static IServiceCollection AddStacks(this IServiceCollection services) =>
         services
             .AddSingleton<DeployStackOperation>()
+            .AddSingleton<StackDeployer>()
             .AddSingleton<RemoveStackOperation>()
             .AddSingleton<RollBackStackOperation>()
             .AddSingleton<StackAdmissionChecks>()

@@ -41,11 +41,7 @@ internal sealed partial class StandaloneVolumeRoutes(ControlApiDependencies api,
     private static VolumeItem Create(ChangeContext change, VolumeSpec spec)
     {
         var state = change.Tx.State;
-        if (
-            state.Volumes.Any(volume => VolumeNameTemplate.Matches(volume.Name, spec.Name))
-            || VolumeItemMapper.Find(state, spec.Name) is not null
-            || state.Nodes.Any(node => node.ForeignVolumes.Contains(spec.Name))
-        )
+        if (VolumeItemMapper.IsNameTaken(state, spec.Name))
             throw ApiProblemFactory.CreateConflict(
                 $"Volume '{spec.Name}' already exists, in the cluster or on a node. Mount it as it is, or choose another name."
             );

@@ -1,9 +1,11 @@
 using Gantry.Manager.Features.Backups;
+using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Upgrades;
 
@@ -38,8 +40,37 @@ internal static class UpgradeTransitions
         return new ObjectChangeOutcome<ClusterUpgrade>.Succeeded(upgrade);
     }
 
+    /// <summary>Takes the next step of the running upgrade, if one is due.</summary>
+    public static void Advance(ChangeContext change, NodeId? leader)
+    {
+        var (tx, now) = (change.Tx, change.Now);
+        if (FindRunning(tx.State) is not { } upgrade)
+            return;
+
+        if (upgrade.Current is not { } id || tx.State.Find(id) is not { } node)
+            ChooseNode(tx, upgrade with { Operation = null }, leader, now);
+        else if (tx.State.FindOperation(upgrade.Operation ?? 0) is not { } operation)
+            tx.Put(
+                upgrade with
+                {
+                    Operation = new NodeOperationBatch(change)
+                        .Add(
+                            NodeOperationType.Upgrade,
+                            $"upgrade/{node.Name}",
+                            id,
+                            UpgradeNodeHandler.GetTimeout(upgrade)
+                        )
+                        .Id,
+                }
+            );
+        else if (operation.State == NodeOperationState.Succeeded)
+            CompleteNode(tx, upgrade, node, now);
+        else if (!operation.IsActive)
+            Fail(tx, upgrade, $"Node {node.Name} failed. {operation.Problem}", now);
+    }
+
     /// <summary>While no node is being upgraded: records the backup, chooses the next node, or completes.</summary>
-    public static void Advance(Transaction tx, ClusterUpgrade upgrade, NodeId? leader, DateTimeOffset now)
+    private static void ChooseNode(Transaction tx, ClusterUpgrade upgrade, NodeId? leader, DateTimeOffset now)
     {
         var next = tx
             .State.Nodes.Where(node => upgrade.Pending.Contains(node.Id))
@@ -72,7 +103,7 @@ internal static class UpgradeTransitions
         }
     }
 
-    public static void CompleteNode(Transaction tx, ClusterUpgrade upgrade, Node node, DateTimeOffset now)
+    private static void CompleteNode(Transaction tx, ClusterUpgrade upgrade, Node node, DateTimeOffset now)
     {
         tx.Put(
             upgrade with
@@ -90,7 +121,7 @@ internal static class UpgradeTransitions
         );
     }
 
-    public static void Fail(Transaction tx, ClusterUpgrade upgrade, string problem, DateTimeOffset now)
+    private static void Fail(Transaction tx, ClusterUpgrade upgrade, string problem, DateTimeOffset now)
     {
         tx.Put(upgrade with { Current = null, FinishedAt = now, Problem = problem });
         tx.AddEvent(

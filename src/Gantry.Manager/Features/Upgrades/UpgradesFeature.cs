@@ -1,3 +1,4 @@
+using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
 using Gantry.Manager.Transport.OpenApi;
@@ -13,6 +14,7 @@ internal static class UpgradesFeature
         services
             .AddOpenApiSchemas(UpgradeJsonContext.Default)
             .AddSingleton<NodeUpgradeClient>()
+            .AddSingleton<INodeOperationHandler, UpgradeNodeHandler>()
             .AddSingleton<LeaderLoop, UpgradeLoop>()
             .AddSingleton<IApiRoutes, UpgradeRoutes>();
 }

@@ -33,6 +33,12 @@ internal static class VolumeItemMapper
         : state.FindVolume(name) is { } volume ? ToItem(state, volume, GetUsers(state))
         : FindRetained(state, name);
 
+    /// <summary>Whether the cluster or a node has a volume of this name, or a template that stands for it.</summary>
+    public static bool IsNameTaken(Snapshot state, string name) =>
+        state.Volumes.Any(volume => VolumeNameTemplate.Matches(volume.Name, name))
+        || Find(state, name) is not null
+        || state.Nodes.Any(node => node.ForeignVolumes.Contains(name));
+
     private static ILookup<string, string> GetUsers(Snapshot state) =>
         (
             from service in state.Services
@@ -61,12 +67,15 @@ internal static class VolumeItemMapper
         {
             Drift = NodeNameMapper.IndexByName(state, NetworkAndVolumeDriftDetector.Detect(state, volume.Spec)),
             IsStandalone = volume.IsStandalone,
+            SharedOn = volume.Spec.SharedOn,
             Kept =
                 volume is { Stack: null, Spec.External: false, IsStandalone: false }
                 && !HasPrefixOfStack(state, volume.Name),
             Labels = volume.Spec.Labels,
             StaleNodes = GetNames(state, volume.StaleNodes.Except(newer)),
-            Problem = VolumeProblem.Find(state, volume) is { } problem ? $"{problem.Reason} {problem.Fix}" : null,
+            Problem = VolumeProblem.Find(state, volume) is { } problem
+                ? $"{problem.Reason} {problem.Fix}"
+                : volume.Spec.WaitReason,
             Move = volume.Move is not { } move
                 ? null
                 : new VolumeMoveItem(

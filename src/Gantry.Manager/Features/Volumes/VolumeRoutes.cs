@@ -1,6 +1,7 @@
 using Gantry.Manager.Operations;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Provisioning;
 using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Http;
 
@@ -44,6 +45,13 @@ internal sealed class VolumeRoutes(
             {
                 request.RejectPrecondition("A volume");
                 var (name, state) = (request.Http.GetRouteText("volume"), api.Store.Current);
+                if (
+                    state.FindByName<ProvisionedResource>(ResourceKindNames.Get(ResourceKind.Volume).GetSubject(name))
+                        is not null
+                    && request.Http.GetQueryText("node") is null
+                )
+                    throw ApiProblemFactory.CreateVolumeIsShared(name);
+
                 var item = volumes.Find(state, name) ?? throw ApiProblemFactory.CreateFullNameNotFound("volume", name);
                 var node = request.Http.GetQueryText("node");
                 var nodes = VolumeLocator.ToRemove(state, name, node);

@@ -6,11 +6,14 @@ using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Images;
+using Gantry.Model.Importing;
 using Gantry.Model.Jobs;
 using Gantry.Model.Managers;
 using Gantry.Model.Networks;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Notifications;
+using Gantry.Model.Provisioning;
 using Gantry.Model.Registries;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
@@ -216,6 +219,9 @@ internal static class ObjectTypeRegistry
         DescribeNamed<Silence>(29, "silence", NotificationJsonContext.Default, silence => silence.Subject),
         DescribeNamed<AuditArchive>(30, "audit archive", AuditJsonContext.Default, archive => $"{archive.After:D19}"),
         DescribeNamed<AuditForwarding>(31, "audit forwarding", AuditJsonContext.Default, _ => AuditForwarding.Name),
+        DescribeNamed<NodeOperation>(32, "operation", ProvisioningJsonContext.Default, o => NodeOperation.GetKey(o.Id)),
+        DescribeNamed<ProvisionedResource>(33, "resource", ProvisioningJsonContext.Default, r => r.Subject),
+        DescribeNamed<StackImport>(34, "import", ProvisioningJsonContext.Default, import => import.Subject),
     ];
 
     private static readonly ObjectTypeDescriptor?[] ByKind =

@@ -7,9 +7,11 @@ using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Model.Provisioning;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
+using Gantry.Tests.Manager.Features.NodeOperations;
 using Gantry.Tests.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -67,6 +69,24 @@ public sealed partial class DryRunTests
         ["POST /v1/nodes/{node}/update"] = """{"availability":"drain","labelAdd":{"zone":"eu"}}""",
         ["POST /v1/nodes/{node}/declare-lost"] = "",
         ["DELETE /v1/nodes/{node}"] = "",
+        ["POST /v1/nodes/{node}/reboot"] = "{}",
+        ["POST /v1/operations/{operation}/retry"] = "",
+        ["POST /v1/operations/{operation}/cancel"] = "",
+        ["PUT /v1/shared-volumes/{resource}"] = """{"nodes":["n1"],"manifest":"lab"}""",
+        ["DELETE /v1/shared-volumes/{resource}"] = "",
+        ["PUT /v1/s3-stores/{resource}"] = """{"nodes":["n1"],"s3":{}}""",
+        ["DELETE /v1/s3-stores/{resource}"] = "",
+        ["PUT /v1/swarms/{resource}"] = """{"nodes":["n1"]}""",
+        ["DELETE /v1/swarms/{resource}"] = "",
+        ["POST /v1/swarms/{resource}/stacks"] = JsonSerializer.Serialize(
+            new SwarmDeployRequest("demo", ApiRig.Compose("services: {}").Bundle),
+            ProvisioningJsonContext.Default.SwarmDeployRequest
+        ),
+        ["PUT /v1/k3s-clusters/{resource}"] =
+            $$$"""{"nodes":["n1"],"release":{"version":"v1.34.3+k3s1","checksums":["{{{new string('0', 64)}}}"]}}""",
+        ["DELETE /v1/k3s-clusters/{resource}"] = "",
+        ["POST /v1/imports"] = """{"source":"compose","node":"n1"}""",
+        ["POST /v1/imports/undo"] = """{"source":"compose","node":"n1"}""",
         ["POST /v1/cluster/upgrade"] = """{"checksum":"00"}""",
         ["POST /v1/cluster/update"] = """{"strategy":"epvm"}""",
         ["POST /v1/cluster/restore/confirm"] = "{}",
@@ -147,6 +167,8 @@ public sealed partial class DryRunTests
                         || NeedsManagers(pattern)
                         || NeedsStandaloneService(pattern)
                             ? HttpStatusCode.UnprocessableEntity
+                        : pattern.StartsWith("/v1/imports", StringComparison.Ordinal) ? HttpStatusCode.NotFound
+                        : pattern == "/v1/swarms/{resource}/stacks" ? HttpStatusCode.Conflict
                         : pattern == "/v1/tasks" ? HttpStatusCode.NoContent
                         : HttpStatusCode.OK
                     ),
@@ -224,10 +246,11 @@ public sealed partial class DryRunTests
     private static bool NeedsStandaloneService(string pattern) =>
         pattern.Split('/') is [.., "ingress", "create" or "update" or "remove"];
 
-    // No volume here has lost its data, or is moving, no binary was uploaded, no user has an authenticator, and the cluster is not being restored.
+    // No volume here has lost its data, or is moving, n2 is down, no binary was uploaded, no user has an authenticator, and the cluster is not being restored.
     private static bool NeedsTrouble(HttpMethod method, string pattern) =>
         $"{method} {pattern}"
             is "POST /v1/volumes/{volume}/reset"
+                or "POST /v1/nodes/{node}/reboot"
                 or "POST /v1/me/totp"
                 or "POST /v1/cluster/upgrade"
                 or "DELETE /v1/volumes/{volume}/move"
@@ -236,11 +259,16 @@ public sealed partial class DryRunTests
     internal static async Task<ApiRig> PrepareRigAsync()
     {
         var rig = await ApiRig.StartAsync();
-        rig.Worker = request => new MemoryStream(
-            request.Kind == WorkerStreamType.ResolveImage
-                ? JsonWithoutDefaults.WriteBytes(new ResolvedImage($"sha256:{new string('1', 64)}", Problem: null))
-                : []
-        );
+        rig.Worker = request =>
+            request.Kind == WorkerStreamType.RunCommand
+                ? new AnsweringCommandStream(_ => new() { Result = new() { Content = "{}"u8.ToArray() } })
+                : new MemoryStream(
+                    request.Kind == WorkerStreamType.ResolveImage
+                        ? JsonWithoutDefaults.WriteBytes(
+                            new ResolvedImage($"sha256:{new string('1', 64)}", Problem: null)
+                        )
+                        : []
+                );
         await rig.DeployShopAsync();
         (
             await rig.DeployAsync(
@@ -256,6 +284,15 @@ public sealed partial class DryRunTests
             (await rig.SendAsync(HttpMethod.Put, FillPattern(pattern), Bodies[$"PUT {pattern}"]))
                 .EnsureSuccessStatusCode()
                 .Dispose();
+        (await rig.SendAsync(HttpMethod.Put, "/v1/shared-volumes/other", """{"nodes":["n1"]}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        foreach (var pattern in ResourceKindNames.All.Select(kind => $"/v1/{kind.Path}/{{resource}}"))
+            (await rig.SendAsync(HttpMethod.Put, FillPattern(pattern), Bodies[$"PUT {pattern}"]))
+                .EnsureSuccessStatusCode()
+                .Dispose();
+        foreach (var id in (int[])[1, 3, 4, 5])
+            (await rig.SendAsync(HttpMethod.Post, $"/v1/operations/{id}/cancel")).EnsureSuccessStatusCode().Dispose();
         var index = $$"""{"schemaVersion":2,"mediaType":"{{ManifestDocument.OciIndex}}"}""";
         (await rig.SendAsync(HttpMethod.Put, "/v2/shop/web/manifests/1", index)).EnsureSuccessStatusCode().Dispose();
         (await rig.SendAsync(HttpMethod.Post, "/v1/networks", """{"name":"back"}"""))
@@ -374,6 +411,12 @@ public sealed partial class DryRunTests
             .Replace("{credential}", "ci", StringComparison.Ordinal)
             .Replace("{node}", "n2", StringComparison.Ordinal)
             .Replace("{volume}", "old_data", StringComparison.Ordinal)
+            .Replace(
+                "{operation}",
+                pattern.EndsWith("/retry", StringComparison.Ordinal) ? "1" : "2",
+                StringComparison.Ordinal
+            )
+            .Replace("{resource}", "lab", StringComparison.Ordinal)
             .Replace("{host}", "r.example", StringComparison.Ordinal);
 
     [GeneratedRegex("/(runs|runs/cancel|suspend|resume)$")]

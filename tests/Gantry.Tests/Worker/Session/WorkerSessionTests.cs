@@ -7,11 +7,13 @@ using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Docker;
+using Gantry.Worker.Docker.Imports;
 using Gantry.Worker.Docker.Usage;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Ingress;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;
+using Gantry.Worker.Provisioning;
 using Gantry.Worker.Session;
 using Gantry.Worker.Tasks;
 using Gantry.Worker.Upgrades;
@@ -37,6 +39,8 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     private readonly ImageGarbageCollector _images;
     private readonly TaskUsageSampler _usage;
     private readonly IngressProcessSupervisor _ingress;
+    private readonly DockerEngine _docker = new(new EngineAddress("/none"), TimeProvider.System);
+    private readonly ProvisionedServices _provisioned;
     private readonly WorkerSession _session;
     private NodeResourceUsage _busy = NodeResourceUsage.None;
 
@@ -89,6 +93,14 @@ public sealed class WorkerSessionTests : IAsyncDisposable
             _worker.Time,
             NullLogger<IngressProcessSupervisor>.Instance
         );
+        var provisioning = new ProvisioningSettings("/none");
+        _provisioned = new ProvisionedServices(
+            provisioning,
+            "gantrytest",
+            () => null,
+            _worker.Time,
+            NullLogger<ProvisionedServices>.Instance
+        );
         _session = new WorkerSession(
             _link,
             identity,
@@ -115,6 +127,12 @@ public sealed class WorkerSessionTests : IAsyncDisposable
                 _usage,
                 _images,
                 new NodeUpgrader(new BinaryPaths("/none"), _ingress.IsCurrentAsync, _ => { }, () => { }, _worker.Time),
+                new NodeCommandRunner(
+                    provisioning,
+                    _provisioned,
+                    _docker.Json,
+                    new ImportCommandHandler(_docker, _docker.Json, _worker.Node.Volumes, _worker.Time)
+                ),
                 _worker.Time,
                 NullLogger<ManagerStreamRequestHandler>.Instance
             ),
@@ -409,6 +427,8 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         _discovery.Dispose();
         _mesh.Dispose();
         _dns.Dispose();
+        _docker.Dispose();
+        _provisioned.Dispose();
         await _worker.DisposeAsync();
     }
 

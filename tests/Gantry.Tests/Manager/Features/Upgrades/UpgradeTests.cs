@@ -2,9 +2,12 @@ using System.Net;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Upgrades;
+using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
+using Gantry.Model.Events;
 using Gantry.Model.Ids;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Upgrades;
 using Gantry.Model.Wire;
@@ -76,8 +79,8 @@ public sealed class UpgradeTests
         tx.Put(leader with { Id = NodeId.Parse("cccccccccccccccc"), Name = "n3" });
         PutUpgrade(tx);
 
-        while (Advance(tx, leader.Id) is { Current: { } id } upgrade)
-            UpgradeTransitions.CompleteNode(tx, upgrade, tx.State.Find(id)!, Now);
+        while (Advance(tx, leader.Id) is { FinishedAt: null })
+            EndOperations(tx, NodeOperationState.Succeeded);
 
         Assert.Equal(["n3", "n2", "n1"], tx.State.GetAll<ClusterUpgrade>().Single().Upgraded);
     }
@@ -89,11 +92,13 @@ public sealed class UpgradeTests
         var (tx, time) = (rig.Store.Begin(), new ManualTime());
         var monitor = new HeartbeatMonitor(new NodeHeartbeatTracker(time));
         PutUpgrade(tx);
-        var upgrade = Advance(tx);
+        Advance(tx);
+        Advance(tx);
         time.Advance(TimeSpan.FromMinutes(1));
 
         Assert.Empty(monitor.Evaluate(tx.State).Turns);
-        UpgradeTransitions.Fail(tx, upgrade, "It is gone.", Now);
+        EndOperations(tx, NodeOperationState.Failed);
+        Advance(tx);
 
         Assert.Equal(NodeState.Down, Assert.Single(monitor.Evaluate(tx.State).Turns).To);
     }
@@ -109,8 +114,17 @@ public sealed class UpgradeTests
 
     private static ClusterUpgrade Advance(Transaction tx, NodeId? leader = null)
     {
-        UpgradeTransitions.Advance(tx, UpgradeTransitions.FindRunning(tx.State)!, leader, Now);
+        UpgradeTransitions.Advance(
+            new ChangeContext(tx, new Actor("gantry"), Now, IdGenerator.CreateSeeded(1)),
+            leader
+        );
         return tx.State.GetAll<ClusterUpgrade>().Single();
+    }
+
+    private static void EndOperations(Transaction tx, NodeOperationState state)
+    {
+        foreach (var operation in tx.State.GetAll<NodeOperation>().Where(operation => operation.IsActive).ToList())
+            tx.Put(operation with { State = state });
     }
 
     private static async Task<HttpResponseMessage> StartAsync(

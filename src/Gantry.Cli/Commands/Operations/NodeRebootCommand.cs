@@ -1,0 +1,42 @@
+using System.CommandLine;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+
+namespace Gantry.Cli.Commands.Operations;
+
+/// <summary><c>gantry node reboot</c></summary>
+internal static class NodeRebootCommand
+{
+    public static Command Create(SharedArguments shared)
+    {
+        var node = shared.CreateNodeArgument();
+        var force = new Option<bool>("--force")
+        {
+            Description = "Reboot even if services stop meanwhile, because their volumes are on the node",
+        };
+        return new Command("reboot", "Drain a node, reboot its machine, and make it available again. It needs systemd")
+            .With(node, force, shared.Common.Detach, shared.Common.DryRun)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var operation = await context.Api.CallAsync(
+                    ApiRequest.Post(
+                        context.BuildChangePath(
+                            "nodes",
+                            await NodeNameResolver.ResolveAsync(context, context.Get(node), ct),
+                            "reboot"
+                        ),
+                        new RebootRequest(context.Get(force)),
+                        ProvisioningJsonContext.Default.RebootRequest
+                    ),
+                    ProvisioningJsonContext.Default.NodeOperationItem,
+                    ct
+                );
+                if (context.IsDryRun)
+                    context.Printer.WriteLine($"Would reboot {operation.Node}.");
+                else
+                    await new OperationMonitor(context, operation.Batch).FollowAsync(ct);
+                return ExitCode.Ok;
+            });
+    }
+}

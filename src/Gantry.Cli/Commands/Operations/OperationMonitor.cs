@@ -1,0 +1,140 @@
+using System.Text.Json;
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.NodeOperations;
+
+namespace Gantry.Cli.Commands.Operations;
+
+/// <summary>Follows the operations of one request until all have ended, and prints their progress.</summary>
+internal sealed class OperationMonitor(CommandContext context, int batch)
+{
+    private readonly SortedDictionary<int, NodeOperationItem> _operations = [];
+
+    /// <summary>Only this operation is printed and waited for. Null selects all.</summary>
+    public int? Only { get; init; }
+
+    /// <summary>Returns at once with <c>--detach</c>.</summary>
+    /// <exception cref="CliException">An operation did not succeed, or the user stopped waiting.</exception>
+    public async Task FollowAsync(CancellationToken ct)
+    {
+        if (context.Get(context.Common.Detach))
+        {
+            context.Printer.WriteLine(
+                $"Operation {batch} is queued. Follow it with: gantry operation logs --follow {batch}"
+            );
+            return;
+        }
+
+        try
+        {
+            await WatchAsync(ct);
+        }
+        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        {
+            throw new CliException(
+                ExitCode.Interrupted,
+                "The operations continue in the background.",
+                "List them with: gantry operation ls"
+            );
+        }
+
+        if (
+            _operations.Values.FirstOrDefault(operation => operation.State != NodeOperationState.Succeeded) is
+            { } failed
+        )
+            throw new CliException(
+                ExitCode.Error,
+                $"Operation {failed.Id} ({failed.Type} of {failed.Subject}) did not succeed. {failed.Message}",
+                GetHint(failed)
+            );
+    }
+
+    private string GetHint(NodeOperationItem failed)
+    {
+        if (failed.Type == NodeOperationType.Reboot)
+            return $"Check with 'gantry node ls' whether {failed.Node} is still drained. To go on, run: gantry operation retry {failed.Id}";
+        if (failed.Type != NodeOperationType.Import)
+            return $"Fix the cause, then run: gantry operation retry {failed.Id}";
+
+        var rollback = _operations.Values.FirstOrDefault(other =>
+            other.IsRollback && other.DependsOn.Contains(failed.Id)
+        );
+        return rollback is { State: not NodeOperationState.Succeeded }
+            ? $"Its rollback has failed too, so services may be down. {rollback.Message} Then run: gantry operation retry {rollback.Id}"
+            : "The old services run as before, and no volume was deleted.";
+    }
+
+    private async Task WatchAsync(CancellationToken ct)
+    {
+        var path = ApiPathBuilder.With(ApiPathBuilder.Build("operations"), ("batch", $"{batch}"));
+        await foreach (var item in new ServerSentEventReader(context.Api, context.Time).ReadAsync(path, ct))
+        {
+            if (item.EventType == "list")
+                Apply(
+                    JsonSerializer
+                        .Deserialize(item.Data, ProvisioningJsonContext.Default.ListResponseNodeOperationItem)!
+                        .Items
+                );
+            else if (item.EventType == "change")
+                Apply(
+                    JsonSerializer.Deserialize(item.Data, ProvisioningJsonContext.Default.WatchEventNodeOperationItem)!
+                );
+            else
+                continue;
+
+            context.Printer.Flush();
+            if (_operations.Values.All(operation => operation.EndedAt is not null))
+                return;
+        }
+
+        throw new CliException(
+            ExitCode.Error,
+            "The server closed the event stream before the operations ended.",
+            "List them with: gantry operation ls"
+        );
+    }
+
+    private void Apply(IReadOnlyList<NodeOperationItem> all)
+    {
+        foreach (var removed in _operations.Keys.Except(all.Select(operation => operation.Id)).ToList())
+            _operations.Remove(removed);
+        foreach (var operation in all)
+            Apply(operation);
+    }
+
+    private void Apply(WatchEvent<NodeOperationItem> change)
+    {
+        if (change.Item is { } operation)
+            Apply(operation);
+        else
+            _operations.Remove(int.Parse(change.Id, System.Globalization.CultureInfo.InvariantCulture));
+    }
+
+    private void Apply(NodeOperationItem operation)
+    {
+        if (operation.Id != (Only ?? operation.Id))
+            return;
+
+        var before = _operations.GetValueOrDefault(operation.Id);
+        _operations[operation.Id] = operation;
+        foreach (var line in GetNewLines(before, operation).Where(_ => !context.IsQuiet))
+            context.Printer.WriteLine(
+                TerminalTextSanitizer.Sanitize($"{operation.Id} {operation.Type} on {operation.Node}: {line}")
+            );
+    }
+
+    private List<string> GetNewLines(NodeOperationItem? before, NodeOperationItem operation)
+    {
+        var lines = operation.Output.Skip(before?.Output.Count ?? 0).ToList();
+        if (
+            operation is { EndedAt: null, Message: { } message }
+            && message != before?.Message
+            && operation.DependsOn.All(id => _operations.GetValueOrDefault(id)?.EndedAt is not null)
+        )
+            lines.Add(message);
+        if (operation.EndedAt is not null && before?.EndedAt is null)
+            lines.Add($"{operation.State}.");
+        return lines;
+    }
+}

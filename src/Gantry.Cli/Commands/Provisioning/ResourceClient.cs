@@ -1,0 +1,111 @@
+using Gantry.Cli.Client;
+using Gantry.Cli.Commands.Operations;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Provisioning;
+
+namespace Gantry.Cli.Commands.Provisioning;
+
+/// <summary>Reads and changes the resources of one kind, and waits for their operations.</summary>
+internal sealed class ResourceClient(CommandContext context, ResourceKind kind)
+{
+    private readonly ResourceKindNames _names = ResourceKindNames.Get(kind);
+
+    public async Task<IReadOnlyList<ResourceItem>> ListAsync(CancellationToken ct) =>
+        (
+            await context.Api.GetAsync(
+                ApiPathBuilder.Build(_names.Path),
+                ProvisioningJsonContext.Default.ListResponseResourceItem,
+                ct
+            )
+        ).Items;
+
+    /// <summary>Fails if the resource exists.</summary>
+    public Task<int> CreateAsync(string name, ResourceSpec spec, CancellationToken ct) =>
+        SendAsync(CreatePut(name, spec, context.IsDryRun).Expect(isNew: true), ct);
+
+    /// <summary>Changes the spec as it is stored now. With the same spec, it repairs the resource.</summary>
+    public async Task<int> UpdateAsync(string name, Func<ResourceSpec, ResourceSpec> change, CancellationToken ct)
+    {
+        var current = await context.Api.GetAsync(
+            ApiPathBuilder.Build(_names.Path, name),
+            ProvisioningJsonContext.Default.ResourceItem,
+            ct
+        );
+        return await SendAsync(
+            CreatePut(name, change(current.Spec), context.IsDryRun) with
+            {
+                Headers = [("If-Match", $"\"{current.Version}\"")],
+            },
+            ct
+        );
+    }
+
+    /// <summary>Creates, changes or repairs the resource.</summary>
+    public Task<int> PutAsync(string name, ResourceSpec spec, CancellationToken ct) =>
+        SendAsync(CreatePut(name, spec, isDryRun: false), ct);
+
+    /// <summary>Returns the resource as it would be, or throws why the change would be refused.</summary>
+    public Task<ResourceItem> PreviewAsync(string name, ResourceSpec spec, CancellationToken ct) =>
+        context.Api.CallAsync(CreatePut(name, spec, isDryRun: true), ProvisioningJsonContext.Default.ResourceItem, ct);
+
+    /// <param name="isConfirmed">False asks the user first.</param>
+    public async Task<int> RemoveAsync(string name, bool deletesData, bool isConfirmed, CancellationToken ct)
+    {
+        // The preview rejects an unknown resource, or one in use, before the confirmation prompt.
+        var preview = await context.Api.CallAsync(
+            CreateDelete(name, deletesData, isDryRun: true),
+            ProvisioningJsonContext.Default.ResourceItem,
+            ct
+        );
+        var change =
+            $"{_names.Noun} {name} from {string.Join(", ", preview.Spec.Nodes)}, and {(deletesData ? "delete" : "keep")} its {(kind == ResourceKind.Swarm ? "volumes" : "data")}";
+        if (context.IsDryRun)
+        {
+            context.Printer.WriteLine($"Would remove {change}.");
+            return ExitCode.Ok;
+        }
+
+        return isConfirmed || await ConfirmationPrompt.ConfirmAsync(context.Printer, $"Remove {change}?", ct)
+            ? await SendAsync(CreateDelete(name, deletesData, isDryRun: false), ct)
+            : ExitCode.Error;
+    }
+
+    private ApiRequest CreatePut(string name, ResourceSpec spec, bool isDryRun) =>
+        ApiRequest.Put(
+            ApiPathBuilder.With(
+                ApiPathBuilder.Build(_names.Path, name),
+                ("dryRun", ApiPathBuilder.FormatFlag(isDryRun))
+            ),
+            spec,
+            ProvisioningJsonContext.Default.ResourceSpec
+        );
+
+    private ApiRequest CreateDelete(string name, bool deletesData, bool isDryRun) =>
+        ApiRequest.Delete(
+            ApiPathBuilder.With(
+                ApiPathBuilder.Build(_names.Path, name),
+                ("deleteData", ApiPathBuilder.FormatFlag(deletesData)),
+                ("dryRun", ApiPathBuilder.FormatFlag(isDryRun))
+            )
+        );
+
+    private async Task<int> SendAsync(ApiRequest request, CancellationToken ct)
+    {
+        var item = await context.Api.CallAsync(request, ProvisioningJsonContext.Default.ResourceItem, ct);
+        var (subject, nodes) = (_names.GetSubject(item.Name), string.Join(", ", item.Spec.Nodes));
+        if (context.IsDryRun)
+        {
+            context.Printer.WriteLine($"{subject} would run on {nodes}.");
+            return ExitCode.Ok;
+        }
+
+        if (item.Batch is { } batch)
+            await new OperationMonitor(context, batch).FollowAsync(ct);
+        if (item.Batch is null || !context.Get(context.Common.Detach))
+            context.Printer.WriteLine(
+                item.State == ResourceItem.Removing ? $"{subject} is removed." : $"{subject} is ready on {nodes}."
+            );
+        return ExitCode.Ok;
+    }
+}

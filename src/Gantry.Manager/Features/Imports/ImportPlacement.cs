@@ -1,0 +1,58 @@
+using Gantry.Compose.Importing;
+using Gantry.Manager.State;
+using Gantry.Model.Importing;
+using Gantry.Model.Json;
+
+namespace Gantry.Manager.Features.Imports;
+
+/// <summary>Keeps an imported service with its data: in Gantry, and in Swarm after an undo. Pure.</summary>
+internal static class ImportPlacement
+{
+    /// <summary>
+    /// Adds constraints where the homes of volumes do not decide: for bind mounts, and for a volume of one name that has
+    /// separate data on several nodes.
+    /// </summary>
+    public static void Constrain(Snapshot state, SourceService service)
+    {
+        var perNode = service.Containers.CountBy(container => container.Engine.Node.Name).ToDictionary();
+        var hasNamedVolume = service.Containers.Any(container =>
+            container.GetLocalVolumes().Any(volume => !volume.IsUnnamed)
+        );
+        var isSpread = perNode.Count > 1 && hasNamedVolume;
+        if (
+            service.IsGlobal
+            || state.Nodes.Count() == 1
+            || !(isSpread || service.Containers.Any(container => container.UsesHostFiles(service.SecretPaths.Values)))
+        )
+            return;
+
+        foreach (var constraint in Restrict("node.name", [.. perNode.Keys], state.Nodes.Select(node => node.Name)))
+            service.AddConstraint(constraint);
+
+        // Without a limit, Gantry would run all replicas on one node, with the data of that node alone.
+        if (isSpread)
+            service.GetPlacement()["max_replicas_per_node"] = perNode.Values.Max();
+    }
+
+    /// <summary>Swarm would start the service on any node, and create an empty volume there.</summary>
+    /// <param name="swarm">A manager of the Swarm.</param>
+    public static ImportedService PinForUndo(SourceService service, EngineInventory swarm) =>
+        service.IsGlobal
+        || !service.Containers.Any(container => container.IsStateful)
+        || swarm.Json.GetItems("Nodes").Count == 1
+            ? service.Original!
+            : service.Original! with
+            {
+                Constraints = Restrict(
+                    "node.id",
+                    [.. service.Containers.Select(container => container.Engine.SwarmNodeId).Distinct()],
+                    swarm.Json.GetItems("Nodes").Select(node => node.GetText("ID"))
+                ),
+            };
+
+    // Constraints have no 'or'.
+    private static List<string> Restrict(string property, List<string> allowed, IEnumerable<string> all) =>
+        allowed is [var only]
+            ? [$"{property}=={only}"]
+            : [.. all.Except(allowed).Order(StringComparer.Ordinal).Select(other => $"{property}!={other}")];
+}

@@ -1,0 +1,222 @@
+using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Importing;
+using Gantry.Model.NodeOperations;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Imports;
+
+/// <summary>The API routes that import from Swarm or Compose, and hand back.</summary>
+internal sealed class ImportRoutes(StateStore store, ImportPlanReader plans, IdGenerator ids, TimeProvider time)
+    : IApiRoutes
+{
+    /// <summary>Each group has two operations and an event, and all are queued in one transaction.</summary>
+    private const int MaxGroups = 40;
+
+    private static readonly TimeSpan GroupTimeout = TimeSpan.FromMinutes(30);
+
+    public void Map(ApiRouteTable routes)
+    {
+        routes.MapMutation(
+            HttpMethods.Post,
+            "/v1/imports",
+            CreateMetadata(
+                "Reads what Swarm or Compose runs, and queues the operations that take it over. A dry run returns the files and the plan."
+            ),
+            ImportAsync
+        );
+        routes.MapMutation(
+            HttpMethods.Post,
+            "/v1/imports/undo",
+            CreateMetadata("Queues the operations that hand imported stacks back."),
+            UndoAsync
+        );
+    }
+
+    private static RouteMetadata CreateMetadata(string summary) =>
+        new(AccessLevel.Admin, summary)
+        {
+            Request = typeof(ImportRequest),
+            Response = typeof(ImportPlan),
+            NeedsCurrentState = true,
+        };
+
+    private static ImportRequest Read(MutatingApiRequest request)
+    {
+        request.RejectPrecondition("An import");
+        return request.Read(ProvisioningJsonContext.Default.ImportRequest);
+    }
+
+    private static void RequireIdle(Snapshot state, StackImport import)
+    {
+        if (state.GetLatestBatch(import.Subject).Find(operation => operation.IsActive) is { } active)
+            throw ApiProblemFactory.CreateConflict(
+                $"Operation {active.Id} is still working on {import.Stacks[0]}. Wait for it, or cancel it."
+            );
+    }
+
+    private static int EnqueueImports(ChangeContext change, List<PlannedImport> groups)
+    {
+        var batch = new NodeOperationBatch(change);
+        NodeOperation? previous = null;
+        foreach (var (index, group) in groups.Index())
+        {
+            var record = group.Record;
+            RequireIdle(change.Tx.State, record);
+            var import = batch.Add(
+                NodeOperationType.Import,
+                record.Subject,
+                record.NodeId,
+                GroupTimeout * (index + 1),
+                operation =>
+                    operation with
+                    {
+                        DependsOn = previous is null ? [] : [previous.Id],
+                        Values = new Dictionary<string, string>
+                        {
+                            [ImportHandler.SourceKey] = $"{record.Source}",
+                            [ImportHandler.StacksKey] = string.Join(' ', record.Stacks),
+                            [ImportHandler.FingerprintKey] = group.ComputeFingerprint(),
+                        },
+                    }
+            );
+            batch.Add(
+                NodeOperationType.UndoImport,
+                record.Subject,
+                record.NodeId,
+                UndoImportHandler.Timeout,
+                operation => operation with { DependsOn = [import.Id], IsRollback = true }
+            );
+            change.RecordEvent(
+                ImportEventType.Requested,
+                $"{change.Actor} requested the import of {string.Join(", ", record.Stacks)} from {record.Source}."
+            );
+            previous = import;
+        }
+
+        return batch.Id;
+    }
+
+    private static ImportPlan EnqueueUndo(ChangeContext change, ImportRequest request)
+    {
+        var (state, names) = (change.Tx.State, request.Stacks ?? []);
+        var node = state.ResolveNode(request.Node);
+        var known = state
+            .GetAll<StackImport>()
+            .Where(import => import.Source == request.Source && import.NodeId == node.Id)
+            .ToList();
+        var imports = known.FindAll(import => names.Count == 0 || import.Stacks.Intersect(names).Any());
+        if (imports.Count == 0 || names.Except(imports.SelectMany(import => import.Stacks)).Any())
+            throw ApiProblemFactory.CreateNotFound(
+                $"There is no such import to undo. Imported from {request.Source} on node {node.Name}: {(known.Count == 0 ? "nothing" : string.Join(", ", known.SelectMany(import => import.Stacks)))}."
+            );
+
+        var batch = new NodeOperationBatch(change);
+        foreach (var import in imports)
+        {
+            RequireIdle(state, import);
+            if (names.Count > 0 && import.Stacks.Except(names).Any())
+                throw ApiProblemFactory.CreateRefused(
+                    $"These stacks were imported together. Name all of them: {string.Join(' ', import.Stacks)}"
+                );
+            if (
+                import is { IsMoved: true, IsHandedBack: false }
+                && UndoImportHandler.FindMovedData(state, import) is { } problem
+            )
+                throw ApiProblemFactory.CreateRefused(problem);
+
+            batch.Add(NodeOperationType.UndoImport, import.Subject, import.NodeId, UndoImportHandler.Timeout);
+            change.RecordEvent(
+                ImportEventType.UndoRequested,
+                $"{change.Actor} requested that {string.Join(", ", import.Stacks)} be handed back to {import.Source}."
+            );
+        }
+
+        return new ImportPlan(imports.ConvertAll(DescribeUndo), Fingerprint: "", batch.Id);
+    }
+
+    private static ImportPlanGroup DescribeUndo(StackImport import) =>
+        new(
+            [],
+            [
+                $"Remove {string.Join(", ", import.Stacks)} from Gantry, and keep the volumes.",
+                $"Start {string.Join(", ", import.Services.Select(service => service.Name))} in {import.Source}, as they were before the import, with the current data.",
+            ],
+            [],
+            []
+        );
+
+    private async Task<ApiResponse> ImportAsync(MutatingApiRequest request)
+    {
+        var groups = await ReadPlanAsync(Read(request), request.Aborted);
+        var plan = new ImportPlan(
+            groups.ConvertAll(group => group.Summary),
+            StableHash.ComputeSha256Hex(string.Concat(groups.Select(group => group.ComputeFingerprint())))
+        );
+        if (request.IsDryRun)
+            return ApiResponse.FromJson(plan, ProvisioningJsonContext.Default.ImportPlan);
+
+        if (plan.Groups.SelectMany(group => group.Problems).ToList() is { Count: > 0 } problems)
+            throw problems is [var only]
+                ? ApiProblemFactory.CreateRefused(only)
+                : ApiProblemFactory.CreateRefused(problems);
+        if (Read(request).Fingerprint is { } seen && seen != plan.Fingerprint)
+            throw ApiProblemFactory.CreateConflict(
+                "The services have changed since the plan was made. Nothing was changed. Import again."
+            );
+        if (groups.Count > MaxGroups)
+            throw ApiProblemFactory.CreateRefused(
+                $"At most {MaxGroups} groups of stacks can be imported at once. Name some of them."
+            );
+
+        var batch = await store.UpdateAsync(
+            tx => EnqueueImports(CreateChange(tx, request), groups),
+            dryRun: false,
+            request.Aborted
+        );
+        return ApiResponse.FromJson(plan with { Batch = batch }, ProvisioningJsonContext.Default.ImportPlan);
+    }
+
+    private async Task<List<PlannedImport>> ReadPlanAsync(ImportRequest request, CancellationToken ct)
+    {
+        try
+        {
+            return await plans.ReadAsync(
+                request.Source,
+                store.Current.ResolveNode(request.Node),
+                request.Stacks ?? [],
+                ct
+            );
+        }
+        catch (NodeOperationException ex)
+        {
+            throw ex.IsTransient
+                ? ApiProblemFactory.CreateWorkerUnreachable(ex.Message)
+                : ApiProblemFactory.CreateRefused(ex.Message);
+        }
+    }
+
+    private async Task<ApiResponse> UndoAsync(MutatingApiRequest request)
+    {
+        var undo = Read(request);
+        if (undo.Fingerprint is not null)
+            throw ApiProblemFactory.CreateRefused("An undo has no fingerprint.");
+
+        var plan = await store.UpdateAsync(
+            tx => EnqueueUndo(CreateChange(tx, request), undo),
+            request.IsDryRun,
+            request.Aborted
+        );
+        return ApiResponse.FromJson(
+            request.IsDryRun ? plan with { Batch = null } : plan,
+            ProvisioningJsonContext.Default.ImportPlan
+        );
+    }
+
+    private ChangeContext CreateChange(Transaction tx, MutatingApiRequest request) =>
+        new(tx, request.Actor, time.GetUtcNow(), ids);
+}

@@ -1,0 +1,125 @@
+using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.Features.Stacks;
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Importing;
+using Gantry.Model.NodeOperations;
+using Gantry.Model.Nodes;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Features.Imports;
+
+/// <summary>Hands a group of stacks back to Swarm or Compose, from any point of its import. It deletes no volume.</summary>
+internal sealed class UndoImportHandler(StackDeployer stacks) : INodeOperationHandler
+{
+    /// <summary>The services may be down until it has run, so it waits long for a node.</summary>
+    public static readonly TimeSpan Timeout = TimeSpan.FromHours(24);
+
+    /// <returns>Why the old services would start with outdated data; null if they would not.</returns>
+    public static string? FindMovedData(Snapshot state, StackImport import) =>
+        import
+            .Volumes.Where(volume =>
+                state.FindVolume(volume.Name) is { Homes.Count: > 0 } stored
+                    ? stored.FindHome(volume.NodeId) is null || stored.Move is { IsActive: true }
+                    : state.Find(volume.NodeId)?.FindMarker(volume.Name)?.State == VolumeCopyState.Stale
+            )
+            .Select(volume =>
+                $"The current data of volume {volume.Name} is no longer on node {state.GetNodeName(volume.NodeId)}. Move it back first: gantry volume move {volume.Name} --to {state.GetNodeName(volume.NodeId)}"
+            )
+            .FirstOrDefault();
+
+    public bool CanRun(NodeOperationType type) => type == NodeOperationType.UndoImport;
+
+    public async Task RunAsync(NodeOperationAttempt attempt, CancellationToken ct)
+    {
+        // A rollback must not undo an earlier import of a stack with the same name.
+        var operation = attempt.Operation;
+        if (
+            attempt.State.FindByName<StackImport>(operation.Subject) is not { } import
+            || (operation.IsRollback && import.Batch != operation.Batch)
+        )
+        {
+            await attempt.LogAsync("No service was stopped.", ct);
+            return;
+        }
+
+        if (!import.IsHandedBack)
+        {
+            await WaitForNodesAsync(attempt, import, ct);
+            await CheckAsync(attempt, import, ct);
+            await RemoveStacksAsync(attempt, import, ct);
+            await ReturnUnnamedVolumesAsync(attempt, import, ct);
+            await attempt.UpdateAsync(change => change.Tx.Put(import with { IsMoved = true, IsHandedBack = true }), ct);
+        }
+
+        await attempt.LogAsync(
+            $"Starting {string.Join(", ", import.Services.Select(service => service.Name))} in {import.Source}.",
+            ct
+        );
+        await attempt.SendAsync(new NodeCommand.ResumeServices(import.Source, import.Services), ct);
+        await attempt.ReleaseUnnamedVolumesAsync(import, ct);
+        await attempt.UpdateAsync(change => change.Tx.Remove(import), ct);
+    }
+
+    // A container of Gantry may still write to a volume on a node that does not answer.
+    private static async Task WaitForNodesAsync(NodeOperationAttempt attempt, StackImport import, CancellationToken ct)
+    {
+        foreach (var id in import.Nodes.Where(id => attempt.State.Find(id) is { State: not NodeState.Ready }))
+        {
+            await attempt.LogAsync(
+                $"Waiting for node {attempt.State.GetNodeName(id)}. If it is lost for good, remove it with 'gantry node rm'.",
+                ct
+            );
+            await attempt.WaitUntilAsync(state => state.Find(id) is null or { State: NodeState.Ready }, ct);
+        }
+    }
+
+    private static async Task CheckAsync(NodeOperationAttempt attempt, StackImport import, CancellationToken ct)
+    {
+        if (import.IsMoved && !attempt.Operation.IsRollback && FindMovedData(attempt.State, import) is { } problem)
+            throw new NodeOperationException(problem);
+
+        await attempt.SendAsync(new NodeCommand.CheckServices(import.Source, import.Services), ct);
+        if (import.Source == ImportSource.Compose)
+            await attempt.SendForUnnamedVolumesAsync(
+                import,
+                volumes => new NodeCommand.MoveVolumeFiles(volumes, IsReverse: true, IsDryRun: true),
+                ct
+            );
+    }
+
+    private static async Task ReturnUnnamedVolumesAsync(
+        NodeOperationAttempt attempt,
+        StackImport import,
+        CancellationToken ct
+    )
+    {
+        if (import.Source == ImportSource.Compose)
+        {
+            await attempt.SendForUnnamedVolumesAsync(
+                import,
+                volumes => new NodeCommand.MoveVolumeFiles(volumes, IsReverse: true, IsDryRun: false),
+                ct
+            );
+        }
+        else if (!import.IsMoved && import.UnnamedVolumes.Count > 0)
+        {
+            // Swarm never mounts an unnamed volume again. Its services get Gantry's volumes by name, so the move is completed.
+            foreach (var stage in import.GetStopOrder())
+                await attempt.SuspendAsync(import, stage, ct);
+            await attempt.MoveUnnamedVolumesAsync(import, ct);
+        }
+    }
+
+    private async Task RemoveStacksAsync(NodeOperationAttempt attempt, StackImport import, CancellationToken ct)
+    {
+        if (!import.IsMoved)
+            return;
+
+        await attempt.LogAsync($"Removing {string.Join(", ", import.Stacks)} from Gantry. The volumes are kept.", ct);
+        await Task.WhenAll(
+            import.Stacks.Select(stack => stacks.RemoveAsync(stack, deletesVolumes: false, attempt.Caller, ct))
+        );
+        await attempt.WaitForStopAsync(import, [.. import.Stacks.Select(stack => $"dev.gantry.stack={stack}")], ct);
+    }
+}

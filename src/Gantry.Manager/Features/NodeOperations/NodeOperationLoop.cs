@@ -1,0 +1,157 @@
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Leadership;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Ids;
+using Gantry.Model.NodeOperations;
+using Gantry.Model.Wire;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Manager.Features.NodeOperations;
+
+/// <summary>Starts the operations that are due, each in a task of its own, and stops those that have ended.</summary>
+internal sealed partial class NodeOperationLoop(
+    StateStore store,
+    IEnumerable<INodeOperationHandler> handlers,
+    NodeCommandClient client,
+    IdGenerator ids,
+    TimeProvider time,
+    ILogger<NodeOperationLoop> log
+) : LeaderLoop(time, log)
+{
+    /// <summary>How often deadlines and retry times are checked. Everything else is a change of the store.</summary>
+    private static readonly TimeSpan TimerInterval = TimeSpan.FromMilliseconds(250);
+
+    private readonly TimeProvider _time = time;
+    private readonly ILogger _log = log;
+    private readonly Dictionary<int, (Task Task, CancellationTokenSource Cts)> _attempts = [];
+
+    protected override async Task WatchAsync(CancellationToken leadership)
+    {
+        try
+        {
+            while (true)
+            {
+                var state = store.Current;
+                await StopAttemptsAsync(id => state.FindOperation(id) is not { State: NodeOperationState.Running });
+                var active = state.GetAll<NodeOperation>().Where(operation => operation.IsActive).ToList();
+                foreach (var operation in active)
+                    await AdvanceAsync(state, operation, leadership);
+
+                await (
+                    active.Count == 0
+                        ? store.WaitForChangeAsync(state.Revision, leadership)
+                        : store.TryWaitForChangeAsync(state.Revision, TimerInterval, _time, leadership)
+                );
+            }
+        }
+        finally
+        {
+            await StopAttemptsAsync(_ => true);
+        }
+    }
+
+    private static NodeOperationException? ToFailure(Exception exception) =>
+        exception switch
+        {
+            NodeOperationException failure => failure,
+            ApiProblemException { Problem: var problem } => new(
+                string.Join(' ', [problem.Detail, .. problem.Problems ?? []])
+            ),
+            SecretsLockedException or WorkerConnectionException or StoreUnavailableException => new(exception.Message)
+            {
+                IsTransient = true,
+            },
+            _ => null,
+        };
+
+    // Waits for each, so that a rollback never runs beside the attempt that it undoes.
+    private async Task StopAttemptsAsync(Func<int, bool> hasEnded)
+    {
+        foreach (
+            var (id, attempt) in _attempts.Where(pair => hasEnded(pair.Key) || pair.Value.Task.IsCompleted).ToList()
+        )
+        {
+            await attempt.Cts.CancelAsync();
+            await attempt.Task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            attempt.Cts.Dispose();
+            _attempts.Remove(id);
+        }
+    }
+
+    private async Task AdvanceAsync(Snapshot state, NodeOperation operation, CancellationToken ct)
+    {
+        var decision = NodeOperationDecision.Decide(state, operation, _time.GetUtcNow());
+        if (
+            decision is NodeOperationDecision.Wait
+            || (decision is NodeOperationDecision.Run && _attempts.ContainsKey(operation.Id))
+        )
+            return;
+
+        if (
+            await store.UpdateAsync(tx => Apply(tx, operation.Id), ct) is { } started
+            && !_attempts.ContainsKey(started.Id)
+        )
+        {
+            var cts = CancellationTokenSource.CreateLinkedTokenSource(ct);
+            _attempts[started.Id] = (RunAsync(started, cts.Token), cts);
+        }
+    }
+
+    /// <summary>Decides again, because a user or an attempt may have changed the operation.</summary>
+    /// <returns>The operation, if an attempt should run.</returns>
+    private NodeOperation? Apply(Transaction tx, int id)
+    {
+        if (tx.State.FindOperation(id) is not { IsActive: true } operation)
+            return null;
+
+        var now = _time.GetUtcNow();
+        switch (NodeOperationDecision.Decide(tx.State, operation, now))
+        {
+            case NodeOperationDecision.Run when !operation.DependsOn.Any(_attempts.ContainsKey):
+                operation = operation with
+                {
+                    State = NodeOperationState.Running,
+                    StartedAt = operation.StartedAt ?? now,
+                };
+                tx.Put(operation);
+                return operation;
+            case NodeOperationDecision.Fail(var problem):
+                NodeOperationTransitions.Fail(tx, operation, problem, now);
+                return null;
+            case NodeOperationDecision.Delete:
+                tx.Remove(operation);
+                return null;
+            default:
+                return null;
+        }
+    }
+
+    // If the result cannot be stored, the operation stays running and gets another attempt.
+    private async Task RunAsync(NodeOperation operation, CancellationToken ct)
+    {
+        await Task.Yield();
+        NodeOperationException? failure = null;
+        try
+        {
+            var handler = handlers.FirstOrDefault(candidate => candidate.CanRun(operation.Type))
+                ?? throw new NodeOperationException("A newer version of Gantry has queued it. Upgrade this manager.");
+            await handler.RunAsync(new NodeOperationAttempt(operation, store, client, ids, _time), ct);
+        }
+        catch (Exception ex) when (!ct.IsCancellationRequested)
+        {
+            // Loop boundary: one operation must not stop the others.
+            if ((failure = ToFailure(ex)) is null)
+                LogFailed(operation.Id, ex);
+            failure ??= new NodeOperationException($"Internal error: {ex.Message}") { IsTransient = true };
+        }
+
+        await store.UpdateAsync(
+            tx => NodeOperationTransitions.RecordAttempt(tx, operation.Id, failure, _time.GetUtcNow()),
+            ct
+        );
+    }
+
+    [LoggerMessage(LogLevel.Error, "Operation {Id} failed unexpectedly")]
+    private partial void LogFailed(int id, Exception failure);
+}

@@ -1,0 +1,44 @@
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.NodeOperations;
+
+namespace Gantry.Manager.Features.NodeOperations;
+
+/// <summary>Reads operations from a snapshot. Pure.</summary>
+internal static class NodeOperationQueries
+{
+    extension(Snapshot state)
+    {
+        public NodeOperation? FindOperation(int id) => state.FindByName<NodeOperation>(NodeOperation.GetKey(id));
+
+        /// <summary>Returns the operations of a subject that the last request queued, in order.</summary>
+        public List<NodeOperation> GetLatestBatch(string subject)
+        {
+            var all = state.GetAll<NodeOperation>().Where(operation => operation.Subject == subject).ToList();
+            return all.FindAll(operation => operation.Batch == all[^1].Batch);
+        }
+
+        public NodeOperationItem ToItem(NodeOperation operation) =>
+            new(
+                operation.Id,
+                operation.Batch,
+                operation.Type,
+                operation.Subject,
+                state.GetNodeName(operation.NodeId),
+                operation.State,
+                operation.IsActive
+                    ? NodeOperationDecision.DescribeWait(state, operation) ?? operation.Problem
+                    : operation.Problem,
+                operation.Failures,
+                operation.DependsOn,
+                operation.IsRollback,
+                operation.CreatedBy,
+                operation.QueuedAt,
+                operation.QueuedAt + operation.Timeout,
+                operation.StartedAt,
+                operation.EndedAt,
+                operation.Output
+            );
+    }
+}

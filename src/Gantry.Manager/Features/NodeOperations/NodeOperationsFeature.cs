@@ -1,0 +1,19 @@
+using Gantry.Manager.Leadership;
+using Gantry.Manager.Transport;
+using Gantry.Manager.Transport.OpenApi;
+using Gantry.Model.Api;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gantry.Manager.Features.NodeOperations;
+
+/// <summary>Registers the queue of node operations, and the reboot. Other features add an <see cref="INodeOperationHandler"/>.</summary>
+internal static class NodeOperationsFeature
+{
+    public static IServiceCollection AddNodeOperations(this IServiceCollection services) =>
+        services
+            .AddOpenApiSchemas(ProvisioningJsonContext.Default)
+            .AddSingleton<NodeCommandClient>()
+            .AddSingleton<INodeOperationHandler, RebootHandler>()
+            .AddSingleton<LeaderLoop, NodeOperationLoop>()
+            .AddSingleton<IApiRoutes, NodeOperationRoutes>();
+}

@@ -1,0 +1,125 @@
+using Gantry.Manager.Features.Nodes;
+using Gantry.Manager.Operations;
+using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.NodeOperations;
+using Gantry.Model.Nodes;
+
+namespace Gantry.Manager.Features.NodeOperations;
+
+/// <summary>Drains a node, reboots it, and gives it its earlier availability back.</summary>
+internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
+{
+    private const string BootIdKey = "bootId";
+    private const string AvailabilityKey = "availability";
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(30);
+    private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
+
+    /// <exception cref="ApiProblemException">The reboot would stop services or managers that it need not.</exception>
+    public static NodeOperation Enqueue(ChangeContext change, Node node, bool force)
+    {
+        var state = change.Tx.State;
+        if (
+            state
+                .GetAll<NodeOperation>()
+                .FirstOrDefault(other =>
+                    other is { IsActive: true, Type: NodeOperationType.Reboot or NodeOperationType.Upgrade }
+                ) is
+            { } running
+        )
+            throw ApiProblemFactory.CreateConflict(
+                $"Nodes restart one at a time, and operation {running.Id} is in progress. Wait for it, or cancel it."
+            );
+        if (
+            node.IsManager
+            && state.Nodes.FirstOrDefault(other =>
+                other is { IsManager: true, State: NodeState.Down or NodeState.Suspected }
+            )
+                is { } down
+        )
+            throw ApiProblemFactory.CreateRefused(
+                $"Manager {down.Name} is not reachable, so a reboot of {node.Name} could cost the managers their quorum. Repair or demote it first."
+            );
+
+        List<string> volumes =
+        [
+            .. DrainPlanBuilder.FindVolumes(state, node, change.Now).Select(volume => volume.Name),
+            .. state.Volumes.Where(volume => volume.Spec.SharedOn == node.Name).Select(volume => volume.Name),
+        ];
+        if (volumes.Count > 0 && !force)
+            throw ApiProblemFactory.CreateRefused(
+                $"Node {node.Name} has the data of {string.Join(", ", volumes)}, so the services that use it would be down during the reboot. Accept that with --force."
+            );
+
+        change.RecordEvent(
+            NodeOperationEventType.RebootRequested,
+            $"{change.Actor} requested a reboot of node {node.Name}."
+        );
+        return new NodeOperationBatch(change).Add(NodeOperationType.Reboot, $"node/{node.Name}", node.Id, Timeout);
+    }
+
+    public bool CanRun(NodeOperationType type) => type == NodeOperationType.Reboot;
+
+    public async Task RunAsync(NodeOperationAttempt attempt, CancellationToken ct)
+    {
+        var id = attempt.Operation.NodeId;
+        if (!attempt.Operation.Values.ContainsKey(BootIdKey))
+        {
+            var boot = await attempt.SendAsync(new NodeCommand.PrepareReboot(), ct);
+            await attempt.UpdateAsync(change => SaveStart(change, attempt.Operation.Id, boot.Id ?? ""), ct);
+        }
+
+        await attempt.UpdateAsync(change => SetAvailability(change, id, NodeAvailability.Drain), ct);
+        await attempt.LogAsync("Waiting until the node has no tasks.", ct);
+        await attempt.WaitUntilAsync(state => state.CountReservingTasks(id) == 0, ct);
+
+        await attempt.LogAsync("Waiting until the node has rebooted.", ct);
+        while (!await TryRebootAsync(attempt, ct))
+            await Task.Delay(ReconnectDelay, time, ct);
+        await attempt.WaitUntilAsync(state => state.Find(id) is null or { State: NodeState.Ready }, ct);
+
+        var availability = Enum.Parse<NodeAvailability>(attempt.Operation.Values[AvailabilityKey]);
+        await attempt.UpdateAsync(change => SetAvailability(change, id, availability), ct);
+    }
+
+    private static void SaveStart(ChangeContext change, int id, string bootId)
+    {
+        var operation = change.Tx.State.FindOperation(id)!;
+        var availability = change.Tx.State.Find(operation.NodeId)?.Availability ?? NodeAvailability.Active;
+        change.Tx.Put(
+            operation with
+            {
+                Values = new Dictionary<string, string> { [BootIdKey] = bootId, [AvailabilityKey] = $"{availability}" },
+            }
+        );
+    }
+
+    private static void SetAvailability(ChangeContext change, NodeId node, NodeAvailability availability) =>
+        ChangeResponseMapper.GetResultOrThrow(
+            UpdateNodeSettingsOperation.Apply(
+                change.Tx,
+                node,
+                new NodeUpdateRequest(availability) { Force = true },
+                NodeEtagPrecondition.None,
+                change.Actor,
+                change.Now
+            )
+        );
+
+    // Losing the connection is what a reboot looks like, so it does not count as a failed attempt.
+    private static async Task<bool> TryRebootAsync(NodeOperationAttempt attempt, CancellationToken ct)
+    {
+        try
+        {
+            await attempt.SendAsync(new NodeCommand.Reboot(attempt.Operation.Values[BootIdKey]), ct);
+            return true;
+        }
+        catch (NodeOperationException ex) when (ex.IsTransient)
+        {
+            return false;
+        }
+    }
+}

@@ -1,0 +1,98 @@
+using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.Leadership;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.NodeOperations;
+using Gantry.Model.Nodes;
+using Gantry.Model.Provisioning;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Manager.Features.Provisioning;
+
+/// <summary>Compares the members of resources with what was set up, and records the differences. It repairs nothing.</summary>
+internal sealed class DriftLoop(
+    StateStore store,
+    IEnumerable<ResourceHandler> handlers,
+    TimeProvider time,
+    ILogger<DriftLoop> log
+) : LeaderLoop(time, log)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(45);
+
+    private readonly TimeProvider _time = time;
+
+    protected override async Task WatchAsync(CancellationToken leadership)
+    {
+        while (true)
+        {
+            await Task.Delay(Interval, _time, leadership);
+            var state = store.Current;
+            await Task.WhenAll(
+                from resource in state.GetAll<ProvisionedResource>()
+                where IsSettled(state, resource)
+                from member in resource.Members
+                where member is { IsJoined: true, IsLeaving: false }
+                select CheckAsync(resource, member, leadership)
+            );
+        }
+    }
+
+    private static bool IsSettled(Snapshot state, ProvisionedResource resource) =>
+        !state.Settings.IsRestoring && !state.GetLatestBatch(resource.Subject).Exists(operation => operation.IsActive);
+
+    private static void Record(
+        Transaction tx,
+        ProvisionedResource seen,
+        ResourceMember member,
+        string? drift,
+        DateTimeOffset now
+    )
+    {
+        if (
+            tx.State.FindByName<ProvisionedResource>(seen.Subject) is not { } resource
+            || resource.Version != seen.Version
+            || !resource.Members.Contains(member)
+            || !IsSettled(tx.State, resource)
+        )
+            return;
+
+        tx.Put(resource.WithMember(member with { Drift = drift }));
+        if (member.Drift is null)
+            tx.AddEvent(
+                new ClusterEvent(
+                    now,
+                    ResourceEventType.Drifted,
+                    $"The {resource} has drifted. Node {member.Name}: {drift}"
+                )
+                {
+                    NodeId = member.NodeId,
+                }
+            );
+    }
+
+    private async Task CheckAsync(ProvisionedResource resource, ResourceMember member, CancellationToken ct)
+    {
+        using var timeoutCts = new CancellationTokenSource(CheckTimeout, _time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
+        try
+        {
+            var drift = store.Current.Find(member.NodeId) switch
+            {
+                null => "It was removed from the cluster.",
+                { State: NodeState.Down } => "It is down.",
+                { State: not NodeState.Ready } => member.Drift,
+                _ => await handlers
+                    .First(handler => handler.Kind == resource.Kind)
+                    .FindDriftAsync(resource, member, linkedCts.Token),
+            };
+            if (drift != member.Drift)
+                await store.UpdateAsync(tx => Record(tx, resource, member, drift, _time.GetUtcNow()), ct);
+        }
+        catch (Exception ex)
+            when (ex is NodeOperationException or OperationCanceledException && !ct.IsCancellationRequested)
+        {
+            // The node cannot answer now, which says nothing about the resource.
+        }
+    }
+}

@@ -1,0 +1,155 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Backups;
+using Gantry.Model.Ids;
+using Gantry.Model.NodeOperations;
+using Gantry.Model.Provisioning;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Provisioning;
+
+/// <summary>The API routes that list, create, change and remove resources. They are the same for all kinds.</summary>
+internal sealed class ResourceRoutes(StateStore store, SharedVolumeHandler volumes, IdGenerator ids, TimeProvider time)
+    : IApiRoutes
+{
+    public void Map(ApiRouteTable routes)
+    {
+        foreach (var names in ResourceKindNames.All)
+        {
+            var (kind, item) = (names.Kind, $"/v1/{names.Path}/{{resource}}");
+            routes.MapList($"/v1/{names.Path}", $"Returns the {names.Noun}s.", _ => CreateList(kind));
+            routes.MapItem(
+                item,
+                $"Returns one {names.Noun}.",
+                (http, state) =>
+                {
+                    var resource = Get(state, kind, http);
+                    return (state.ToItem(resource), $"\"{resource.Version}\"");
+                },
+                ProvisioningJsonContext.Default.ResourceItem
+            );
+            routes.MapMutation(
+                HttpMethods.Put,
+                item,
+                CreateMetadata(
+                    $"Creates or changes one {names.Noun}, or repairs it if it has failed or drifted. Operations carry that out."
+                ) with
+                {
+                    Request = typeof(ResourceSpec),
+                    Headers = ApiRouteTable.CreationHeaders,
+                },
+                request => PutAsync(request, kind)
+            );
+            routes.MapMutation(
+                HttpMethods.Delete,
+                item,
+                CreateMetadata($"Queues the operations that remove one {names.Noun} from its nodes.") with
+                {
+                    Query = [("deleteData", "If true, also deletes its data. A Swarm refuses this.")],
+                },
+                request => RemoveAsync(request, kind)
+            );
+        }
+    }
+
+    private static RouteMetadata CreateMetadata(string summary) =>
+        new(AccessLevel.Admin, summary) { Response = typeof(ResourceItem), NeedsCurrentState = true };
+
+    private static ProvisionedResource Get(Snapshot state, ResourceKind kind, HttpContext http) =>
+        state.GetResource(kind, http.GetRouteText("resource"));
+
+    private static WatchableList<ResourceItem> CreateList(ResourceKind kind) =>
+        new(
+            state =>
+                state
+                    .GetAll<ProvisionedResource>()
+                    .Where(resource => resource.Kind == kind)
+                    .Select(resource => state.ToItem(resource)),
+            item => item.Name,
+            (state, name) => state.FindResource(kind, name) is { } resource ? state.ToItem(resource) : null,
+            (_, change) =>
+                change switch
+                {
+                    ObjectChange.Of<ProvisionedResource> { Latest: var resource } when resource.Kind == kind =>
+                    [
+                        resource.Name,
+                    ],
+                    ObjectChange.Of<NodeOperation> { Latest.Subject: var subject }
+                        when subject.Split('/') is [var prefix, var name]
+                            && prefix == ResourceKindNames.Get(kind).Command => [name],
+                    _ => [],
+                },
+            ProvisioningJsonContext.Default.ListResponseResourceItem,
+            ProvisioningJsonContext.Default.WatchEventResourceItem
+        );
+
+    private static void CheckPreconditions(MutatingApiRequest request, ProvisionedResource? resource)
+    {
+        if (request.MustBeNew && resource is not null)
+            throw ApiProblemFactory.CreatePreconditionFailed(
+                $"The {resource} already exists. Repair it, remove it, or choose another name."
+            );
+        if ((request.MustExist && resource is null) || (request.IfMatch is { } seen && seen != $"{resource?.Version}"))
+            throw ApiProblemFactory.CreatePreconditionFailed(
+                "It was changed or removed in the meantime. Read it again, and retry."
+            );
+    }
+
+    private Task<ApiResponse> PutAsync(MutatingApiRequest request, ResourceKind kind)
+    {
+        var (name, spec) = (
+            request.Http.GetRouteText("resource"),
+            request.Read(ProvisioningJsonContext.Default.ResourceSpec)
+        );
+        return ChangeAsync(request, change =>
+        {
+            CheckPreconditions(request, change.Tx.State.FindResource(kind, name));
+            return ResourceChanges.Put(change, kind, name, spec);
+        });
+    }
+
+    private async Task<ApiResponse> RemoveAsync(MutatingApiRequest request, ResourceKind kind)
+    {
+        if (kind == ResourceKind.Volume)
+            await volumes.RemoveMountsAsync(
+                Get(store.Current, kind, request.Http).Name,
+                request.Caller,
+                dryRun: true,
+                request.Aborted
+            );
+
+        return await ChangeAsync(request, change =>
+        {
+            var resource = Get(change.Tx.State, kind, request.Http);
+            CheckPreconditions(request, resource);
+            if (
+                resource.Spec.S3 is { } s3
+                && change.Tx.State.FindByName<BackupSettings>(BackupSettings.Name)?.S3?.Endpoint.TrimEnd('/')
+                    == s3.GetEndpoint()
+            )
+                throw ApiProblemFactory.CreateRefused(
+                    $"Scheduled backups go to {resource}. Change that first with 'gantry cluster backup configure'."
+                );
+            return ResourceChanges.Remove(change, resource, request.Http.GetQueryFlag("deleteData"));
+        });
+    }
+
+    private async Task<ApiResponse> ChangeAsync(
+        MutatingApiRequest request,
+        Func<ChangeContext, ProvisionedResource> apply
+    ) =>
+        ApiResponse.FromJson(
+            await store.UpdateAsync(
+                tx =>
+                {
+                    var resource = apply(new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids));
+                    return tx.State.ToItem(resource);
+                },
+                request.IsDryRun,
+                request.Aborted
+            ),
+            ProvisioningJsonContext.Default.ResourceItem
+        );
+}

@@ -1,0 +1,47 @@
+using Gantry.Manager.Features.Managers;
+using Gantry.Manager.Features.NodeOperations;
+using Gantry.Model.NodeOperations;
+using Gantry.Model.Nodes;
+using Gantry.Model.Upgrades;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Upgrades;
+
+/// <summary>The operation in which one node tries the new binary, and installs it.</summary>
+internal sealed class UpgradeNodeHandler(NodeUpgradeClient client, ManagerHealthTracker managers, TimeProvider time)
+    : INodeOperationHandler
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
+
+    /// <summary>The time that a node gets after its trial, to start the installed binary.</summary>
+    private static readonly TimeSpan RestartTimeout = TimeSpan.FromSeconds(60);
+
+    public static TimeSpan GetTimeout(ClusterUpgrade upgrade) => upgrade.NodeTimeout + RestartTimeout;
+
+    public bool CanRun(NodeOperationType type) => type == NodeOperationType.Upgrade;
+
+    public async Task RunAsync(NodeOperationAttempt attempt, CancellationToken ct)
+    {
+        var upgrade = UpgradeTransitions.FindRunning(attempt.State)
+            ?? throw new NodeOperationException("The upgrade has ended.");
+        var request = new NodeUpgradeRequest(upgrade.Checksum, upgrade.NodeTimeout);
+        await attempt.LogAsync($"Waiting until the node is healthy with version {upgrade.Version}.", ct);
+        while (true)
+        {
+            // A node on trial takes these calls as proof that the leader finds it ready.
+            if (
+                attempt.State.Find(attempt.Operation.NodeId) is { State: NodeState.Ready } node
+                && (!node.IsManager || managers.IsReachable(node.Id))
+                && await client.TryCallAsync(node, WorkerStreamType.RunBinary, request, ct) is { } result
+            )
+            {
+                if (result.Problem is { } problem)
+                    throw new NodeOperationException(problem);
+                if (result.IsUpgraded)
+                    return;
+            }
+
+            await Task.Delay(PollInterval, time, ct);
+        }
+    }
+}

@@ -1,0 +1,79 @@
+using System.Collections.ObjectModel;
+using Gantry.Model.Ids;
+using Gantry.Model.Secrets;
+
+namespace Gantry.Model.NodeOperations;
+
+/// <summary>One stored step that changes a node. It is safe to repeat, and runs until it ends or times out.</summary>
+/// <param name="Id">Counts up from 1.</param>
+/// <param name="Subject">What it belongs to, for example <c>swarm/edge</c> or <c>node/two</c>.</param>
+/// <param name="Timeout">Counted from <see cref="QueuedAt"/>, including all waiting.</param>
+public sealed record NodeOperation(int Id, NodeOperationType Type, string Subject, NodeId NodeId, TimeSpan Timeout)
+    : IEncryptedObject
+{
+    /// <summary>The ID of the first operation that the same request queued.</summary>
+    public int Batch { get; init; }
+
+    public NodeOperationState State { get; init; }
+
+    public string? CreatedBy { get; init; }
+
+    /// <summary>When it was created, or last retried by a user.</summary>
+    public DateTimeOffset QueuedAt { get; init; }
+
+    public DateTimeOffset? StartedAt { get; init; }
+
+    public DateTimeOffset? EndedAt { get; init; }
+
+    /// <summary>The operations that must succeed first.</summary>
+    public IReadOnlyList<int> DependsOn
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+
+    /// <summary>Runs only if one of <see cref="DependsOn"/> does not succeed, and is deleted otherwise.</summary>
+    public bool IsRollback { get; init; }
+
+    /// <summary>Failed attempts so far.</summary>
+    public int Failures { get; init; }
+
+    /// <summary>No further attempt before this time.</summary>
+    public DateTimeOffset? RetryAt { get; init; }
+
+    /// <summary>Why the last attempt failed.</summary>
+    public string? Problem { get; init; }
+
+    public IReadOnlyList<string> Output
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+
+    /// <summary>Input and saved progress. The type defines the keys.</summary>
+    public IReadOnlyDictionary<string, string> Values
+    {
+        get;
+        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
+    } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>Input that may contain secrets, encrypted with the data key. Deleted when the operation succeeds.</summary>
+    public byte[]? SealedInput { get; init; }
+
+    public bool IsActive => State is NodeOperationState.Pending or NodeOperationState.Running;
+
+    byte[] IEncryptedObject.Ciphertext => SealedInput ?? [];
+
+    string IEncryptedObject.Description => $"the input of operation {Id}";
+
+    bool IEncryptedObject.IsNeededByTasks => false;
+
+    /// <summary>Returns the name under which the operation is stored. Names sort as IDs do.</summary>
+    public static string GetKey(int id) => $"{id:D10}";
+
+    IEncryptedObject IEncryptedObject.WithCiphertext(byte[] ciphertext, string fingerprint) =>
+        this with
+        {
+            SealedInput = ciphertext,
+        };
+}

@@ -1,0 +1,31 @@
+using System.Text.Json.Serialization;
+using Gantry.Model.Json;
+
+namespace Gantry.Model.NodeOperations;
+
+/// <summary>What a <see cref="NodeOperation"/> does.</summary>
+[JsonConverter(typeof(TolerantEnumConverter<NodeOperationType>))]
+public enum NodeOperationType
+{
+    Unrecognized = -1,
+    Reboot,
+    Upgrade,
+    CreateExport,
+    RemoveExport,
+    DeployS3,
+    RemoveS3,
+    InitSwarm,
+    JoinSwarm,
+    LeaveSwarm,
+
+    /// <summary>Removes a node that has left from the list of the Swarm manager.</summary>
+    RemoveSwarmNode,
+    DeploySwarmStack,
+    InstallK3s,
+    UninstallK3s,
+
+    /// <summary>Deletes the Kubernetes node. For a server, K3s then also removes its etcd member.</summary>
+    RemoveK3sNode,
+    Import,
+    UndoImport,
+}

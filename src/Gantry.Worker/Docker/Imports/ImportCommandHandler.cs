@@ -1,0 +1,99 @@
+using System.Text;
+using Gantry.Model.Importing;
+using Gantry.Model.NodeOperations;
+using Gantry.Worker.Volumes;
+
+namespace Gantry.Worker.Docker.Imports;
+
+/// <summary>Runs the commands of an import and of its undo.</summary>
+internal sealed class ImportCommandHandler(
+    IEngine engine,
+    DockerJsonApi json,
+    NodeVolumeProvisioner volumes,
+    TimeProvider time
+)
+{
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan ReadyInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan ReadyTimeout = TimeSpan.FromMinutes(3);
+
+    private readonly EngineInventoryReader _inventory = new(engine, json);
+    private readonly UnnamedVolumeMover _unnamed = new(json, volumes);
+
+    /// <exception cref="NodeOperationException">The command failed, or does not belong to an import.</exception>
+    public async Task<NodeCommandResult> RunAsync(NodeCommand command, CancellationToken ct)
+    {
+        if (command is NodeCommand.ReadInventory(var source))
+            return new() { Content = Encoding.UTF8.GetBytes((await _inventory.ReadAsync(source, ct)).ToJsonString()) };
+        if (command is NodeCommand.ReadContainerFile(var container, var path))
+            return new() { Content = await _inventory.ReadFileAsync(container, path, ct) };
+
+        await (
+            command switch
+            {
+                NodeCommand.HoldVolumes hold => _unnamed.HoldAsync(hold.Containers, ct),
+                NodeCommand.ReleaseVolumes release => _unnamed.ReleaseAsync(release.Containers, ct),
+                NodeCommand.MoveVolumeFiles move => _unnamed.MoveAsync(move, ct),
+                NodeCommand.CheckServices check => CheckAsync(GetSwitch(check.Source), check.Services, ct),
+                NodeCommand.SuspendServices suspend => Task.WhenAll(
+                    suspend.Services.Select(service => GetSwitch(suspend.Source).SuspendAsync(service, ct))
+                ),
+                NodeCommand.ResumeServices resume => ResumeAsync(GetSwitch(resume.Source), resume.Services, ct),
+                NodeCommand.WaitForContainersToStop wait => WaitForStopAsync(wait.Labels, ct),
+                _ => throw new NodeOperationException($"Unknown command {command.GetType().Name}."),
+            }
+        );
+        return NodeCommandResult.Empty;
+    }
+
+    private static async Task CheckAsync(
+        IServiceSwitch source,
+        IReadOnlyList<ImportedService> services,
+        CancellationToken ct
+    )
+    {
+        foreach (var service in services)
+        {
+            if (!await source.ExistsAsync(service, ct))
+                throw new NodeOperationException(
+                    $"The old definition of {service.Name} no longer exists, so it cannot be handed back."
+                );
+        }
+    }
+
+    private IServiceSwitch GetSwitch(ImportSource source) =>
+        source == ImportSource.Swarm ? new SwarmServiceSwitch(json) : new ComposeServiceSwitch(engine, json);
+
+    // A service that does not become ready must not keep the later ones stopped.
+    private async Task ResumeAsync(IServiceSwitch source, IReadOnlyList<ImportedService> services, CancellationToken ct)
+    {
+        var waiting = new List<ImportedService>();
+        foreach (var stage in services.GroupBy(service => service.Order).OrderBy(stage => stage.Key))
+        {
+            await Task.WhenAll(stage.Select(service => source.ResumeAsync(service, ct)));
+            waiting.AddRange(stage);
+            for (var since = time.GetTimestamp(); time.GetElapsedTime(since) < ReadyTimeout; )
+            {
+                var ready = await Task.WhenAll(waiting.Select(service => source.IsReadyAsync(service, ct)));
+                waiting = [.. waiting.Where((_, index) => !ready[index])];
+                if (waiting.Count == 0)
+                    break;
+                await Task.Delay(ReadyInterval, time, ct);
+            }
+        }
+
+        if (waiting.Count > 0)
+            throw new NodeOperationException(
+                $"All services were started again, but these are not ready: {string.Join(", ", waiting.Select(s => s.Name))}. Check them with docker."
+            );
+    }
+
+    private async Task WaitForStopAsync(IReadOnlyList<string> labels, CancellationToken ct)
+    {
+        foreach (var filter in labels.Select(EngineObjectFilter.FromLabel))
+        {
+            while ((await engine.Containers.ListAsync(filter, all: false, ct)).Count > 0)
+                await Task.Delay(PollInterval, time, ct);
+        }
+    }
+}

@@ -1,0 +1,98 @@
+using Gantry.ClusterTests.Provisioning;
+
+namespace Gantry.ClusterTests.Importing;
+
+/// <summary>An import that fails or is interrupted leaves the old services running, and deletes no volume.</summary>
+public sealed class ImportFaultTests
+{
+    // Each replica writes its name once. With the file 'picky', it fails on the addresses of Gantry's networks.
+    private const string Stack = """
+        version: "3.9"
+        services:
+          store:
+            image: localhost/busybox:1
+            init: true
+            command: [sh, -ec, '[ -e /data/first ] || hostname >/data/first; if [ -e /shared/picky ] && grep -q ^10.128 /etc/hosts; then exit 1; fi; exec sleep 1d']
+            volumes: [/data, "shared:/shared"]
+            healthcheck: {test: [CMD, pidof, sleep], interval: 1s}
+            deploy: {replicas: 2, endpoint_mode: dnsrr}
+        volumes: {shared: }
+        """;
+
+    private const string ReadInSwarm =
+        "for id in $(docker ps -qf label=com.docker.swarm.task); do docker exec $id cat /data/first; done | sort";
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Fact]
+    public async Task Replicas_keep_their_unnamed_volumes_through_a_failed_import_a_killed_manager_and_an_undo()
+    {
+        await using var lab = await ProvisioningLab.StartAsync(workers: 0);
+        lab.Write("stack.yaml", Stack);
+        await lab.RunAsync(
+            $"docker swarm init --advertise-addr {lab.Machines[0].Address}; docker stack deploy --resolve-image never -c stack.yaml kv"
+        );
+        await lab.WaitAsync($"test $({ReadInSwarm} | wc -l) = 2");
+        var (data, volumes) = (
+            await lab.RunAsync(ReadInSwarm),
+            (await lab.RunAsync("docker volume ls -q")).Split('\n')
+        );
+
+        await lab.RunAsync("docker run --rm -v kv_shared:/shared localhost/busybox:1 touch /shared/picky");
+        var errors = await lab.FailAsync("gantry import swarm --node m1 --yes");
+
+        Assert.Contains("The old services run as before", errors, StringComparison.Ordinal);
+        Assert.Equal((data, ""), (await lab.RunAsync(ReadInSwarm), await lab.RunAsync("gantry stack ls -q")));
+        Assert.Empty(volumes.Except((await lab.RunAsync("docker volume ls -q")).Split('\n')));
+
+        await lab.RunAsync("docker run --rm -v kv_shared:/shared localhost/busybox:1 rm /shared/picky");
+        await lab.RunAsync("rm -r imported; gantry import swarm --node m1 --yes --detach");
+        await lab.WaitAsync("docker service ls | grep /0");
+        await lab.Cluster.Server.KillAsync(Ct);
+        await lab.Cluster.Server.StartAgainAsync(Ct);
+        await lab.RunAsync("gantry operation logs --follow $(gantry operation ls -q | sed -n 3p)");
+
+        Assert.Equal(
+            data,
+            await lab.RunAsync("for slot in 1 2; do gantry exec kv_store.$slot cat /data/first; done | sort")
+        );
+        await lab.WaitAsync("gantry import swarm --node m1 --undo --yes");
+        Assert.Equal(data, await lab.RunAsync(ReadInSwarm));
+    }
+
+    [Fact]
+    public async Task Stacks_that_share_a_network_move_together_and_a_global_service_with_its_port()
+    {
+        await using var lab = await ProvisioningLab.StartAsync(workers: 0);
+        await lab.RunAsync(
+            $"""
+            docker swarm init --advertise-addr {lab.Machines[0].Address}
+            docker network create -d overlay link
+            create="docker service create -d --no-resolve-image --init --network link"
+            $create --name front --mode global --publish 8080:80 localhost/busybox:1 httpd -f -h /etc
+            $create --name back --endpoint-mode dnsrr localhost/busybox:1 httpd -f -h /etc
+            """
+        );
+        await lab.WaitAsync("test $(docker service ls | grep -c 1/1) = 2");
+
+        Assert.Contains(
+            "back front",
+            await lab.FailAsync("gantry import swarm front --node m1 --yes"),
+            StringComparison.Ordinal
+        );
+        await lab.RunAsync("gantry import swarm front back --node m1 --yes");
+
+        await lab.WaitAsync(
+            "curl -fsm 5 http://127.0.0.1:8080/hostname; gantry exec front timeout 5 wget -qO- http://back/hostname"
+        );
+        await lab.RunAsync("gantry import swarm --node m1 --undo --yes");
+        Assert.Equal(
+            "1/1 1/1 *:8080->80/tcp",
+            await lab.RunAsync("docker service ls --format '{{.Replicas}} {{.Ports}}' | xargs")
+        );
+        Assert.Matches(
+            "(?s)requested the import.*handed back",
+            await lab.RunAsync("gantry events --filter type=import")
+        );
+    }
+}
