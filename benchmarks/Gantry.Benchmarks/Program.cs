@@ -39,6 +39,7 @@ Benchmark[] all =
     RollingUpdateSpeed.Benchmark,
     UpdateLossBesideSwarm.Benchmark,
     StatefulSpeed.Benchmark,
+    ProvisioningSpeed.Benchmark,
     ImageTransferSpeed.Benchmark,
     EndpointSpeed.Benchmark,
     RoutingRecoverySpeed.Benchmark,
