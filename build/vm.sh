@@ -6,7 +6,7 @@ vm_release=trixie
 vm_packages=(
   systemd-sysv dbus udev kmod linux-image-amd64 apparmor docker.io docker-cli
   nftables iptables iproute2 wireguard-tools ca-certificates tzdata libsqlite3-0
-  openssh-server nfs-kernel-server samba procps curl
+  openssh-server nfs-kernel-server nfs-ganesha nfs-ganesha-vfs samba procps curl
 )
 
 test_vm() {
@@ -34,7 +34,7 @@ make_vm_disk() {
   rm -f "$root/etc/hostname"
   : >"$root/etc/resolv.conf"
   chroot "$root" systemctl -q enable systemd-networkd
-  chroot "$root" systemctl -q disable nfs-server smbd nmbd
+  chroot "$root" systemctl -q disable nfs-server nfs-ganesha smbd nmbd
   : >"$root/etc/machine-id"
   mke2fs -q -t ext4 -d "$root" "$folder/disk.new" 4G >/dev/null
   mv "$folder/disk.new" "$folder/disk"

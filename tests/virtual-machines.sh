@@ -133,6 +133,38 @@ a_node_comes_back_after_a_reboot() {
   both_replicas_answer_on_both_nodes
 }
 
+tasks_on_both_nodes_write_to_one_shared_volume() {
+  on 1 'cat >media.yaml' <<'FILE'
+services:
+  writer:
+    image: busybox:1.36
+    init: true
+    command: [sh, -ec, 'mktemp /media/$$NODE.XXXXXX; exec sleep 1d']
+    environment: {NODE: "{{.Node.Hostname}}"}
+    volumes: ["files:/media"]
+    deploy: {mode: global}
+volumes:
+  files: {x-gantry: {shared: {node: vm2}}}
+FILE
+  on 1 'gantry deploy -f media.yaml media --yes'
+  both_writers_see 'vm1 vm2'
+}
+
+# both_writers_see NODES: the nodes whose tasks have written a file, once for each task.
+both_writers_see() {
+  for number in 1 2; do eventually $number "test \"\$(docker exec \$(docker ps -qf name=media-writer) ls /media | cut -d. -f1 | xargs)\" = '$1'"; done
+}
+
+the_node_of_a_shared_volume_is_rebooted_by_an_operation() {
+  local boot
+  boot="$(on 2 'cat /proc/sys/kernel/random/boot_id')"
+  on 1 'gantry node reboot vm2 --force'
+  eventually 2 "test \$(cat /proc/sys/kernel/random/boot_id) != $boot"
+  both_writers_see 'vm1 vm2 vm2'
+  on 1 'gantry stack rm media --yes; gantry volume rm media_files --yes'
+  on 2 'test $(ls /var/lib/gantry*-shared/media_files | wc -l) = 3; ! systemctl is-active gantry-nfs'
+}
+
 # Uses the command from docs/install.md.
 the_container_image_takes_over_the_server() {
   on 1 'dpkg -r gantry; docker load -q' <"$packages/gantry-image.tar.gz"
@@ -163,6 +195,8 @@ step usage_is_read_from_cgroup_v2
 step the_secret_is_neither_on_disk_nor_in_swap
 step an_upgrade_restarts_no_container
 step a_node_comes_back_after_a_reboot
+step tasks_on_both_nodes_write_to_one_shared_volume
+step the_node_of_a_shared_volume_is_rebooted_by_an_operation
 step the_container_image_takes_over_the_server
 step usage_is_read_from_cgroup_v2
 step the_secret_is_neither_on_disk_nor_in_swap
