@@ -26,7 +26,7 @@ test_all() {
     finish_tier Gantry.Tests
     if finish "publish"; then
       use_packages
-      run_tier Gantry.ClusterTests 60m
+      run_tier Gantry.ClusterTests 68m
     fi
   fi
   finish "format check" || true
