@@ -40,6 +40,7 @@ internal sealed record Elsewhere(string Key, string Where, string Test)
         new("services.*.x-gantry.strategy", Placed, "TaskPlacerTests.cs"),
         new("services.*.x-gantry.autoscale", "as the load changes", "AutoscaleTests.cs"),
         new("services.*.x-gantry.backup", "as a backup is made", "ScheduledBackupTests.cs"),
+        new("volumes.*.x-gantry", "as the volume is exported", "NodeOperationTests.cs"),
         new("services.*.x-gantry.cron.history", Due, "JobTests.cs"),
         new("services.*.x-gantry.cron.timezone", Due, "JobTests.cs"),
         new("services.*.x-gantry.cron", Due, "MissedScheduleTests.cs"),
