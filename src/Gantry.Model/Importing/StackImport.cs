@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 
 namespace Gantry.Model.Importing;
@@ -29,6 +30,7 @@ public sealed record StackImport(
     /// <summary>Set before the first old service is started again. From then on, its volumes must not be moved.</summary>
     public bool IsHandedBack { get; init; }
 
+    [JsonIgnore]
     public string Subject => $"import/{Stacks[0]}";
 
     /// <summary>Returns the services in stages. Clients stop before the databases that they write to.</summary>

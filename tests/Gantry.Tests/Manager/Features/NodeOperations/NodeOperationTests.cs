@@ -137,7 +137,7 @@ public sealed class NodeOperationTests
 
         Assert.Equal((false, HttpStatusCode.Accepted), (refused.IsSuccessStatusCode, accepted.StatusCode));
         await rig.WhenInServiceAsync("shop", 1);
-        Assert.Equal(NodeOperationState.Succeeded, rig.Store.Current.FindOperation(1)?.State);
+        await WaitAsync(rig, 1, NodeOperationState.Succeeded);
         using var removal = await rig.SendAsync(HttpMethod.Delete, "/v1/shared-volumes/shop_files?deleteData=true");
         Assert.False(removal.IsSuccessStatusCode);
     }
