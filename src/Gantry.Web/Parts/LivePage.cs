@@ -7,7 +7,7 @@ namespace Gantry.Web.Parts;
 public abstract class LivePage : ComponentBase, IDisposable
 {
     private readonly CancellationTokenSource _stopCts = new();
-    private readonly Dictionary<Type, (object List, CancellationTokenSource Ending)> _followed = [];
+    private readonly Dictionary<(Type, string?), (object List, CancellationTokenSource Ending)> _followed = [];
 
     protected LivePage() => Leaving = _stopCts.Token;
 
@@ -46,14 +46,15 @@ public abstract class LivePage : ComponentBase, IDisposable
     /// <summary>
     /// May be asked at each render: the browser shows another service on the same page, with other tasks.
     /// </summary>
+    /// <param name="key">Tells apart several lists of such items on one page.</param>
     /// <returns>
     /// A list that is kept up to date while the page is shown, or until it asks for another list of such items.
     /// </returns>
-    protected LiveList<T> Follow<T>(WatchableApiList<T> resource)
+    protected LiveList<T> Follow<T>(WatchableApiList<T> resource, string? key = null)
         where T : class
     {
         if (
-            _followed.TryGetValue(typeof(T), out var known)
+            _followed.TryGetValue((typeof(T), key), out var known)
             && known.List is LiveList<T> followed
             && followed.Resource.Path == resource.Path
         )
@@ -61,7 +62,7 @@ public abstract class LivePage : ComponentBase, IDisposable
         known.Ending?.Cancel();
         var list = new LiveList<T>(resource);
         var stopCts = CancellationTokenSource.CreateLinkedTokenSource(Leaving);
-        _followed[typeof(T)] = (list, stopCts);
+        _followed[(typeof(T), key)] = (list, stopCts);
         _ = Cluster.FollowAsync(list, stopCts.Token);
         return list;
     }
