@@ -19,6 +19,19 @@ public sealed class ImportFaultTests
         volumes: {shared: }
         """;
 
+    // Takes long to stop, as a database does.
+    private const string SlowStack = """
+        version: "3.9"
+        services:
+          db:
+            image: localhost/busybox:1
+            command: [sh, -c, 'trap "trap : TERM; echo stopping >>/data/log; sleep 15; echo stopped >>/data/log; exit" TERM; echo start >>/data/log; sleep 1d & wait']
+            stop_grace_period: 1m
+            volumes: ["data:/data"]
+            deploy: {endpoint_mode: dnsrr}
+        volumes: {data: }
+        """;
+
     private const string ReadInSwarm =
         "for id in $(docker ps -qf label=com.docker.swarm.task); do docker exec $id cat /data/first; done | sort";
 
@@ -94,5 +107,66 @@ public sealed class ImportFaultTests
             "(?s)requested the import.*handed back",
             await lab.RunAsync("gantry events --filter type=import")
         );
+    }
+
+    [Fact]
+    public async Task A_cancelled_import_starts_the_Swarm_service_only_after_its_old_task_has_stopped()
+    {
+        await using var lab = await ProvisioningLab.StartAsync(workers: 0);
+        lab.Write("stack.yaml", SlowStack);
+        await lab.RunAsync(
+            $"docker swarm init --advertise-addr {lab.Machines[0].Address}; docker stack deploy --resolve-image never -c stack.yaml slow"
+        );
+
+        Assert.Equal("start stopping stopped start", await CancelWhileStoppingAsync(lab, "swarm"));
+    }
+
+    [Fact]
+    public async Task A_Compose_project_survives_a_cancelled_import_and_never_starts_with_other_data()
+    {
+        await ProvisioningLab.SkipUnlessInstalledAsync("docker-compose-5.5.1");
+        await using var lab = await ProvisioningLab.StartAsync(workers: 0);
+        lab.Write("stack.yaml", SlowStack);
+        lab.Write(
+            "cache.yaml",
+            "services: {cache: {image: 'localhost/busybox:1', init: true, command: [sh, -c, 'touch /data/key; exec sleep 1d'], volumes: [/data]}}"
+        );
+        await lab.RunAsync("docker-compose-5.5.1 -p slow -f stack.yaml up -d");
+        Assert.Equal("start stopping stopped start", await CancelWhileStoppingAsync(lab, "compose"));
+
+        const string Import = "rm -rf imported; gantry import compose kv --node m1 --yes";
+        const string Target = "$(docker volume ls -qf name=kv_cache)";
+        await lab.RunAsync(
+            $"docker-compose-5.5.1 -p kv -f cache.yaml up -d; {Import}; gantry import compose kv --node m1 --undo --yes"
+        );
+        var running = await lab.RunAsync("docker inspect -f '{{.State.StartedAt}}' kv-cache-1");
+        await lab.RunAsync($"docker run --rm -v {Target}:/data localhost/busybox:1 touch /data/outdated");
+        Assert.Contains("Two volumes have files", await lab.FailAsync(Import), StringComparison.Ordinal);
+        Assert.Equal(
+            running,
+            await lab.RunAsync("docker inspect -f '{{if .State.Running}}{{.State.StartedAt}}{{end}}' kv-cache-1")
+        );
+
+        await lab.RunAsync(
+            $"docker run --rm -v {Target}:/data localhost/busybox:1 rm /data/outdated; {Import}; gantry stack rm kv --yes"
+        );
+        await lab.WaitAsync($"docker volume rm {Target}");
+        Assert.Contains(
+            "was deleted",
+            await lab.FailAsync("gantry import compose kv --node m1 --undo --yes"),
+            StringComparison.Ordinal
+        );
+    }
+
+    /// <returns>What the containers of <see cref="SlowStack"/> have logged, in order.</returns>
+    private static async Task<string> CancelWhileStoppingAsync(ProvisioningLab lab, string source)
+    {
+        const string Log = "xargs <$(docker volume inspect -f '{{.Mountpoint}}' slow_data)/log";
+        await lab.WaitAsync($"{Log} | grep start");
+        await lab.WaitAsync($"gantry import {source} slow --node m1 --yes --detach");
+        await lab.WaitAsync($"{Log} | grep stopping");
+        await lab.RunAsync("gantry operation cancel 1; gantry operation logs --follow 2");
+        await lab.WaitAsync($"test $({Log} | wc -w) -ge 4");
+        return await lab.RunAsync(Log);
     }
 }

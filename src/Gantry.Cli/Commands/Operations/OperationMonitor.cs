@@ -54,6 +54,8 @@ internal sealed class OperationMonitor(CommandContext context, int batch)
     {
         if (failed.Type == NodeOperationType.Reboot)
             return $"Check with 'gantry node ls' whether {failed.Node} is still drained. To go on, run: gantry operation retry {failed.Id}";
+        if (failed.Type == NodeOperationType.UndoImport)
+            return $"Check with 'gantry ps' and 'docker ps' whether the services run. To go on, run: gantry operation retry {failed.Id}";
         if (failed.Type != NodeOperationType.Import)
             return $"Fix the cause, then run: gantry operation retry {failed.Id}";
 

@@ -93,6 +93,11 @@ internal sealed class ImportHandler(
                 $"The services have changed since the plan was made. Import again. {string.Join(' ', current.SelectMany(group => group.Summary.Problems))}".Trim()
             );
 
+        await attempt.SendForUnnamedVolumesAsync(
+            plan.Record,
+            unnamed => new NodeCommand.MoveVolumeFiles(unnamed, IsReverse: false, IsDryRun: true),
+            ct
+        );
         await preparer.PrepareAsync(attempt, plan, ct);
         if (plan.Record.Source == ImportSource.Swarm)
             await attempt.SendForUnnamedVolumesAsync(

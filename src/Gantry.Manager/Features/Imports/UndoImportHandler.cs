@@ -47,6 +47,7 @@ internal sealed class UndoImportHandler(StackDeployer stacks) : INodeOperationHa
         {
             await WaitForNodesAsync(attempt, import, ct);
             await CheckAsync(attempt, import, ct);
+            await FinishStoppingAsync(attempt, import, ct);
             await RemoveStacksAsync(attempt, import, ct);
             await ReturnUnnamedVolumesAsync(attempt, import, ct);
             await attempt.UpdateAsync(change => change.Tx.Put(import with { IsMoved = true, IsHandedBack = true }), ct);
@@ -80,12 +81,23 @@ internal sealed class UndoImportHandler(StackDeployer stacks) : INodeOperationHa
             throw new NodeOperationException(problem);
 
         await attempt.SendAsync(new NodeCommand.CheckServices(import.Source, import.Services), ct);
-        if (import.Source == ImportSource.Compose)
+        if (import is { Source: ImportSource.Compose, IsMoved: true })
             await attempt.SendForUnnamedVolumesAsync(
                 import,
                 volumes => new NodeCommand.MoveVolumeFiles(volumes, IsReverse: true, IsDryRun: true),
                 ct
             );
+    }
+
+    // Containers may still be stopping. Swarm would start new ones beside them, and Compose's would end after their start.
+    private static async Task FinishStoppingAsync(
+        NodeOperationAttempt attempt,
+        StackImport import,
+        CancellationToken ct
+    )
+    {
+        foreach (var stage in import.IsMoved ? [] : import.GetStopOrder())
+            await attempt.SuspendAsync(import, stage, ct);
     }
 
     private static async Task ReturnUnnamedVolumesAsync(
@@ -105,8 +117,6 @@ internal sealed class UndoImportHandler(StackDeployer stacks) : INodeOperationHa
         else if (!import.IsMoved && import.UnnamedVolumes.Count > 0)
         {
             // Swarm never mounts an unnamed volume again. Its services get Gantry's volumes by name, so the move is completed.
-            foreach (var stage in import.GetStopOrder())
-                await attempt.SuspendAsync(import, stage, ct);
             await attempt.MoveUnnamedVolumesAsync(import, ct);
         }
     }

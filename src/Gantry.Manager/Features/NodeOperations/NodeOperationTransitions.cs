@@ -74,7 +74,7 @@ internal static class NodeOperationTransitions
             {
                 State = NodeOperationState.Cancelled,
                 EndedAt = change.Now,
-                Problem = $"{change.Actor} cancelled it.",
+                Problem = $"It was cancelled by user {change.Actor}.",
             }
         );
         change.RecordEvent(

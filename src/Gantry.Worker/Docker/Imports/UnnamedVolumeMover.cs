@@ -74,18 +74,40 @@ internal sealed class UnnamedVolumeMover(DockerJsonApi json, NodeVolumeProvision
                 ?? throw new NodeOperationException(
                     $"The volume at {volume.Path} of {volume.Stack}_{volume.Service} no longer exists: {volume.Name}."
                 );
-            var unnamedPath = VolumeFolder.GetPlain(unnamed).DataPath;
             var target = await volumes.FindAsync(volume.Target, ct);
-            if (target is not null && HasFiles(unnamedPath) && HasFiles(VolumeFolder.GetPlain(target).DataPath))
-                throw new NodeOperationException(
-                    $"Volumes {unnamed.Name} and {target.Name} both have files for {volume.Path} of {volume.Stack}_{volume.Service}. Back up the one that is outdated, and empty it."
-                );
+            if (
+                FindProblem(volume, unnamed, target, needsTarget: command is { IsReverse: true, IsDryRun: true }) is
+                { } problem
+            )
+                throw new NodeOperationException(problem);
             if (command.IsDryRun || (command.IsReverse && target is null))
                 continue;
 
             target ??= await CreateTargetAsync(volume, ct);
             await (command.IsReverse ? MoveAsync(target, unnamed, ct) : MoveAsync(unnamed, target, ct));
         }
+    }
+
+    private static string? FindProblem(
+        UnnamedVolume volume,
+        VolumeDetails unnamed,
+        VolumeDetails? target,
+        bool needsTarget
+    )
+    {
+        var (folder, use) = (
+            VolumeFolder.GetPlain(unnamed).DataPath,
+            $"{volume.Path} of {volume.Stack}_{volume.Service}"
+        );
+        if (target is null)
+            return needsTarget && !HasFiles(folder)
+                ? $"Volume {volume.Target} with the data for {use} was deleted. Restore it, or start empty with 'docker volume create {volume.Target}'."
+                : null;
+
+        var other = VolumeFolder.GetPlain(target).DataPath;
+        return HasFiles(folder) && HasFiles(other)
+            ? $"Two volumes have files for {use}: {folder} and {other}. Move the outdated files elsewhere."
+            : null;
     }
 
     private static string GetHolderName(string container) => $"gantry-import-{container[..12]}";
