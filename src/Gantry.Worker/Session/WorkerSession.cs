@@ -209,7 +209,7 @@ internal sealed partial class WorkerSession(
             );
             contact.RecordContact();
             if (response.HeartbeatEvery is { } interval && interval > TimeSpan.Zero && interval != timer.Period)
-                timer.Period = contact.HeartbeatEvery = interval;
+                contact.HeartbeatEvery = timer.Period = interval;
             if (await Task.WhenAny(tick, applied, routed) != tick)
                 continue;
             if (!await tick)

@@ -88,8 +88,9 @@ internal sealed class ScriptedLink : IManagerClient
     public Task<HeartbeatResponse> SendHeartbeatAsync(NodeId node, Heartbeat heartbeat, CancellationToken ct)
     {
         ThrowIfDown();
+        var response = new HeartbeatResponse { HeartbeatEvery = HeartbeatEvery };
         Interlocked.Increment(ref _heartbeats);
-        return Task.FromResult(new HeartbeatResponse { HeartbeatEvery = HeartbeatEvery });
+        return Task.FromResult(response);
     }
 
     public Task ReportAsync(NodeReport report, CancellationToken ct)

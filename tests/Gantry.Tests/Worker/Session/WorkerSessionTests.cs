@@ -41,11 +41,13 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     private readonly IngressProcessSupervisor _ingress;
     private readonly DockerEngine _docker = new(new EngineAddress("/none"), TimeProvider.System);
     private readonly ProvisionedServices _provisioned;
+    private readonly ManagerContactTracker _contact;
     private readonly WorkerSession _session;
     private NodeResourceUsage _busy = NodeResourceUsage.None;
 
     public WorkerSessionTests()
     {
+        _contact = new ManagerContactTracker(_worker.Time);
         var identity = new WorkerIdentity(IdGenerator.CreateSeeded(5).CreateNodeId(), "n1", "127.0.0.1")
         {
             Process = "this process",
@@ -136,7 +138,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
                 _worker.Time,
                 NullLogger<ManagerStreamRequestHandler>.Instance
             ),
-            new ManagerContactTracker(_worker.Time),
+            _contact,
             _worker.Time,
             NullLogger<WorkerSession>.Instance
         );
@@ -257,28 +259,26 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     public async Task Heartbeats_come_every_second()
     {
         await StartAsync();
-        await _worker.AdvanceUntilAsync(() => _link.Heartbeats == 1);
+        await WorkerNode.WaitUntilAsync(() => _link.Heartbeats == 1);
 
-        await _worker.AdvanceAsync(TimeSpan.FromSeconds(10));
-
-        Assert.Equal(11, _link.Heartbeats);
+        await ExpectHeartbeatsAsync(10, TimeSpan.FromSeconds(1));
     }
 
     [Fact]
     public async Task A_new_heartbeat_interval_applies_from_the_next_heartbeat()
     {
         await StartAsync();
-        await _worker.AdvanceUntilAsync(() => _link.Heartbeats == 1);
+        await WorkerNode.WaitUntilAsync(() => _link.Heartbeats == 1);
 
-        _link.HeartbeatEvery = TimeSpan.FromSeconds(10);
-        await _worker.AdvanceUntilAsync(() => _link.Heartbeats == 2);
-        await _worker.AdvanceAsync(TimeSpan.FromSeconds(25));
-        Assert.Equal(4, _link.Heartbeats);
-
-        _link.HeartbeatEvery = TimeSpan.FromSeconds(1);
-        await _worker.AdvanceUntilAsync(() => _link.Heartbeats == 5);
-        await _worker.AdvanceAsync(TimeSpan.FromSeconds(5.5));
-        Assert.Equal(10, _link.Heartbeats);
+        var previous = TimeSpan.FromSeconds(1);
+        foreach (var interval in new[] { TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(1) })
+        {
+            _link.HeartbeatEvery = interval;
+            await ExpectHeartbeatsAsync(1, previous);
+            await WorkerNode.WaitUntilAsync(() => _contact.HeartbeatEvery == interval);
+            await ExpectHeartbeatsAsync(3, interval);
+            previous = interval;
+        }
     }
 
     [Fact]
@@ -292,7 +292,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         Assert.Equal(0, _link.Node?.Usage.CpuShare);
 
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(4));
-        Assert.Equal(0.5, _link.Node?.Usage.CpuShare);
+        await WorkerNode.WaitUntilAsync(() => _link.Node?.Usage.CpuShare == 0.5);
     }
 
     [Fact]
@@ -310,7 +310,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         );
         await _worker.AdvanceAsync(TimeSpan.FromSeconds(4));
 
-        Assert.Contains("10.55.78.0/24", _link.Node?.ForeignRanges ?? []);
+        await WorkerNode.WaitUntilAsync(() => _link.Node?.ForeignRanges?.Contains("10.55.78.0/24") == true);
     }
 
     [Fact]
@@ -437,6 +437,19 @@ public sealed class WorkerSessionTests : IAsyncDisposable
 
     private TaskState? FindReportedState(AssignedTask task) =>
         _link.Reports.SelectMany(r => r.Tasks).LastOrDefault(t => t.Id == task.Id)?.Observed.State;
+
+    // The clock stands still until each heartbeat has arrived, so the result does not depend on the load of the machine.
+    private async Task ExpectHeartbeatsAsync(int count, TimeSpan interval)
+    {
+        var step = TimeSpan.FromMilliseconds(100);
+        foreach (var before in Enumerable.Range(_link.Heartbeats, count))
+        {
+            await _worker.AdvanceAsync(interval - step);
+            Assert.Equal(before, _link.Heartbeats);
+            await _worker.AdvanceAsync(step);
+            await WorkerNode.WaitUntilAsync(() => _link.Heartbeats == before + 1);
+        }
+    }
 
     private async Task StartAsync()
     {
