@@ -18,10 +18,11 @@ internal static class DoctorCommand
             .WithAction(shared, async (context, ct) =>
             {
                 var checks = await RunAsync(context, machineOptions, ct);
-                context
-                    .CreateListPrinter(DoctorCheckTableDefinition.Create())
-                    .Print(new ListResponse<DoctorCheck>(checks, ""));
-                return checks.Any(c => c.Result == DoctorCheckResult.Fail) ? ExitCode.Error : ExitCode.Ok;
+                var printer = context.CreateListPrinter(DoctorCheckTableDefinition.Create());
+                printer.Print(new ListResponse<DoctorCheck>(checks, ""));
+                return checks.Any(check => check.Result == DoctorCheckResult.Fail && printer.IsVisible(check))
+                    ? ExitCode.Error
+                    : ExitCode.Ok;
             });
     }
 

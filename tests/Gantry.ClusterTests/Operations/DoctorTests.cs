@@ -78,6 +78,7 @@ public sealed class DoctorTests
             ct
         );
         var engine = await RunDoctorAsync(cluster, machine, 1, onWorker, ct);
+        var filtered = await RunDoctorAsync(cluster, machine, 0, [.. onWorker, "--filter", "name=mtu"], ct);
 
         Assert.Equal(
             $"fail {worker.DataDirectory} has mode 0705: other users can read keys and state. -> chmod 700 {worker.DataDirectory}",
@@ -94,6 +95,7 @@ public sealed class DoctorTests
         );
         Assert.Contains($"(pid {Environment.ProcessId}) on 0.0.0.0:53 uses the port", engine["port 53"]);
         Assert.StartsWith("warn The MTU of docker0 (1500) is larger than that of eth0 (1400)", engine["mtu"]);
+        Assert.Equal(["mtu"], filtered.Keys);
         Assert.StartsWith("fail Cannot reach https://10.99.0.1:4000: Connection refused", engine["manager"]);
     }
 
