@@ -16,6 +16,9 @@ public sealed record Stack(
     string UpdatedBy
 )
 {
+    /// <summary>The label with the stack's name on its containers, networks and volumes in the engine.</summary>
+    public const string EngineLabel = "dev.gantry.stack";
+
     public IReadOnlyDictionary<string, string> Labels
     {
         get;

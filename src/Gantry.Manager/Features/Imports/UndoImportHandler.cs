@@ -5,6 +5,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Importing;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
+using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.Imports;
@@ -130,6 +131,6 @@ internal sealed class UndoImportHandler(StackDeployer stacks) : INodeOperationHa
         await Task.WhenAll(
             import.Stacks.Select(stack => stacks.RemoveAsync(stack, deletesVolumes: false, attempt.Caller, ct))
         );
-        await attempt.WaitForStopAsync(import, [.. import.Stacks.Select(stack => $"dev.gantry.stack={stack}")], ct);
+        await attempt.WaitForStopAsync(import, [.. import.Stacks.Select(stack => $"{Stack.EngineLabel}={stack}")], ct);
     }
 }

@@ -14,7 +14,7 @@ namespace Gantry.Worker.Docker.Mapping;
 internal static class GantryObjectLabels
 {
     public const string Cluster = "dev.gantry.cluster";
-    public const string Stack = "dev.gantry.stack";
+    public const string Stack = Model.Stacks.Stack.EngineLabel;
     public const string Task = "dev.gantry.task";
     public const string Service = "dev.gantry.service";
     public const string Slot = "dev.gantry.slot";
