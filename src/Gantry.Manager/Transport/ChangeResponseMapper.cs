@@ -12,30 +12,16 @@ internal static class ChangeResponseMapper
     public static void ThrowIfRefused(StackChangeReport report)
     {
         if (report.Outcome.IsRefusal)
-            ToResponse(report, isMinimal: true);
+            throw ToProblem(report.Outcome);
     }
 
     /// <param name="isMinimal">Whether to omit the details of the plan from the response.</param>
-    public static ApiResponse ToResponse(StackChangeReport report, bool isMinimal) =>
-        report.Outcome switch
-        {
-            StackChangeOutcome.DeploymentStarted or StackChangeOutcome.Unchanged => ToSuccessResponse(
-                report,
-                isMinimal
-            ),
-            StackChangeOutcome.NotFound(var reason) => throw ApiProblemFactory.CreateNotFound(reason),
-            StackChangeOutcome.Conflict(var reason) => throw ApiProblemFactory.CreateConflict(reason),
-            StackChangeOutcome.PreconditionFailed(var reason) => throw ApiProblemFactory.CreatePreconditionFailed(
-                reason
-            ),
-            StackChangeOutcome.Rejected { Problems: { Count: > 1 } problems } => throw ApiProblemFactory.CreateRefused(
-                problems
-            ),
-            StackChangeOutcome.Rejected(var reason) => throw ApiProblemFactory.CreateRefused(reason),
-            StackChangeOutcome.Forbidden(var reason) => throw ApiProblemFactory.CreateForbidden(reason),
-            StackChangeOutcome.InvalidCompose(var problems) => throw ApiProblemFactory.CreateInvalidCompose(problems),
-            _ => throw new UnreachableException($"Unexpected result of the change: {report.Outcome}."),
-        };
+    /// <exception cref="ApiProblemException">The change was refused.</exception>
+    public static ApiResponse ToResponse(StackChangeReport report, bool isMinimal)
+    {
+        ThrowIfRefused(report);
+        return ToSuccessResponse(report, isMinimal);
+    }
 
     /// <exception cref="ApiProblemException">Nothing was changed.</exception>
     public static T GetResultOrThrow<T>(ObjectChangeOutcome<T> outcome) =>
@@ -50,6 +36,21 @@ internal static class ChangeResponseMapper
             ObjectChangeOutcome<T>.Rejected(var reason) => throw ApiProblemFactory.CreateRefused(reason),
             ObjectChangeOutcome<T>.Forbidden(var reason) => throw ApiProblemFactory.CreateForbidden(reason),
             _ => throw new UnreachableException($"Unexpected result of the change: {outcome}."),
+        };
+
+    private static ApiProblemException ToProblem(StackChangeOutcome refusal) =>
+        refusal switch
+        {
+            StackChangeOutcome.NotFound(var reason) => ApiProblemFactory.CreateNotFound(reason),
+            StackChangeOutcome.Conflict(var reason) => ApiProblemFactory.CreateConflict(reason),
+            StackChangeOutcome.PreconditionFailed(var reason) => ApiProblemFactory.CreatePreconditionFailed(reason),
+            StackChangeOutcome.Rejected { Problems: { Count: > 1 } problems } => ApiProblemFactory.CreateRefused(
+                problems
+            ),
+            StackChangeOutcome.Rejected(var reason) => ApiProblemFactory.CreateRefused(reason),
+            StackChangeOutcome.Forbidden(var reason) => ApiProblemFactory.CreateForbidden(reason),
+            StackChangeOutcome.InvalidCompose(var problems) => ApiProblemFactory.CreateInvalidCompose(problems),
+            _ => throw new UnreachableException($"Unexpected result of the change: {refusal}."),
         };
 
     private static ApiResponse ToSuccessResponse(StackChangeReport report, bool isMinimal)
