@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
 using Microsoft.Extensions.DependencyInjection;
@@ -13,6 +14,7 @@ internal static class ProvisioningFeature
         services
             .AddSingleton<ResourceCredentialsCipher>()
             .AddResourceHandler<SharedVolumeHandler>()
+            .AddSingleton<IStackDeployHook, SharedVolumeDeployHook>()
             .AddResourceHandler<SwarmHandler>()
             .AddResourceHandler<K3sHandler>()
             .AddSingleton<SwarmDeployHandler>()

@@ -1,9 +1,7 @@
 using Gantry.Manager.Features.Volumes;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Provisioning;
-using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.Provisioning;
@@ -11,29 +9,6 @@ namespace Gantry.Manager.Features.Provisioning;
 /// <summary>Keeps the record through which the orchestrator sees a shared volume: an ordinary NFS volume. Pure.</summary>
 internal static class SharedVolumeChanges
 {
-    /// <summary>Creates the volumes that a stack declares with <c>x-gantry.shared</c>, unless they exist.</summary>
-    /// <exception cref="ApiProblemException">One cannot be created, or is on another node.</exception>
-    public static void Declare(ChangeContext change, StackSpec stack, AccessLevel access)
-    {
-        foreach (var volume in stack.Volumes.Where(volume => volume.SharedOn is not null))
-        {
-            var existing = change.Tx.State.FindResource(ResourceKind.Volume, volume.Name);
-            if (existing is { IsRemoved: false } && existing.Spec.Nodes[0] == volume.SharedOn)
-                continue;
-            if (access < AccessLevel.Admin)
-                throw ApiProblemFactory.CreateForbidden(
-                    $"Only an administrator can create the shared volume {volume.Name}: gantry volume create {volume.Name} --shared --node {volume.SharedOn}"
-                );
-
-            ResourceChanges.Put(
-                change,
-                ResourceKind.Volume,
-                volume.Name,
-                new ResourceSpec([volume.SharedOn!]) { Folder = existing?.Spec.Folder }
-            );
-        }
-    }
-
     /// <exception cref="ApiProblemException">Tasks would switch from the data of another volume to an empty one.</exception>
     public static void RequireUnusedName(Snapshot state, string name)
     {

@@ -2,7 +2,6 @@ using System.Diagnostics;
 using System.IO.Compression;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Images;
-using Gantry.Manager.Features.Provisioning;
 using Gantry.Manager.Features.Registries;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Volumes;
@@ -28,7 +27,8 @@ internal sealed class DeployStackOperation(
     EncryptedRegistryLoginWriter logins,
     ImageDigestLookup images,
     RegistryAddresses addresses,
-    VolumeCopyInspector volumes
+    VolumeCopyInspector volumes,
+    IEnumerable<IStackDeployHook> hooks
 )
 {
     private const int MaxMessageLength = 1_000;
@@ -172,8 +172,7 @@ internal sealed class DeployStackOperation(
             .. StorageSharing.FindOtherWriterWarnings(tx.State, spec),
             .. VolumeSwitchFinder.Find(tx.State, spec, request.Prune).Select(change => change.Describe()),
         ];
-        logins.Store(context, request.Logins);
-        SharedVolumeChanges.Declare(context, spec, request.Access);
+        StoreDependencies(context, spec, request);
         var next = StackHostPrivilegeDetector.WithPlain(
             tx.State,
             stack ?? new Stack(spec.Name, 0, 0, context.Now, context.Now, context.Actor.Name),
@@ -242,6 +241,13 @@ internal sealed class DeployStackOperation(
         {
             Warnings = [.. replaced, .. warnings],
         };
+    }
+
+    private void StoreDependencies(ChangeContext context, StackSpec spec, PreparedStackDeployment request)
+    {
+        logins.Store(context, request.Logins);
+        foreach (var hook in hooks)
+            hook.Apply(context, spec, request.Access);
     }
 
     private static void RecordDeploy(ChangeContext context, string stack, int revision, string? message) =>

@@ -46,7 +46,8 @@ internal sealed class ChangeRig(StateStore store) : IAsyncDisposable
             new EncryptedRegistryLoginWriter(cipher, TimeProvider.System),
             null!,
             null!,
-            null!
+            null!,
+            hooks: []
         );
     }
 
