@@ -46,11 +46,6 @@ internal sealed class ImportPreparer(StoreSecretOperation storeSecret, StackDepl
 
         foreach (var stack in plan.Summary.Stacks)
             await stacks.CheckAsync(stack.Name, new DeployRequest(stack.Bundle), attempt.Caller, ct);
-        await attempt.SendForUnnamedVolumesAsync(
-            plan.Record,
-            volumes => new NodeCommand.MoveVolumeFiles(volumes, IsReverse: false, IsDryRun: true),
-            ct
-        );
     }
 
     // An image without 'cat' cannot show its secrets, but another service may have the same one.
