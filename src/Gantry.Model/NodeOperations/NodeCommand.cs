@@ -30,6 +30,7 @@ namespace Gantry.Model.NodeOperations;
 [JsonDerivedType(typeof(HoldVolumes), "holdVolumes")]
 [JsonDerivedType(typeof(ReleaseVolumes), "releaseVolumes")]
 [JsonDerivedType(typeof(MoveVolumeFiles), "moveVolumeFiles")]
+[JsonDerivedType(typeof(CheckVolumes), "checkVolumes")]
 [JsonDerivedType(typeof(SuspendServices), "suspendServices")]
 [JsonDerivedType(typeof(CheckServices), "checkServices")]
 [JsonDerivedType(typeof(ResumeServices), "resumeServices")]
@@ -109,6 +110,9 @@ public abstract record NodeCommand
     /// <param name="IsDryRun">Only checks that no move would replace files.</param>
     public sealed record MoveVolumeFiles(IReadOnlyList<UnnamedVolume> Volumes, bool IsReverse, bool IsDryRun)
         : NodeCommand;
+
+    /// <summary>Fails if the engine no longer has one of these volumes.</summary>
+    public sealed record CheckVolumes(IReadOnlyList<string> Names) : NodeCommand;
 
     /// <summary>Stops services of Swarm or Compose, and keeps their definitions.</summary>
     public sealed record SuspendServices(ImportSource Source, IReadOnlyList<ImportedService> Services) : NodeCommand;

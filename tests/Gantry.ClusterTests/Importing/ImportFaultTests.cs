@@ -69,7 +69,14 @@ public sealed class ImportFaultTests
             data,
             await lab.RunAsync("for slot in 1 2; do gantry exec kv_store.$slot cat /data/first; done | sort")
         );
-        await lab.WaitAsync("gantry import swarm --node m1 --undo --yes");
+        const string Undo = "gantry import swarm --node m1 --undo --yes";
+        await lab.WaitAsync(Undo);
+        Assert.Equal(data, await lab.RunAsync(ReadInSwarm));
+
+        await lab.RunAsync("rm -r imported; gantry import swarm --node m1 --yes; gantry stack rm kv --yes");
+        await lab.WaitAsync("docker container prune -f; docker volume rm kv_shared");
+        Assert.Contains("Volume kv_shared was deleted", await lab.FailAsync(Undo), StringComparison.Ordinal);
+        await lab.RunAsync($"docker volume create kv_shared; {Undo}");
         Assert.Equal(data, await lab.RunAsync(ReadInSwarm));
     }
 

@@ -82,7 +82,17 @@ internal sealed class UndoImportHandler(StackDeployer stacks) : INodeOperationHa
             throw new NodeOperationException(problem);
 
         await attempt.SendAsync(new NodeCommand.CheckServices(import.Source, import.Services), ct);
-        if (import is { Source: ImportSource.Compose, IsMoved: true })
+        if (!import.IsMoved)
+            return;
+
+        // The engine would create a deleted volume again, and a database would start empty.
+        await Task.WhenAll(
+            import
+                .Volumes.Where(volume => attempt.State.Find(volume.NodeId) is not null)
+                .GroupBy(volume => volume.NodeId, volume => volume.Name)
+                .Select(names => attempt.SendAsync(names.Key, new NodeCommand.CheckVolumes([.. names]), ct))
+        );
+        if (import.Source == ImportSource.Compose)
             await attempt.SendForUnnamedVolumesAsync(
                 import,
                 volumes => new NodeCommand.MoveVolumeFiles(volumes, IsReverse: true, IsDryRun: true),

@@ -34,7 +34,8 @@ internal sealed class ImportCommandHandler(
                 NodeCommand.HoldVolumes hold => _unnamed.HoldAsync(hold.Containers, ct),
                 NodeCommand.ReleaseVolumes release => _unnamed.ReleaseAsync(release.Containers, ct),
                 NodeCommand.MoveVolumeFiles move => _unnamed.MoveAsync(move, ct),
-                NodeCommand.CheckServices check => CheckAsync(GetSwitch(check.Source), check.Services, ct),
+                NodeCommand.CheckVolumes check => CheckVolumesAsync(check.Names, ct),
+                NodeCommand.CheckServices check => CheckServicesAsync(GetSwitch(check.Source), check.Services, ct),
                 NodeCommand.SuspendServices suspend => Task.WhenAll(
                     suspend.Services.Select(service => GetSwitch(suspend.Source).SuspendAsync(service, ct))
                 ),
@@ -46,7 +47,7 @@ internal sealed class ImportCommandHandler(
         return NodeCommandResult.Empty;
     }
 
-    private static async Task CheckAsync(
+    private static async Task CheckServicesAsync(
         IServiceSwitch source,
         IReadOnlyList<ImportedService> services,
         CancellationToken ct
@@ -57,6 +58,17 @@ internal sealed class ImportCommandHandler(
             if (!await source.ExistsAsync(service, ct))
                 throw new NodeOperationException(
                     $"The old definition of {service.Name} no longer exists, so it cannot be handed back."
+                );
+        }
+    }
+
+    private async Task CheckVolumesAsync(IReadOnlyList<string> names, CancellationToken ct)
+    {
+        foreach (var name in names)
+        {
+            if (await volumes.FindAsync(name, ct) is null)
+                throw new NodeOperationException(
+                    $"Volume {name} was deleted. Restore it, or start without its data after 'docker volume create {name}' on this node."
                 );
         }
     }

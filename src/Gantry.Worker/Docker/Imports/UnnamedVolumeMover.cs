@@ -75,11 +75,8 @@ internal sealed class UnnamedVolumeMover(DockerJsonApi json, NodeVolumeProvision
                     $"The volume at {volume.Path} of {volume.Stack}_{volume.Service} no longer exists: {volume.Name}."
                 );
             var target = await volumes.FindAsync(volume.Target, ct);
-            if (
-                FindProblem(volume, unnamed, target, needsTarget: command is { IsReverse: true, IsDryRun: true }) is
-                { } problem
-            )
-                throw new NodeOperationException(problem);
+            if (target is not null)
+                RequireOneEmpty(volume, unnamed, target);
             if (command.IsDryRun || (command.IsReverse && target is null))
                 continue;
 
@@ -88,26 +85,13 @@ internal sealed class UnnamedVolumeMover(DockerJsonApi json, NodeVolumeProvision
         }
     }
 
-    private static string? FindProblem(
-        UnnamedVolume volume,
-        VolumeDetails unnamed,
-        VolumeDetails? target,
-        bool needsTarget
-    )
+    private static void RequireOneEmpty(UnnamedVolume volume, VolumeDetails unnamed, VolumeDetails target)
     {
-        var (folder, use) = (
-            VolumeFolder.GetPlain(unnamed).DataPath,
-            $"{volume.Path} of {volume.Stack}_{volume.Service}"
-        );
-        if (target is null)
-            return needsTarget && !HasFiles(folder)
-                ? $"Volume {volume.Target} with the data for {use} was deleted. Restore it, or start empty with 'docker volume create {volume.Target}'."
-                : null;
-
-        var other = VolumeFolder.GetPlain(target).DataPath;
-        return HasFiles(folder) && HasFiles(other)
-            ? $"Two volumes have files for {use}: {folder} and {other}. Move the outdated files elsewhere."
-            : null;
+        var (folder, other) = (VolumeFolder.GetPlain(unnamed).DataPath, VolumeFolder.GetPlain(target).DataPath);
+        if (HasFiles(folder) && HasFiles(other))
+            throw new NodeOperationException(
+                $"Two volumes have files for {volume.Path} of {volume.Stack}_{volume.Service}: {folder} and {other}. Move the outdated files elsewhere."
+            );
     }
 
     private static string GetHolderName(string container) => $"gantry-import-{container[..12]}";
