@@ -39,7 +39,7 @@ internal sealed class ResourceCommands(SharedArguments shared, ResourceKind kind
     public Command CreateRepair()
     {
         var name = CreateNameArgument();
-        return new Command("repair", $"Set up again one {_names.Noun} that has drifted or failed")
+        return new Command("repair", $"Repeat the setup of the {_names.Noun}, after it has drifted or failed")
             .With(name, shared.Common.Detach, shared.Common.DryRun)
             .WithAction(shared, (context, ct) =>
                 new ResourceClient(context, kind).UpdateAsync(context.Get(name), spec => spec, ct)
@@ -80,7 +80,7 @@ internal sealed class ResourceCommands(SharedArguments shared, ResourceKind kind
     public Command CreateRemoveNode() =>
         CreateMemberCommand(
             "remove-node",
-            $"Take nodes out of a {_names.Noun}. Its containers there stop, and their data is kept",
+            $"Remove nodes from a {_names.Noun}. Its containers on them stop, and their data is kept",
             (members, nodes) =>
                 nodes.Except(members).FirstOrDefault() is { } unknown
                     ? throw new CliException(

@@ -34,7 +34,7 @@ internal static class SwarmCommands
         var nodes = ResourceCommands.CreateNodesOption(
             "Its nodes. The first one is the manager, and the others are workers"
         );
-        return new Command("create", "Let the engines of nodes form a Swarm, connected over the mesh")
+        return new Command("create", "Create a Swarm from the engines of nodes, connected over the mesh")
             .With(name, nodes, shared.Common.Detach, shared.Common.DryRun)
             .WithAction(shared, (context, ct) =>
                 new ResourceClient(context, ResourceKind.Swarm).CreateAsync(
