@@ -32,6 +32,9 @@ internal sealed class WorkerProcess : IAsyncDisposable
     /// <summary>Whether the worker detects its own address. Applies from the next start.</summary>
     public bool DetectsAddress { get; set; }
 
+    /// <summary>Where the worker looks for programs. Applies from the next start.</summary>
+    public string SearchPath { get; set; } = Environment.GetEnvironmentVariable("PATH")!;
+
     public string DataDirectory => Path.Combine(_folder.FullName, "data");
 
     /// <summary>The output of the process, across all restarts.</summary>
@@ -98,6 +101,7 @@ internal sealed class WorkerProcess : IAsyncDisposable
                 ["GANTRY_CONFIG"] = Path.Combine(_folder.FullName, "config.yaml"),
                 ["GANTRY_SOCKET"] = Path.Combine(_folder.FullName, "s"),
                 ["NOTIFY_SOCKET"] = NotifySocket ?? "",
+                ["PATH"] = SearchPath,
                 [Failpoint.Variable] = _failpoint,
             }
         );

@@ -140,6 +140,39 @@ public sealed class NodeAddTests
         );
     }
 
+    [Fact]
+    public async Task A_manifest_adds_a_machine_before_what_needs_it_and_prune_removes_it()
+    {
+        Assert.SkipWhen(
+            GantryBinary.IsDebugBuild,
+            "A manifest copies the running binary. Set GANTRY_BINARY to a published one."
+        );
+        var ct = TestContext.Current.CancellationToken;
+        await using var cluster = await LabCluster.StartAsync(workers: 0, ct, spares: 1);
+        await using var ssh = await SshServer.StartAsync(cluster.Lab.Machines[1], ct);
+        var command = await CreateCommandAsync(cluster, ssh, ct);
+        var manifest = Path.Combine(ssh.Home, "infra.yaml");
+        await File.WriteAllTextAsync(
+            manifest,
+            $$"""
+            manifest: lab
+            swarms:
+              old: {nodes: [m2]}
+            nodes:
+              m2: {ssh: root@10.99.0.2, host_key: "{{ssh.Fingerprint}}", identity: {{ssh.Identity}} }
+            """,
+            ct
+        );
+
+        (await command.RunAsync(ct, "apply", "-f", manifest)).Expect(0);
+
+        Assert.Equal(NodeState.Ready, (await cluster.GetNodesAsync(ct))?["m2"]);
+        Assert.Equal("No changes.\n", (await command.RunAsync(ct, "apply", "-f", manifest)).Expect(0).Output);
+        await File.WriteAllTextAsync(manifest, "manifest: lab\n", ct);
+        (await command.RunAsync(ct, "apply", "-f", manifest, "--prune", "--yes")).Expect(0);
+        Assert.Equal(["m1"], (await cluster.GetNodesAsync(ct))!.Keys);
+    }
+
     private static async Task<CommandOutcome> AddAsync(
         LabCluster cluster,
         SshServer ssh,
@@ -151,6 +184,16 @@ public sealed class NodeAddTests
         var binary = Path.Combine(ssh.Home, "gantry");
         await File.WriteAllTextAsync(binary, $"#!/bin/sh\nexec {GantryBinary.Path} \"$@\"\n", ct);
 
+        var command = await CreateCommandAsync(cluster, ssh, ct);
+        string[] own = arguments.Contains("--binary") ? [] : ["--binary", binary];
+        return await command.RunAsync(
+            ct,
+            ["node", "add", "root@10.99.0.2", "--identity", ssh.Identity, .. own, .. arguments]
+        );
+    }
+
+    private static async Task<GantryCommand> CreateCommandAsync(LabCluster cluster, SshServer ssh, CancellationToken ct)
+    {
         // ssh finds the user's settings and known hosts by the password database, not by HOME.
         var (tools, config) = (
             Directory.CreateDirectory(Path.Combine(ssh.Home, "client")).FullName,
@@ -163,25 +206,11 @@ public sealed class NodeAddTests
             ct
         );
         await HostTool.RunAsync(ct, "chmod", "+x", Path.Combine(tools, "ssh"));
-        var command = new GantryCommand(cluster.Server.Folder)
+        return new GantryCommand(cluster.Server.Folder)
         {
             Host = cluster.ServerMachine.Network,
+            ["GANTRY_HOST"] = $"unix://{cluster.Server.SocketPath}",
             ["PATH"] = $"{tools}:{Environment.GetEnvironmentVariable("PATH")}",
         };
-        string[] own = arguments.Contains("--binary") ? [] : ["--binary", binary];
-        return await command.RunAsync(
-            ct,
-            [
-                "--host",
-                $"unix://{cluster.Server.SocketPath}",
-                "node",
-                "add",
-                "root@10.99.0.2",
-                "--identity",
-                ssh.Identity,
-                .. own,
-                .. arguments,
-            ]
-        );
     }
 }

@@ -56,6 +56,28 @@ public sealed class ProvisioningFaultTests
     }
 
     [Fact]
+    public async Task A_missing_package_is_named_and_a_retry_succeeds_after_it_is_installed()
+    {
+        await using var lab = await ProvisioningLab.StartAsync(workers: 1);
+        var worker = lab.Cluster.Workers[0];
+        await lab.RunAsync("mkdir bin; ln -s /usr/bin/* bin; ln -sf /usr/sbin/* bin; mv bin/ganesha.nfsd .");
+        await worker.KillAsync(Ct);
+        worker.SearchPath = Path.Combine(lab.Folder, "bin");
+        worker.StartAgain();
+
+        await lab.FailAsync("gantry volume create media --shared --node m2");
+
+        Assert.Contains(
+            "Install the packages nfs-ganesha",
+            (await lab.GetResourceAsync("volume ls --shared", "media")).Problem,
+            StringComparison.Ordinal
+        );
+        await lab.RunAsync($"mv ganesha.nfsd bin; gantry operation retry {LastOperation}");
+        Assert.Equal(ResourceItem.Ready, (await lab.GetResourceAsync("volume ls --shared", "media")).State);
+        await lab.RunAsync("gantry volume rm media --yes");
+    }
+
+    [Fact]
     public async Task Another_Swarm_a_wrong_checksum_a_lost_node_and_a_refusing_worker_leave_nothing_half_made()
     {
         await using var lab = await ProvisioningLab.StartAsync(workers: 1);
