@@ -89,7 +89,7 @@ internal sealed class ResourceRoutes(StateStore store, SharedVolumeHandler volum
     {
         if (request.MustBeNew && resource is not null)
             throw ApiProblemFactory.CreatePreconditionFailed(
-                $"The {resource} already exists. Repair it, remove it, or choose another name."
+                $"The {resource} already exists. Choose another name. If it has failed, see 'gantry operation ls', and repair it."
             );
         if ((request.MustExist && resource is null) || (request.IfMatch is { } seen && seen != $"{resource?.Version}"))
             throw ApiProblemFactory.CreatePreconditionFailed(
