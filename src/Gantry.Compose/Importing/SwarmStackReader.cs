@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using Gantry.Compose.Writing;
 using Gantry.Model.Importing;
 using Gantry.Model.Json;
+using Gantry.Model.Services;
 
 namespace Gantry.Compose.Importing;
 
@@ -127,10 +128,21 @@ public sealed class SwarmStackReader(EngineInventory swarm, IReadOnlyList<Engine
             .SetNumber("oom_score_adj", container.GetNumber("OomScoreAdj"))
             .SetUlimits(container.GetItems("Ulimits"));
         foreach (var mount in container.GetItems("Mounts"))
-            ResourceSectionWriter.AddMount(service, mount, createsHostPath: false);
+            ResourceSectionWriter.AddMount(service, WithSlotTemplate(service, mount), createsHostPath: false);
 
         ResourceSectionWriter.WarnOfOthers(service, container, ReadContainerSettings);
         ResourceSectionWriter.WarnOfOthers(service, container.Find("Privileges"), ["NoNewPrivileges"]);
+    }
+
+    // An undo has named these volumes by node. Gantry knows the same volumes by slot.
+    private static JsonNode WithSlotTemplate(SourceService service, JsonNode mount)
+    {
+        if (!SwarmVolumeTemplate.IsPerNode(mount.GetText("Source")))
+            return mount;
+
+        var copy = mount.DeepClone();
+        copy["Source"] = AnonymousVolume.GetNameTemplate(service.FullName, mount.GetText("Target").TrimEnd('/'));
+        return copy;
     }
 
     private static void AddPorts(SourceService service, IEnumerable<JsonNode> ports)
@@ -301,8 +313,12 @@ public sealed class SwarmStackReader(EngineInventory swarm, IReadOnlyList<Engine
     private JsonObject ToDeploySection(SourceService service, JsonNode? spec)
     {
         var task = spec.Find("TaskTemplate");
+        var added = spec.GetTextMap("Labels").GetValueOrDefault(ImportedService.AddedConstraintsLabel, "").Split(' ');
         var placement = new JsonObject()
-            .SetTexts("constraints", task.GetTexts("Placement.Constraints").Select(_constraints.Translate))
+            .SetTexts(
+                "constraints",
+                task.GetTexts("Placement.Constraints").Except(added).Select(_constraints.Translate)
+            )
             .SetNumber("max_replicas_per_node", task.GetNumber("Placement.MaxReplicas"));
         foreach (var preference in task.GetItems("Placement.Preferences"))
             placement.Append(

@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Importing;
 
@@ -8,6 +9,9 @@ namespace Gantry.Model.Importing;
 /// <param name="Order">Services stop from the highest order to the lowest, and start the other way round.</param>
 public sealed record ImportedService(string Name, IReadOnlyList<string> Ids, int Order)
 {
+    /// <summary>Lists the constraints that an undo has added to a Swarm service, so that the next import leaves them out.</summary>
+    public const string AddedConstraintsLabel = "dev.gantry.added-constraints";
+
     /// <summary>Swarm: null for a global service.</summary>
     public int? Replicas { get; init; }
 
@@ -34,4 +38,23 @@ public sealed record ImportedService(string Name, IReadOnlyList<string> Ids, int
         get;
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>Swarm: where it has data.</summary>
+    public IReadOnlyList<DataContainer> DataContainers
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+
+    /// <summary>Whether it has data on several nodes, and one container on each. A node then identifies a replica's data.</summary>
+    [JsonIgnore]
+    public bool HasDataPerNode => DataContainers.Count > 1 && CountDataNodes() == DataContainers.Count;
+
+    /// <returns>Null if each replica finds its data again after an undo.</returns>
+    public string? GetUndoWarning() =>
+        CountDataNodes() > 1 && !HasDataPerNode
+            ? $"{Name}: After an undo, Swarm may start a replica on another of its nodes, with other data or none. All volumes are kept."
+            : null;
+
+    private int CountDataNodes() => DataContainers.DistinctBy(container => container.NodeId).Count();
 }

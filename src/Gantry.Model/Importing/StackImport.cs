@@ -41,4 +41,17 @@ public sealed record StackImport(
                 .OrderByDescending(stage => stage.Key)
                 .Select(stage => stage.ToList()),
         ];
+
+    /// <summary>Returns the part of a Swarm import that consists of these services.</summary>
+    public StackImport RestrictTo(IReadOnlyList<ImportedService> services) =>
+        this with
+        {
+            Services = services,
+            UnnamedVolumes =
+            [
+                .. UnnamedVolumes.Where(volume =>
+                    services.Any(service => service.DataContainers.Any(container => container.Id == volume.Container))
+                ),
+            ],
+        };
 }

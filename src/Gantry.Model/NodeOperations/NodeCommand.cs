@@ -120,8 +120,13 @@ public abstract record NodeCommand
     /// <summary>Fails if the definition of a service no longer exists.</summary>
     public sealed record CheckServices(ImportSource Source, IReadOnlyList<ImportedService> Services) : NodeCommand;
 
-    /// <summary>Undoes <see cref="SuspendServices"/>, and waits until the services run.</summary>
-    public sealed record ResumeServices(ImportSource Source, IReadOnlyList<ImportedService> Services) : NodeCommand;
+    /// <summary>Undoes <see cref="SuspendServices"/>.</summary>
+    /// <param name="WaitsUntilReady">Also waits for each stage before it starts the next one.</param>
+    public sealed record ResumeServices(
+        ImportSource Source,
+        IReadOnlyList<ImportedService> Services,
+        bool WaitsUntilReady
+    ) : NodeCommand;
 
     /// <param name="Labels">Each <c>KEY=VALUE</c>; a container matches if it has any of them.</param>
     public sealed record WaitForContainersToStop(IReadOnlyList<string> Labels) : NodeCommand;

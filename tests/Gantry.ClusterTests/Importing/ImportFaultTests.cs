@@ -32,6 +32,31 @@ public sealed class ImportFaultTests
         volumes: {data: }
         """;
 
+    // The database is slow to stop, so that its node can be lost meanwhile.
+    private const string SpreadStack = """
+        version: "3.9"
+        x-service: &service
+          image: localhost/busybox:1
+          init: true
+          command: [sh, -ec, '[ -e /data/first ] || hostname >/data/first; exec sleep 1d']
+        services:
+          kv:
+            <<: *service
+            volumes: [/data]
+            deploy: {replicas: 2, endpoint_mode: dnsrr, placement: {max_replicas_per_node: 1}}
+          web:
+            <<: *service
+            volumes: [/data]
+            deploy: {endpoint_mode: dnsrr, placement: {constraints: [node.labels.role != db]}}
+          db:
+            image: localhost/busybox:1
+            command: [sh, -c, 'trap "touch /data/stopping; while [ -e /data/slow ]; do sleep 1; done; exit" TERM; sleep 1d & wait']
+            stop_grace_period: 5m
+            volumes: ["data:/data"]
+            deploy: {endpoint_mode: dnsrr, placement: {constraints: [node.labels.role == db]}}
+        volumes: {data: }
+        """;
+
     private const string ReadInSwarm =
         "for id in $(docker ps -qf label=com.docker.swarm.task); do docker exec $id cat /data/first; done | sort";
 
@@ -78,6 +103,57 @@ public sealed class ImportFaultTests
         Assert.Contains("Volume kv_shared was deleted", await lab.FailAsync(Undo), StringComparison.Ordinal);
         await lab.RunAsync($"docker volume create kv_shared; {Undo}");
         Assert.Equal(data, await lab.RunAsync(ReadInSwarm));
+    }
+
+    [Fact]
+    public async Task Services_return_to_their_data_and_only_those_with_data_on_a_lost_node_wait_for_it()
+    {
+        const string Import = "rm -rf imported; gantry import swarm app --node m1 --yes";
+        const string Folder = "$(docker2 volume inspect -f '{{.Mountpoint}}' app_data)";
+        const string ReadKv = "for on in docker1 docker2; do $on exec $($on ps -qf name=app_kv) cat /data/first; done";
+        const string ReadWeb = "docker exec $(docker ps -qf name=app_web) cat /data/first";
+        const string Replicas = "docker service ls --format '{{.Replicas}}' | cut -d' ' -f1 | xargs";
+        await using var lab = await ProvisioningLab.StartAsync(workers: 1);
+        lab.Write("stack.yaml", SpreadStack);
+        await lab.RunAsync(
+            """
+            docker swarm init --advertise-addr 10.99.0.1
+            docker2 swarm join --advertise-addr 10.99.0.2 --token $(docker swarm join-token -q worker) 10.99.0.1
+            docker node update --label-add role=db $(docker node ls -qf role=worker)
+            docker stack deploy --resolve-image never -c stack.yaml app
+            """
+        );
+        await lab.WaitAsync($"test \"$({Replicas})\" = '1/1 2/2 1/1'; {ReadKv}; {ReadWeb}");
+        var (kv, web) = (await lab.RunAsync(ReadKv), await lab.RunAsync(ReadWeb));
+
+        await lab.RunAsync($"{Import}; gantry import swarm app --node m1 --undo --yes");
+
+        Assert.Equal(kv, await lab.RunAsync(ReadKv));
+
+        await lab.RunAsync($"rm {Folder}/stopping; touch {Folder}/slow; {Import} --detach");
+        await lab.WaitAsync($"test -e {Folder}/stopping");
+        await lab.Cluster.Workers[0].KillAsync(Ct);
+        await lab.WaitAsync("gantry node ls | grep 'm2.*Down'");
+        await lab.TryRunAsync("gantry operation cancel $(gantry operation ls -q | tail -n 2 | head -n 1)");
+
+        Assert.DoesNotContain(
+            "node.name",
+            await lab.RunAsync("cat imported/app/compose.yaml"),
+            StringComparison.Ordinal
+        );
+        await lab.WaitAsync($"test $({ReadWeb}) = {web}");
+
+        await lab.RunAsync($"rm {Folder}/slow; gantry node rm m2 --force");
+        var errors = await lab.FailAsync("gantry operation logs --follow $(gantry operation ls -q | tail -n 1)");
+
+        await lab.WaitAsync($"test \"$({Replicas})\" = '0/1 1/2 1/1'");
+        await lab.RunAsync(
+            errors[errors.IndexOf("docker service update", StringComparison.Ordinal)..]
+                .Split('\n')[0]
+                .Replace("update", "update -d", StringComparison.Ordinal)
+        );
+        await lab.WaitAsync($"test \"$({Replicas})\" = '1/1 2/2 1/1'; {ReadKv}");
+        Assert.Equal(kv, await lab.RunAsync(ReadKv));
     }
 
     [Fact]

@@ -46,6 +46,9 @@ internal sealed class ImportHandler(
             await attempt.MoveUnnamedVolumesAsync(import, ct);
         }
 
+        if (import.Nodes.Any(node => attempt.State.Find(node) is null))
+            throw new NodeOperationException("A node on which the services ran was removed from the cluster.");
+
         await ChooseCopiesAsync(attempt, import, ct);
         var files = JsonSerializer.Deserialize(
             cipher.Open(attempt.Operation.SealedInput),

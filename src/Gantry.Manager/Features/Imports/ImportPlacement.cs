@@ -36,19 +36,24 @@ internal static class ImportPlacement
 
     /// <summary>Swarm would start the service on any node, and create an empty volume there.</summary>
     /// <param name="swarm">A manager of the Swarm.</param>
-    public static ImportedService PinForUndo(SourceService service, EngineInventory swarm) =>
-        service.IsGlobal
-        || !service.Containers.Any(container => container.IsStateful)
-        || swarm.Json.GetItems("Nodes").Count == 1
-            ? service.Original!
-            : service.Original! with
-            {
-                Constraints = Restrict(
-                    "node.id",
-                    [.. service.Containers.Select(container => container.Engine.SwarmNodeId).Distinct()],
-                    swarm.Json.GetItems("Nodes").Select(node => node.GetText("ID"))
-                ),
-            };
+    public static ImportedService PinForUndo(SourceService service, EngineInventory swarm)
+    {
+        List<DataContainer> containers =
+        [
+            .. from container in service.Containers
+            where container.IsStateful || container.GetLocalVolumes().Any()
+            select new DataContainer(container.Id, container.Engine.Node.Id, container.Engine.SwarmNodeId),
+        ];
+        var nodes = swarm.Json.GetItems("Nodes").ConvertAll(node => node.GetText("ID"));
+        return service.Original! with
+        {
+            DataContainers = containers,
+            Constraints =
+                service.IsGlobal || containers.Count == 0 || nodes.Count == 1
+                    ? []
+                    : Restrict("node.id", [.. containers.Select(container => container.SwarmNodeId).Distinct()], nodes),
+        };
+    }
 
     // Constraints have no 'or'.
     private static List<string> Restrict(string property, List<string> allowed, IEnumerable<string> all) =>

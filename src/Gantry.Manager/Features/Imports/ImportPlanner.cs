@@ -65,6 +65,7 @@ internal sealed class ImportPlanner(
                 $"{string.Join(" and ", shared.Select(volume => $"{volume.Stack}_{volume.Service}").Distinct())} share the unnamed volume at {shared.First().Path}. Give it a name first."
             );
 
+        _warnings.AddRange(record.Services.Select(service => service.GetUndoWarning()).OfType<string>());
         var summary = new ImportPlanGroup(
             files,
             [.. DescribeSteps(record, secrets, labels)],
@@ -161,16 +162,14 @@ internal sealed class ImportPlanner(
     // Each volume gets the name under which Gantry looks for it, so a file that does not mention it finds it too.
     private void AddUnnamedVolumes(SourceService service, ServiceSpec spec)
     {
-        var mounts = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (var (index, container) in service.Containers.Index())
         {
             var volumes = container.GetLocalVolumes().Where(volume => volume.IsUnnamed).ToList();
             var kept = AnonymousVolume.GetPaths(spec.Container, volumes.Select(volume => volume.Path)).ToHashSet();
             foreach (var (name, path, _) in volumes.Where(volume => kept.Contains(volume.Path)))
             {
-                var template = AnonymousVolume.GetNameTemplate(service.FullName, path);
                 var target = VolumeNameTemplate.Expand(
-                    template,
+                    AnonymousVolume.GetNameTemplate(service.FullName, path),
                     service.IsGlobal ? 0 : index + 1,
                     container.Engine.Node.Id
                 );
@@ -185,28 +184,31 @@ internal sealed class ImportPlanner(
                         target
                     )
                 );
-                if (service.Containers.Count == 1 || !service.IsGlobal)
-                    mounts[path] = service.Containers.Count == 1 ? target : template;
             }
 
             foreach (var (_, path, _) in volumes.Where(volume => !kept.Contains(volume.Path)))
                 service.Warn($"The unnamed volume at {path} is temporary by its path, and starts empty.");
         }
 
-        if (source != ImportSource.Swarm)
-            return;
-
-        service.Original = service.Original! with { Mounts = mounts };
-        if (
-            _unnamed
-                .Where(volume => (volume.Stack, volume.Service) == (service.Stack.Name, service.Name))
-                .DistinctBy(volume => volume.NodeId)
-                .Count() > 1
-        )
-            service.Warn(
-                "After an undo, Swarm may start a replica without the unnamed volume that it had. The volumes are kept."
-            );
+        if (source == ImportSource.Swarm)
+            service.Original = service.Original! with { Mounts = GetUndoMounts(service) };
     }
+
+    private Dictionary<string, string> GetUndoMounts(SourceService service) =>
+        (
+            from volume in _unnamed
+            join container in service.Original!.DataContainers on volume.Container equals container.Id
+            group (container.SwarmNodeId, volume.Target) by volume.Path
+        ).ToDictionary(
+            path => path.Key,
+            path =>
+                path.ToList() switch
+                {
+                    [var only] => only.Target,
+                    var all when service.Original!.HasDataPerNode => SwarmVolumeTemplate.CreatePerNode(all),
+                    _ => AnonymousVolume.GetNameTemplate(service.FullName, path.Key),
+                }
+        );
 
     // Gantry's volumes have one home, unless each replica of one service has its own.
     private List<ImportedVolume> FindNamedVolumes()

@@ -146,7 +146,7 @@ internal sealed class ImportRoutes(StateStore store, ImportPlanReader plans, IdG
                 $"Remove {string.Join(", ", import.Stacks)} from Gantry, and keep the volumes.",
                 $"Start {string.Join(", ", import.Services.Select(service => service.Name))} in {import.Source}, as they were before the import, with the current data.",
             ],
-            [],
+            [.. import.Services.Select(service => service.GetUndoWarning()).OfType<string>()],
             []
         );
 

@@ -38,7 +38,7 @@ internal static class ImportSteps
                     .Select(node => attempt.SendAsync(node, new NodeCommand.WaitForContainersToStop(labels), ct))
             );
 
-        /// <summary>Sends a command to each node that has unnamed volumes of the import.</summary>
+        /// <summary>Sends a command to each node that has unnamed volumes of the import, unless it was removed.</summary>
         public Task SendForUnnamedVolumesAsync(
             StackImport import,
             Func<IReadOnlyList<UnnamedVolume>, NodeCommand> createCommand,
@@ -46,7 +46,8 @@ internal static class ImportSteps
         ) =>
             Task.WhenAll(
                 import
-                    .UnnamedVolumes.GroupBy(volume => volume.NodeId)
+                    .UnnamedVolumes.Where(volume => attempt.State.Find(volume.NodeId) is not null)
+                    .GroupBy(volume => volume.NodeId)
                     .Select(volumes => attempt.SendAsync(volumes.Key, createCommand([.. volumes]), ct))
             );
 

@@ -2,6 +2,7 @@ using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
+using Gantry.Model.Ids;
 using Gantry.Model.Importing;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
@@ -46,6 +47,8 @@ internal sealed class UndoImportHandler(StackDeployer stacks) : INodeOperationHa
 
         if (!import.IsHandedBack)
         {
+            if (import is { Source: ImportSource.Swarm, IsMoved: false })
+                import = await HandBackReachableAsync(attempt, import, ct);
             await WaitForNodesAsync(attempt, import, ct);
             await CheckAsync(attempt, import, ct);
             await FinishStoppingAsync(attempt, import, ct);
@@ -54,19 +57,105 @@ internal sealed class UndoImportHandler(StackDeployer stacks) : INodeOperationHa
             await attempt.UpdateAsync(change => change.Tx.Put(import with { IsMoved = true, IsHandedBack = true }), ct);
         }
 
+        var exclusions = FindExclusions(attempt.State, import);
+        await ResumeAsync(attempt, Exclude(import, exclusions), waitsUntilReady: exclusions.Count == 0, ct);
+        await attempt.UpdateAsync(change => change.Tx.Remove(import), ct);
+        if (exclusions.Count > 0)
+            throw new NodeOperationException(
+                $"The services were handed back, but not on a removed node, where a container of Gantry may still write to their volumes. Stop such containers and check the volumes there, then run: {string.Join("; ", exclusions.Select(e => $"docker service update --constraint-rm '{e.Constraint}' {e.Service}"))}"
+            );
+    }
+
+    // A node that was removed from Gantry may return to its Swarm, and its worker does not stop its containers.
+    private static List<(string Service, string Constraint)> FindExclusions(Snapshot state, StackImport import) =>
+        [
+            .. (
+                from service in import.Services
+                from container in service.DataContainers
+                where state.Find(container.NodeId) is null
+                select (service.Name, $"node.id!={container.SwarmNodeId}")
+            ).Distinct(),
+        ];
+
+    private static StackImport Exclude(StackImport import, List<(string Service, string Constraint)> exclusions) =>
+        import with
+        {
+            Services =
+            [
+                .. import.Services.Select(service =>
+                    service with
+                    {
+                        Constraints =
+                        [
+                            .. service.Constraints,
+                            .. exclusions.Where(e => e.Service == service.Name).Select(e => e.Constraint),
+                        ],
+                    }
+                ),
+            ],
+        };
+
+    private static async Task ResumeAsync(
+        NodeOperationAttempt attempt,
+        StackImport import,
+        bool waitsUntilReady,
+        CancellationToken ct
+    )
+    {
+        if (import.Services.Count == 0)
+            return;
+
         await attempt.LogAsync(
             $"Starting {string.Join(", ", import.Services.Select(service => service.Name))} in {import.Source}.",
             ct
         );
-        await attempt.SendAsync(new NodeCommand.ResumeServices(import.Source, import.Services), ct);
+        await attempt.SendAsync(new NodeCommand.ResumeServices(import.Source, import.Services, waitsUntilReady), ct);
         await attempt.ReleaseUnnamedVolumesAsync(import, ct);
-        await attempt.UpdateAsync(change => change.Tx.Remove(import), ct);
     }
 
-    // A container of Gantry may still write to a volume on a node that does not answer.
+    /// <summary>Before Gantry has started a container, only a service with data on an unreachable node must wait for it.</summary>
+    /// <returns>The part of the import that is still to be handed back.</returns>
+    private static async Task<StackImport> HandBackReachableAsync(
+        NodeOperationAttempt attempt,
+        StackImport import,
+        CancellationToken ct
+    )
+    {
+        var unreachable = FindUnreachable(attempt.State, import);
+        if (unreachable.Count == 0)
+            return import;
+
+        var waits = import.Services.ToLookup(service =>
+            service.DataContainers.Any(container =>
+                attempt.State.Find(container.NodeId) is null || unreachable.Contains(container.NodeId)
+            )
+        );
+        var reachable = import.RestrictTo([.. waits[false]]) with { Nodes = [.. import.Nodes.Except(unreachable)] };
+        await FinishStoppingAsync(attempt, reachable, ct);
+        await attempt.SendForUnnamedVolumesAsync(
+            reachable,
+            volumes => new NodeCommand.MoveVolumeFiles(volumes, IsReverse: false, IsDryRun: false),
+            ct
+        );
+
+        // They may need a service that waits, so they need not become ready.
+        await ResumeAsync(attempt, reachable, waitsUntilReady: false, ct);
+        var rest = import.RestrictTo([.. waits[true]]);
+        rest = rest with
+        {
+            Nodes = [.. rest.Services.SelectMany(s => s.DataContainers).Select(c => c.NodeId).Distinct()],
+        };
+        await attempt.UpdateAsync(change => change.Tx.Put(rest), ct);
+        return rest;
+    }
+
+    private static List<NodeId> FindUnreachable(Snapshot state, StackImport import) =>
+        [.. import.Nodes.Where(id => state.Find(id) is { State: not NodeState.Ready })];
+
+    // A container may still write to a volume on a node that does not answer.
     private static async Task WaitForNodesAsync(NodeOperationAttempt attempt, StackImport import, CancellationToken ct)
     {
-        foreach (var id in import.Nodes.Where(id => attempt.State.Find(id) is { State: not NodeState.Ready }))
+        foreach (var id in FindUnreachable(attempt.State, import))
         {
             await attempt.LogAsync(
                 $"Waiting for node {attempt.State.GetNodeName(id)}. If it is lost for good, remove it with 'gantry node rm'.",

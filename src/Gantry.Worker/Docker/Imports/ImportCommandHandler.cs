@@ -39,6 +39,9 @@ internal sealed class ImportCommandHandler(
                 NodeCommand.SuspendServices suspend => Task.WhenAll(
                     suspend.Services.Select(service => GetSwitch(suspend.Source).SuspendAsync(service, ct))
                 ),
+                NodeCommand.ResumeServices { WaitsUntilReady: false } resume => Task.WhenAll(
+                    resume.Services.Select(service => GetSwitch(resume.Source).ResumeAsync(service, ct))
+                ),
                 NodeCommand.ResumeServices resume => ResumeAsync(GetSwitch(resume.Source), resume.Services, ct),
                 NodeCommand.WaitForContainersToStop wait => WaitForStopAsync(wait.Labels, ct),
                 _ => throw new NodeOperationException($"Unknown command {command.GetType().Name}."),

@@ -40,9 +40,7 @@ internal sealed class SwarmServiceSwitch(DockerJsonApi engine) : IServiceSwitch
                     spec["EndpointSpec"]!["Ports"] = JsonNode.Parse(ports);
                 if (service.Replicas is { } replicas)
                     spec["Mode"]!["Replicated"]!["Replicas"] = replicas;
-                ChangeConstraints(spec, constraints =>
-                    constraints.Except([SuspendConstraint]).Union(service.Constraints)
-                );
+                KeepWithData(spec, service);
                 foreach (var (path, volume) in service.Mounts)
                     Mount(spec["TaskTemplate"]!["ContainerSpec"]!, path, volume);
             },
@@ -65,6 +63,20 @@ internal sealed class SwarmServiceSwitch(DockerJsonApi engine) : IServiceSwitch
         service.Replicas is null
             ? spec.GetTexts("TaskTemplate.Placement.Constraints").Contains(SuspendConstraint)
             : spec.GetNumber("Mode.Replicated.Replicas") == 0;
+
+    private static void KeepWithData(JsonNode spec, ImportedService service)
+    {
+        if (service.Constraints.Except(spec.GetTexts("TaskTemplate.Placement.Constraints")).ToList() is [_, ..] added)
+        {
+            var earlier = spec.GetTextMap("Labels").GetValueOrDefault(ImportedService.AddedConstraintsLabel);
+            (spec["Labels"] ??= new JsonObject())[ImportedService.AddedConstraintsLabel] =
+                $"{earlier} {string.Join(' ', added)}".TrimStart();
+        }
+
+        ChangeConstraints(spec, constraints => constraints.Except([SuspendConstraint]).Union(service.Constraints));
+        if (service is { Replicas: not null, HasDataPerNode: true })
+            spec["TaskTemplate"]!["Placement"]!["MaxReplicas"] = 1;
+    }
 
     private static void ChangeConstraints(JsonNode spec, Func<IEnumerable<string>, IEnumerable<string>> change)
     {
