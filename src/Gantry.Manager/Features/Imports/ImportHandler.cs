@@ -44,6 +44,7 @@ internal sealed class ImportHandler(
             foreach (var stage in import.GetStopOrder())
                 await attempt.SuspendAsync(import, stage, ct);
             await attempt.MoveUnnamedVolumesAsync(import, ct);
+            await attempt.UpdateAsync(change => change.Tx.Put(import with { IsMoved = true }), ct);
         }
 
         if (import.Nodes.Any(node => attempt.State.Find(node) is null))

@@ -1,5 +1,6 @@
 using Gantry.Compose.Importing;
 using Gantry.Manager.Features.NodeOperations;
+using Gantry.Model.Ids;
 using Gantry.Model.Importing;
 using Gantry.Model.NodeOperations;
 
@@ -30,37 +31,43 @@ internal static class ImportSteps
                 );
         }
 
-        /// <param name="labels">Each <c>KEY=VALUE</c>.</param>
-        public Task WaitForStopAsync(StackImport import, IReadOnlyList<string> labels, CancellationToken ct) =>
+        /// <summary>Sends each node one command for its items. Nodes that were removed from the cluster are skipped.</summary>
+        public Task SendToNodesAsync<T>(
+            IEnumerable<T> items,
+            Func<T, NodeId> getNode,
+            Func<IReadOnlyList<T>, NodeCommand> createCommand,
+            CancellationToken ct
+        ) =>
             Task.WhenAll(
-                import
-                    .Nodes.Where(node => attempt.State.Find(node) is not null)
-                    .Select(node => attempt.SendAsync(node, new NodeCommand.WaitForContainersToStop(labels), ct))
+                items
+                    .GroupBy(getNode)
+                    .Where(node => attempt.State.Find(node.Key) is not null)
+                    .Select(node => attempt.SendAsync(node.Key, createCommand([.. node]), ct))
             );
 
-        /// <summary>Sends a command to each node that has unnamed volumes of the import, unless it was removed.</summary>
+        /// <param name="labels">Each <c>KEY=VALUE</c>.</param>
+        public Task WaitForStopAsync(StackImport import, IReadOnlyList<string> labels, CancellationToken ct) =>
+            attempt.SendToNodesAsync(
+                import.Nodes,
+                node => node,
+                _ => new NodeCommand.WaitForContainersToStop(labels),
+                ct
+            );
+
+        /// <summary>Sends a command to each node that has unnamed volumes of the import.</summary>
         public Task SendForUnnamedVolumesAsync(
             StackImport import,
             Func<IReadOnlyList<UnnamedVolume>, NodeCommand> createCommand,
             CancellationToken ct
-        ) =>
-            Task.WhenAll(
-                import
-                    .UnnamedVolumes.Where(volume => attempt.State.Find(volume.NodeId) is not null)
-                    .GroupBy(volume => volume.NodeId)
-                    .Select(volumes => attempt.SendAsync(volumes.Key, createCommand([.. volumes]), ct))
-            );
+        ) => attempt.SendToNodesAsync(import.UnnamedVolumes, volume => volume.NodeId, createCommand, ct);
 
         /// <summary>Moves the files of the unnamed volumes to Gantry's volumes. Their containers must have stopped.</summary>
-        public async Task MoveUnnamedVolumesAsync(StackImport import, CancellationToken ct)
-        {
-            await attempt.SendForUnnamedVolumesAsync(
+        public Task MoveUnnamedVolumesAsync(StackImport import, CancellationToken ct) =>
+            attempt.SendForUnnamedVolumesAsync(
                 import,
                 volumes => new NodeCommand.MoveVolumeFiles(volumes, IsReverse: false, IsDryRun: false),
                 ct
             );
-            await attempt.UpdateAsync(change => change.Tx.Put(import with { IsMoved = true }), ct);
-        }
 
         public Task ReleaseUnnamedVolumesAsync(StackImport import, CancellationToken ct) =>
             import.Source == ImportSource.Swarm

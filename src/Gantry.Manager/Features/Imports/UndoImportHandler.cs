@@ -132,11 +132,7 @@ internal sealed class UndoImportHandler(StackDeployer stacks) : INodeOperationHa
         );
         var reachable = import.RestrictTo([.. waits[false]]) with { Nodes = [.. import.Nodes.Except(unreachable)] };
         await FinishStoppingAsync(attempt, reachable, ct);
-        await attempt.SendForUnnamedVolumesAsync(
-            reachable,
-            volumes => new NodeCommand.MoveVolumeFiles(volumes, IsReverse: false, IsDryRun: false),
-            ct
-        );
+        await attempt.MoveUnnamedVolumesAsync(reachable, ct);
 
         // They may need a service that waits, so they need not become ready.
         await ResumeAsync(attempt, reachable, waitsUntilReady: false, ct);
@@ -175,11 +171,11 @@ internal sealed class UndoImportHandler(StackDeployer stacks) : INodeOperationHa
             return;
 
         // The engine would create a deleted volume again, and a database would start empty.
-        await Task.WhenAll(
-            import
-                .Volumes.Where(volume => attempt.State.Find(volume.NodeId) is not null)
-                .GroupBy(volume => volume.NodeId, volume => volume.Name)
-                .Select(names => attempt.SendAsync(names.Key, new NodeCommand.CheckVolumes([.. names]), ct))
+        await attempt.SendToNodesAsync(
+            import.Volumes,
+            volume => volume.NodeId,
+            volumes => new NodeCommand.CheckVolumes([.. volumes.Select(volume => volume.Name)]),
+            ct
         );
         if (import.Source == ImportSource.Compose)
             await attempt.SendForUnnamedVolumesAsync(
@@ -214,7 +210,7 @@ internal sealed class UndoImportHandler(StackDeployer stacks) : INodeOperationHa
                 ct
             );
         }
-        else if (!import.IsMoved && import.UnnamedVolumes.Count > 0)
+        else if (!import.IsMoved)
         {
             // Swarm never mounts an unnamed volume again. Its services get Gantry's volumes by name, so the move is completed.
             await attempt.MoveUnnamedVolumesAsync(import, ct);
