@@ -166,6 +166,9 @@ public sealed class ManifestTests
 
         await lab.RunAsync("gantry k3s remove-node lab m3");
         Assert.Equal("m1 Ready m2 Ready", await lab.RunAsync(Nodes));
+        await lab.RunAsync("gantry k3s add-node lab m3");
+        await lab.WaitAsync($"test \"$({Nodes})\" = 'm1 Ready m2 Ready m3 Ready'");
+        await lab.RunAsync("gantry k3s remove-node lab m3");
 
         // Neither token is in the store as it is.
         await lab.FailAsync(

@@ -72,6 +72,11 @@ public sealed class ProvisioningFaultTests
             (await lab.GetResourceAsync("volume ls --shared", "media")).Problem,
             StringComparison.Ordinal
         );
+        Assert.Contains(
+            "Install the packages nfs-ganesha",
+            await lab.RunAsync($"gantry operation inspect {LastOperation}"),
+            StringComparison.Ordinal
+        );
         await lab.RunAsync($"mv ganesha.nfsd bin; gantry operation retry {LastOperation}");
         Assert.Equal(ResourceItem.Ready, (await lab.GetResourceAsync("volume ls --shared", "media")).State);
         await lab.RunAsync("gantry volume rm media --yes");
@@ -123,6 +128,9 @@ public sealed class ProvisioningFaultTests
         Assert.Equal("2", await lab.RunAsync("docker node ls -q | wc -l"));
         await lab.RunAsync("gantry swarm remove-node old m2");
         Assert.Equal("1", await lab.RunAsync("docker node ls -q | wc -l"));
+        await lab.RunAsync("gantry swarm add-node old m2");
+        Assert.Equal("2", await lab.RunAsync("docker node ls -q | wc -l"));
+        await lab.RunAsync("gantry swarm remove-node old m2");
 
         await worker.KillAsync(Ct);
         worker.StartAgain("--node-operations", "refuse");
