@@ -80,7 +80,7 @@ internal sealed class ResourceCommands(SharedArguments shared, ResourceKind kind
     public Command CreateRemoveNode() =>
         CreateMemberCommand(
             "remove-node",
-            $"Remove nodes from a {_names.Noun}. Its containers on them stop, and their data is kept",
+            $"Remove nodes from a {_names.Noun}. This stops its containers on those nodes and keeps their data",
             (members, nodes) =>
                 nodes.Except(members).FirstOrDefault() is { } unknown
                     ? throw new CliException(

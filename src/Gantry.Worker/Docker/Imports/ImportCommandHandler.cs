@@ -71,7 +71,7 @@ internal sealed class ImportCommandHandler(
         {
             if (await volumes.FindAsync(name, ct) is null)
                 throw new NodeOperationException(
-                    $"Volume {name} was deleted. Restore it, or start without its data after 'docker volume create {name}' on this node."
+                    $"Volume {name} was deleted. Restore it, or run 'docker volume create {name}' on that node to start with an empty volume."
                 );
         }
     }
