@@ -5,7 +5,8 @@ using Gantry.Model.Ingress;
 namespace Gantry.Cli.Output;
 
 /// <summary>
-/// Writes routes as a configuration for Caddy 2. Options that Caddy does not support are written as comments.
+/// Writes routes as a configuration for Caddy 2. Options that Caddy does not support are written as comments. A route
+/// that restricts access answers 403, because its guard is not exported.
 /// </summary>
 internal static class CaddyfileWriter
 {
@@ -40,6 +41,12 @@ internal static class CaddyfileWriter
 
         return text.ToString();
     }
+
+    /// <returns>A warning that names the routes that answer 403; null if there are none.</returns>
+    public static string? DescribeRefusedRoutes(IReadOnlyList<IngressRouteItem> routes) =>
+        routes.Where(route => route.Options.RestrictsAccess()).Select(route => route.Route).ToList() is [_, ..] refused
+            ? $"The Caddyfile answers 403 for {string.Join(", ", refused)}, because basic_auth, forward_auth, allow and deny are not exported. Send these requests to Gantry's ingress."
+            : null;
 
     private static void AddRoute(StringBuilder text, IngressRouteItem item, string path)
     {
@@ -90,7 +97,7 @@ internal static class CaddyfileWriter
 
     private static string FormatHandler(IngressRouteItem item, IngressRoute options)
     {
-        if (options.Deny.Contains("0.0.0.0/0"))
+        if (options.RestrictsAccess())
             return "respond 403";
         if (options.Maintenance is { } text)
             return $"respond {Quote(text)} 503";

@@ -22,6 +22,7 @@ internal sealed partial class DiscoveryFileExporter(
 
     private string? _revision;
     private string? _problem;
+    private string? _warning;
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -51,7 +52,10 @@ internal sealed partial class DiscoveryFileExporter(
         var routes = await api.GetAsync("/v1/ingress-routes", ApiJsonContext.Default.ListResponseIngressRouteItem, ct);
         await WriteAsync("hosts", string.Concat(tasks.Items.Where(task => task.InService).Select(FormatHost)), ct);
         await WriteAsync("Caddyfile", CaddyfileWriter.Write(routes.Items), ct);
-        _revision = status.Revision;
+        var warning = CaddyfileWriter.DescribeRefusedRoutes(routes.Items);
+        if (warning is not null && warning != _warning)
+            LogRefusedRoutes(warning);
+        (_revision, _warning) = (status.Revision, warning);
     }
 
     private static string FormatHost(TaskItem task)
@@ -71,6 +75,9 @@ internal sealed partial class DiscoveryFileExporter(
         await File.WriteAllTextAsync($"{path}.new", text, ct);
         File.Move($"{path}.new", path, overwrite: true);
     }
+
+    [LoggerMessage(LogLevel.Warning, "{Warning}")]
+    private partial void LogRefusedRoutes(string warning);
 
     [LoggerMessage(LogLevel.Warning, "Could not update the files in {Directory}, retrying: {Reason}")]
     private partial void LogFailed(string directory, string reason);

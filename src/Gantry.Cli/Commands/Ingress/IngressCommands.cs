@@ -129,19 +129,14 @@ internal static class IngressCommands
             "Print a Caddyfile that routes requests to the tasks that are currently ready"
         ).WithAction(shared, async (context, ct) =>
         {
-            context.Printer.WriteLine(
-                CaddyfileWriter
-                    .Write(
-                        (
-                            await context.Api.GetAsync(
-                                ApiPathBuilder.Build("ingress-routes"),
-                                ApiJsonContext.Default.ListResponseIngressRouteItem,
-                                ct
-                            )
-                        ).Items
-                    )
-                    .TrimEnd()
+            var routes = await context.Api.GetAsync(
+                ApiPathBuilder.Build("ingress-routes"),
+                ApiJsonContext.Default.ListResponseIngressRouteItem,
+                ct
             );
+            context.Printer.WriteLine(CaddyfileWriter.Write(routes.Items).TrimEnd());
+            if (CaddyfileWriter.DescribeRefusedRoutes(routes.Items) is { } warning)
+                context.Printer.WriteWarning(warning);
             return ExitCode.Ok;
         });
 }

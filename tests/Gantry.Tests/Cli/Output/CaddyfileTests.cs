@@ -7,6 +7,24 @@ namespace Gantry.Tests.Cli.Output;
 public sealed class CaddyfileTests
 {
     [Fact]
+    public void A_route_that_restricts_access_is_refused_instead_of_being_open()
+    {
+        IngressRoute[] guarded =
+        [
+            new(80) { BasicAuth = "users" },
+            new(80) { Allow = ["10.0.0.0/8"] },
+            new(80) { Deny = ["10.0.0.0/8"] },
+        ];
+
+        Assert.All(guarded, route =>
+        {
+            var text = CaddyfileWriter.Write([new("app.test/", "shop_web", false, route, ["10.0.0.2:80"])]);
+            Assert.Contains("respond 403", text, StringComparison.Ordinal);
+            Assert.DoesNotContain("10.0.0.2", text, StringComparison.Ordinal);
+        });
+    }
+
+    [Fact]
     public void Routes_of_a_host_are_one_site_and_the_longest_path_is_first() =>
         Assert.Equal(
             """
