@@ -334,6 +334,19 @@ internal static class MountMapper
             );
 
         SwarmTemplateValidator.Check(source, item);
+        return ResolveHostPath(scope, item, source) is { } path
+            ? new Mount(MountType.Bind, path, target, declaration.ReadOnly)
+            {
+                CreateHostPath = declaration.CreateHostPath,
+                Propagation = declaration.Propagation,
+                SeLinux = declaration.SeLinux,
+                Recursive = declaration.Recursive,
+            }
+            : null;
+    }
+
+    private static string? ResolveHostPath(DeclaredStackResources scope, YamlValue item, string source)
+    {
         var path = source.Contains('\\')
             ? null
             : PathNormalizer.Resolve(
@@ -341,14 +354,15 @@ internal static class MountMapper
                 scope.Bundle.ProjectDirectory,
                 scope.Bundle.Variables.GetValueOrDefault("HOME")
             );
+        if (path is not null && !source.StartsWith('/'))
+            item.Log.AddNotice(
+                item.Position,
+                "relative_bind",
+                $"{item.Path}: {ComposeProblemCollector.Quote(source)} is not copied to the nodes. Each task mounts {path} of its own node, which may be missing or empty.",
+                "Use `configs` for files and a named volume for data, or put the files on the nodes and write the absolute path."
+            );
         if (path is not null)
-            return new Mount(MountType.Bind, path, target, declaration.ReadOnly)
-            {
-                CreateHostPath = declaration.CreateHostPath,
-                Propagation = declaration.Propagation,
-                SeLinux = declaration.SeLinux,
-                Recursive = declaration.Recursive,
-            };
+            return path;
 
         var reason =
             source.Contains('\\') ? "it is a Windows path"
