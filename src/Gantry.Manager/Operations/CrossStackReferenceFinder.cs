@@ -36,7 +36,7 @@ internal static class CrossStackReferenceFinder
             .. from service in stack.Services
             from kind in (SecretKind[])[SecretKind.Secret, SecretKind.Config]
             from grant in service.Container.GetGrants(kind)
-            where state.FindSecret(kind, grant.Source) is { } existing && existing.Stack != stack.Name
+            where !BelongsTo(state, stack.Name, kind, grant.Source)
             select Privilege.Create(
                 $"services.{service.Name}.{SecretKindNames.Format(kind)}s: {grant.Source}",
                 kind == SecretKind.Secret ? PrivilegeField.ExternalSecrets : PrivilegeField.ExternalConfigs,
@@ -44,7 +44,7 @@ internal static class CrossStackReferenceFinder
             ),
             .. from service in stack.Services
             from secret in service.Ingress.Select(r => r.BasicAuth).OfType<string>()
-            where state.FindSecret(SecretKind.Secret, secret) is { } existing && existing.Stack != stack.Name
+            where !BelongsTo(state, stack.Name, SecretKind.Secret, secret)
             select Privilege.Create(
                 $"services.{service.Name}.x-gantry.ingress.basic_auth: {secret}",
                 PrivilegeField.ExternalSecrets,
@@ -63,6 +63,12 @@ internal static class CrossStackReferenceFinder
         && ClusterRegistry.GetStack(repository) != stack
             ? [Privilege.Create($"services.{service}.image: {image}", PrivilegeField.ExternalImages, repository)]
             : [];
+
+    // A stack that could take any free name would receive the value that an administrator later stores under it.
+    private static bool BelongsTo(Snapshot state, string stack, SecretKind kind, string name) =>
+        state.FindSecret(kind, name) is { } existing
+            ? existing.Stack == stack
+            : name.StartsWith($"{stack}_", StringComparison.Ordinal);
 
     // A volume that exists is used as it is.
     private static bool IsOfOthers(Snapshot state, string stack, string volume) =>

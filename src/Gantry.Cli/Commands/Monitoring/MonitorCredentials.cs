@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 using Gantry.Cli.Client;
+using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Users;
 
@@ -28,6 +29,13 @@ internal sealed class MonitorCredentials(CommandContext context)
             ApiJsonContext.Default.ListResponseSecretItem,
             ct
         );
+        var configs = await api.GetAsync(
+            ApiPathBuilder.Build("configs"),
+            ApiJsonContext.Default.ListResponseSecretItem,
+            ct
+        );
+        ThrowIfTaken("secret", secrets.Items.Where(secret => secret.Name is TokenSecret or PasswordSecret));
+        ThrowIfTaken("config", configs.Items.Where(config => config.Name is CaConfig));
         var credentials = await api.GetAsync(
             ApiPathBuilder.Build("credentials"),
             ApiJsonContext.Default.ListResponseUserCredentialItem,
@@ -55,6 +63,16 @@ internal sealed class MonitorCredentials(CommandContext context)
         await StoreAsync("secrets", PasswordSecret, password, labels: null, ct);
         context.Printer.WriteLine($"The password of Grafana's user admin is shown only once: {password}");
         context.Printer.Flush();
+    }
+
+    private static void ThrowIfTaken(string kind, IEnumerable<SecretItem> items)
+    {
+        if (items.FirstOrDefault(item => item.Stack is not (null or MonitorStatus.Stack)) is { } taken)
+            throw new CliException(
+                ExitCode.Conflict,
+                $"The {kind} {taken.Name} belongs to stack {taken.Stack}, whose deployers could read and change it.",
+                $"Remove it from that stack, run 'gantry {kind} rm {taken.Name}', and try again."
+            );
     }
 
     private async Task CreateTokenAsync(CancellationToken ct)

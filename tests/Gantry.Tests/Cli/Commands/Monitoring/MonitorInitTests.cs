@@ -102,6 +102,20 @@ public sealed class MonitorInitTests : IAsyncLifetime
         );
     }
 
+    [Fact]
+    public async Task Init_refuses_a_name_that_another_stack_has_taken()
+    {
+        const string Compose =
+            "services: {web: {image: a, configs: [c]}}\nconfigs: {c: {content: x, name: monitor_ca}}";
+        (await _rig.DeployAsync("shop", Compose)).EnsureSuccessStatusCode().Dispose();
+
+        var result = await InitAsync("a", "--registry", Mirror);
+
+        Assert.Equal(ExitCode.Conflict, result.ExitCode);
+        Assert.Contains("stack shop", result.Error, StringComparison.Ordinal);
+        Assert.Empty(_rig.Store.Current.Credentials);
+    }
+
     private Task<CliResult> InitAsync(string folder, params string[] options) =>
         new CliRun { Clock = TimeProvider.System, ["GANTRY_HOST"] = $"unix://{_rig.SocketPath}" }.RunAsync([
             "monitor",
