@@ -1,7 +1,9 @@
 using System.Collections.ObjectModel;
+using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
+using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Operations;
 
@@ -54,6 +56,15 @@ internal sealed record Caller(string Name, AccessLevel Access)
 
     /// <param name="stack">Null for objects that belong to no stack.</param>
     public bool CanSee(string? stack) => GetAccessLevel(stack) >= AccessLevel.Read;
+
+    /// <summary>
+    /// Checks whether the caller may deploy the stack. Ownership comes first, so that a refusal does not describe the
+    /// objects of other stacks.
+    /// </summary>
+    /// <returns>Null if the caller has permission.</returns>
+    public StackChangeOutcome.Forbidden? CheckDeploy(Snapshot state, StackSpec stack) =>
+        CheckCrossStackAccess(CrossStackReferenceFinder.Find(state, stack))
+        ?? CheckHostAccess(StackHostPrivilegeDetector.Detect(state, stack));
 
     /// <summary>
     /// Checks whether the caller may deploy what needs access to the nodes. Runs before anything is done on their

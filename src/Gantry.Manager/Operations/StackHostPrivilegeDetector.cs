@@ -257,12 +257,14 @@ internal static class StackHostPrivilegeDetector
     // An existing network is used with its current options, so those are checked too. Nodes that are down are skipped:
     // their reports may be outdated, and their workers check the network before using it.
     private static IEnumerable<Privilege> InspectNetwork(Snapshot state, NetworkSpec network) =>
-        InspectNetworks(
-                state
-                    .Nodes.Where(n => n.State != NodeState.Down)
-                    .SelectMany(n => n.MadeNetworks ?? [])
-                    .Where(n => n.Name == network.Name)
-                    .Prepend(network)
+        InspectNetworks([network])
+            .Concat(
+                InspectExistingNetworks(
+                    state
+                        .Nodes.Where(n => n.State != NodeState.Down)
+                        .SelectMany(n => n.MadeNetworks ?? [])
+                        .Where(n => n.Name == network.Name)
+                )
             )
             .Concat(network.External ? InspectExternalNetwork(state, network.Name) : [])
             .Distinct();
@@ -290,7 +292,7 @@ internal static class StackHostPrivilegeDetector
     // Unknown objects could be anything, such as the engine's `host` network or a volume bound to a host folder.
     private static IEnumerable<Privilege> InspectExternalNetwork(Snapshot state, string network) =>
         state.FindNetwork(network) is { Spec.External: false } owned
-            ? InspectNetworks([owned.Spec])
+            ? InspectExistingNetworks([owned.Spec])
             :
             [
                 Privilege.Create(
@@ -309,11 +311,38 @@ internal static class StackHostPrivilegeDetector
         return isForeign
             ?
             [
-                .. InspectVolumes(known),
+                .. InspectExistingVolumes(known),
                 Privilege.Create($"volumes.{volume}: not created by Gantry", PrivilegeField.ExternalVolumes, volume),
             ]
-            : InspectVolumes(known);
+            : InspectExistingVolumes(known);
     }
+
+    private static IEnumerable<Privilege> InspectExistingNetworks(IEnumerable<NetworkSpec> networks) =>
+        from network in networks
+        from privilege in InspectNetworks([network])
+        select HideOptions(
+            privilege,
+            $"networks.{network.Name}: driver {network.Driver}",
+            PrivilegeField.NetworksExisting,
+            network.Name
+        );
+
+    private static IEnumerable<Privilege> InspectExistingVolumes(IEnumerable<VolumeSpec> volumes) =>
+        from volume in volumes
+        from privilege in InspectVolumes([volume])
+        select HideOptions(
+            privilege,
+            $"volumes.{volume.Name}: driver {volume.Driver}",
+            PrivilegeField.VolumesExisting,
+            volume.Name
+        );
+
+    // The caller has not sent the options of an existing object, and they may contain a password.
+    private static Privilege HideOptions(Privilege privilege, string subject, PrivilegeField field, string name) =>
+        Privilege.Create($"{subject} with its existing options", field, name) with
+        {
+            HiddenRule = privilege.Rule,
+        };
 
     private static IEnumerable<Privilege> InspectNetworks(IEnumerable<NetworkSpec> networks) =>
         networks

@@ -17,6 +17,9 @@ public sealed record Privilege(string Description, string Rule)
     private const int MaxValueLength = 200;
     private const int MaxShownLength = 120;
 
+    /// <summary>Another rule that allows it. It is never shown, because it may contain a password.</summary>
+    public string? HiddenRule { get; init; }
+
     public static Privilege Create(PrivilegeField field, string value) => Create($"{field}: {value}", field, value);
 
     /// <param name="value">A long one, such as a whole security profile, is named by its hash.</param>
@@ -54,7 +57,7 @@ public sealed record Privilege(string Description, string Rule)
 
     /// <summary>A rule that allows writing to a path also allows mounting it read-only.</summary>
     public bool IsAllowedBy(IReadOnlyList<string> rules) =>
-        rules.Contains(Rule)
+        rules.Any(rule => rule == Rule || rule == HiddenRule)
         || (
             Rule.StartsWith("volumes=", StringComparison.Ordinal)
             && Rule.EndsWith(":ro", StringComparison.Ordinal)

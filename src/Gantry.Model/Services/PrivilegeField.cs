@@ -26,6 +26,7 @@ public sealed class PrivilegeField
     public static readonly PrivilegeField LoggingDriver = new("logging.driver");
     public static readonly PrivilegeField NetworkMode = new("network_mode");
     public static readonly PrivilegeField NetworksDriver = new("networks.driver");
+    public static readonly PrivilegeField NetworksExisting = new("networks.existing");
     public static readonly PrivilegeField NetworksSubnet = new("networks.subnet");
     public static readonly PrivilegeField Pid = new("pid");
     public static readonly PrivilegeField PostStartPrivileged = new("post_start.privileged");
@@ -41,6 +42,7 @@ public sealed class PrivilegeField
     public static readonly PrivilegeField Uts = new("uts");
     public static readonly PrivilegeField Volumes = new("volumes");
     public static readonly PrivilegeField VolumesDriver = new("volumes.driver");
+    public static readonly PrivilegeField VolumesExisting = new("volumes.existing");
 
     private readonly string _name;
 

@@ -54,17 +54,7 @@ internal sealed class DeployStackOperation(
             throw new UnreachableException($"Unexpected result of reading the compose files: {outcome}.");
         read = read with { Stack = addresses.Normalize(read.Stack) };
         await volumes.RefreshHomelessAsync(read.Stack, ct);
-        if (
-            (
-                caller.CheckHostAccess(
-                    StackHostPrivilegeDetector.Detect(executor.State, read.Stack with { Name = name })
-                )
-                ?? caller.CheckCrossStackAccess(
-                    CrossStackReferenceFinder.Find(executor.State, read.Stack with { Name = name })
-                )
-            ) is
-            { } forbidden
-        )
+        if (caller.CheckDeploy(executor.State, read.Stack with { Name = name }) is { } forbidden)
             return CreateRejectionReport(forbidden, dryRun);
         request = UploadedImageSelector.WithoutRenamedImages(retained?.Revision, read.Stack, request);
         var problems = new List<string>();

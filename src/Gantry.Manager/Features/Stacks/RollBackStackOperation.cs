@@ -64,13 +64,7 @@ internal sealed class RollBackStackOperation(ControlOperationExecutor executor, 
             return context.ReportUnchanged(name, service: null, $"Stack '{name}' is already at revision {number}.");
 
         var spec = new StackSpec(name, earlier.Services, earlier.Networks, earlier.Volumes);
-        if (
-            (
-                caller.CheckHostAccess(StackHostPrivilegeDetector.Detect(state, spec))
-                ?? caller.CheckCrossStackAccess(CrossStackReferenceFinder.Find(state, spec))
-            ) is
-            { } forbidden
-        )
+        if (caller.CheckDeploy(state, spec) is { } forbidden)
             return forbidden;
         if (checks.Validate(state, spec).Concat(FindMissingSecrets(state, spec)).ToList() is { Count: > 0 } problems)
             return StackChangeOutcome.Rejected.FromProblems(problems);

@@ -175,7 +175,10 @@ public sealed class StackHostPrivilegeDetectorTests
                 TestContext.Current.CancellationToken
             )
         )!.Detail;
-        Assert.Contains(field, rejection, StringComparison.Ordinal);
+
+        // For a stack's role, an external object is refused before its access to the node is looked at.
+        var refused = field.Replace("not created by Gantry", "external", StringComparison.Ordinal);
+        Assert.Contains(refused, rejection, StringComparison.Ordinal);
         List<string> rules = [.. rejection.Split(" --allow-add ").Skip(1).Select(quoted => quoted.Trim('\''))];
 
         foreach (
@@ -316,7 +319,7 @@ public sealed class StackHostPrivilegeDetectorTests
 
         var text = await denied.Content.ReadAsStringAsync(TestContext.Current.CancellationToken);
         Assert.True(denied.StatusCode == HttpStatusCode.Forbidden, $"{(int)denied.StatusCode}: {text}");
-        Assert.Contains("volumes.shop_v: driver local with device=/", text, StringComparison.Ordinal);
+        Assert.Contains("volumes.shop_v: driver local with its existing options", text, StringComparison.Ordinal);
         Assert.Empty(rig.Store.GetChangesAfter(revision).SelectMany(s => s.Changes));
         rig.Rights = AccessLevel.Operate;
         using var allowed = await rig.SendAsync(new HttpMethod(method), path, body);
@@ -526,7 +529,7 @@ public sealed class StackHostPrivilegeDetectorTests
 
         Assert.Equal(HttpStatusCode.Forbidden, denied.StatusCode);
         Assert.Contains(
-            "device=/etc",
+            "_v: driver local with its existing options",
             await denied.Content.ReadAsStringAsync(TestContext.Current.CancellationToken),
             StringComparison.Ordinal
         );

@@ -1,0 +1,84 @@
+using Gantry.Cli.Output;
+using Gantry.Tests.Cli;
+using Gantry.Tests.Manager.Transport;
+
+namespace Gantry.Tests.Manager.Features.Stacks;
+
+/// <summary>What a deployer can create, and what a refusal tells them.</summary>
+public sealed class StackRoleTests : IAsyncLifetime
+{
+    private const string UsesNas =
+        "services: {web: {image: a, volumes: ['d:/d']}}\nvolumes: {d: {name: nas, external: true}}";
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-role-");
+    private ApiRig _rig = null!;
+
+    public async ValueTask InitializeAsync() => _rig = await ApiRig.StartAsync();
+
+    public async ValueTask DisposeAsync()
+    {
+        await _rig.DisposeAsync();
+        _folder.Delete(recursive: true);
+    }
+
+    [Theory]
+    [InlineData("secrets: [s]", "secrets")]
+    [InlineData("configs: [s]", "configs")]
+    [InlineData("x-gantry: {secret_env: {TOKEN: s}}", "secrets")]
+    [InlineData("x-gantry: {ingress: [{host: shop.test, port: 80, basic_auth: s}]}", "secrets")]
+    public async Task A_stack_role_creates_secrets_and_configs_only_under_the_name_of_its_stack(string use, string kind)
+    {
+        var user = await CreateUserAsync("deployer:shop");
+        user["VALUE"] = "ann:{SHA}qUqP5cyxm6YcTAhz05Hph5gvu9M=";
+        var compose = $"services: {{web: {{image: a, {use}}}}}\n{kind}:\n  s:\n    environment: VALUE\n";
+
+        Assert.Equal(ExitCode.Unauthorised, (await PlanAsync(user, compose + "    name: monitor_token")).ExitCode);
+        Assert.Equal(ExitCode.Ok, (await PlanAsync(user, compose)).ExitCode);
+    }
+
+    [Theory]
+    [InlineData("deployer:shop")]
+    [InlineData("deployer")]
+    public async Task A_refusal_hides_the_options_of_an_existing_volume_and_names_a_rule_that_allows_it(string role)
+    {
+        await RunAsAdminAsync("volume create --opt type=cifs --opt device=//192.0.2.9/x --opt o=password=PLANTED nas");
+        var user = await CreateUserAsync(role);
+        var foreign = await PlanAsync(user, UsesNas);
+        await RunAsAdminAsync("user update dora --allow-add external.volumes=nas");
+        var privileged = await PlanAsync(user, UsesNas);
+
+        Assert.All([foreign, privileged], refused => Assert.Equal(ExitCode.Unauthorised, refused.ExitCode));
+        Assert.DoesNotContain("PLANTED", foreign.Error + privileged.Error, StringComparison.Ordinal);
+        Assert.Contains("--allow-add 'volumes.existing=nas'", privileged.Error, StringComparison.Ordinal);
+        await RunAsAdminAsync("user update dora --allow-add volumes.existing=nas");
+        Assert.Equal(ExitCode.Ok, (await PlanAsync(user, UsesNas)).ExitCode);
+    }
+
+    private CliRun CreateClient() =>
+        new(home: _folder.FullName) { Clock = TimeProvider.System, ["GANTRY_HOST"] = $"unix://{_rig.SocketPath}" };
+
+    private async Task<string> RunAsAdminAsync(string command)
+    {
+        var result = await CreateClient().RunAsync(command.Split(' '));
+        Assert.True(result.ExitCode == ExitCode.Ok, result.Error);
+        return result.Out.Trim();
+    }
+
+    private async Task<CliRun> CreateUserAsync(string role)
+    {
+        await RunAsAdminAsync($"user create dora --role {role} --no-password");
+        var client = CreateClient();
+        client["GANTRY_TOKEN"] = await RunAsAdminAsync("token create ci --user dora");
+        return client;
+    }
+
+    private async Task<CliResult> PlanAsync(CliRun user, string compose)
+    {
+        await File.WriteAllTextAsync(
+            Path.Combine(_folder.FullName, "compose.yaml"),
+            compose,
+            TestContext.Current.CancellationToken
+        );
+        return await user.RunAsync("plan", "shop");
+    }
+}
