@@ -20,8 +20,6 @@ internal sealed partial class CaRotationLoop(
     ILogger<CaRotationLoop> log
 ) : LeaderLoop(time, log)
 {
-    private readonly TimeProvider _time = time;
-
     protected override async Task WatchAsync(CancellationToken leadership)
     {
         while (!leadership.IsCancellationRequested)
@@ -37,7 +35,7 @@ internal sealed partial class CaRotationLoop(
     {
         if (rotation.To is null)
         {
-            var to = authority.Replace(rotation.From, _time.GetUtcNow());
+            var to = authority.Replace(rotation.From, Time.GetUtcNow());
             Failpoint.Hit("ca.after-keys");
             await store.UpdateAsync(tx => Put(tx, rotation, known => known with { To = to }), ct);
             LogBegan(to);
@@ -63,7 +61,7 @@ internal sealed partial class CaRotationLoop(
         Put(tx, rotation, _ => null);
         tx.AddEvent(
             new ClusterEvent(
-                _time.GetUtcNow(),
+                Time.GetUtcNow(),
                 EventType.CaRotated,
                 $"The rotation of the cluster's CA is complete: {who}. Join tokens that were created before the rotation no longer work."
             )

@@ -21,7 +21,6 @@ internal sealed partial class NodeFailureDetector(
     private static readonly TimeSpan MinWait = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(10);
 
-    private readonly TimeProvider _time = time;
     private readonly HeartbeatMonitor _monitor = new(heartbeats);
 
     protected override async Task WatchAsync(CancellationToken leadership)
@@ -30,20 +29,20 @@ internal sealed partial class NodeFailureDetector(
         {
             if (
                 _monitor.IsNews(_monitor.Evaluate(store.Current))
-                || NodeStateChangeWriter.FindStabilizedNodes(store.Current, _time.GetUtcNow()).Any()
+                || NodeStateChangeWriter.FindStabilizedNodes(store.Current, Time.GetUtcNow()).Any()
             )
-                await _monitor.ApplyAsync(store, _time, leadership);
+                await _monitor.ApplyAsync(store, Time, leadership);
 
             var wait = Wait(_monitor.Evaluate(store.Current));
-            var asleep = _time.GetTimestamp();
+            var asleep = Time.GetTimestamp();
             await heartbeats.WaitAsync(
                 store.Current.Nodes.Where(n => n.State is NodeState.Down or NodeState.Suspected).Select(n => n.Id),
                 wait,
                 leadership
             );
-            if (_time.GetElapsedTime(asleep) > wait + StallThreshold)
+            if (Time.GetElapsedTime(asleep) > wait + StallThreshold)
             {
-                LogOverslept(_time.GetElapsedTime(asleep).TotalSeconds);
+                LogOverslept(Time.GetElapsedTime(asleep).TotalSeconds);
                 heartbeats.Reset();
             }
         }
@@ -51,7 +50,7 @@ internal sealed partial class NodeFailureDetector(
 
     private TimeSpan Wait(NodeLivenessDecision decision)
     {
-        var now = _time.GetUtcNow();
+        var now = Time.GetUtcNow();
         var settles = store
             .Current.Nodes.Select(n => n.SettledAt - now)
             .Where(w => w is not null)

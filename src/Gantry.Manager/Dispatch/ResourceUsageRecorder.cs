@@ -12,16 +12,14 @@ internal sealed class ResourceUsageRecorder(
     ILogger<ResourceUsageRecorder> log
 ) : LeaderLoop(time, log)
 {
-    private readonly TimeProvider _time = time;
-
     protected override async Task WatchAsync(CancellationToken leadership)
     {
         while (true)
         {
             // Compute each delay from the clock. A periodic timer drifts and would sometimes skip a sample.
             var step = ResourceUsageSeries.SampleInterval.Ticks;
-            await Task.Delay(TimeSpan.FromTicks(step - (_time.GetUtcNow().Ticks % step)), _time, leadership);
-            usages.History.Record(store.Current, usages, _time.GetUtcNow());
+            await Task.Delay(TimeSpan.FromTicks(step - (Time.GetUtcNow().Ticks % step)), Time, leadership);
+            usages.History.Record(store.Current, usages, Time.GetUtcNow());
         }
     }
 }

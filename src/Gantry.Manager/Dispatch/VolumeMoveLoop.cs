@@ -22,8 +22,6 @@ internal sealed class VolumeMoveLoop(
     ILogger<VolumeMoveLoop> log
 ) : LeaderLoop(time, log)
 {
-    private readonly TimeProvider _time = time;
-
     protected override async Task WatchAsync(CancellationToken leadership)
     {
         var runs = new Dictionary<string, (Task Task, CancellationTokenSource Stop)>();
@@ -76,12 +74,12 @@ internal sealed class VolumeMoveLoop(
             );
         if (problem is not null)
         {
-            await store.UpdateAsync(tx => VolumeMoveTransitions.Fail(tx, move.Id, problem, _time.GetUtcNow()), ct);
+            await store.UpdateAsync(tx => VolumeMoveTransitions.Fail(tx, move.Id, problem, Time.GetUtcNow()), ct);
         }
         else if (!isRunning)
         {
             var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            runs[move.Id] = (new VolumeMoveRun(store, move, open, _time).RunAsync(stop.Token), stop);
+            runs[move.Id] = (new VolumeMoveRun(store, move, open, Time).RunAsync(stop.Token), stop);
         }
     }
 

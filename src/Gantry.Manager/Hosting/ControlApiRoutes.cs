@@ -1,15 +1,12 @@
-using Gantry.Backup.Storage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Distribution;
-using Gantry.Manager.Features.Events;
 using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.Features.SingleSignOn;
-using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
-using Gantry.Manager.Transport.OpenApi;
-using Gantry.Model.Ids;
+using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
@@ -20,38 +17,6 @@ namespace Gantry.Manager.Hosting;
 /// <summary>Adds the control API to an application.</summary>
 internal static class ControlApiRoutes
 {
-    /// <summary>
-    /// Registers the services of the control API, with all features. The host also registers an
-    /// <see cref="EventIntegrityVerifier"/>, a <see cref="FolderBackupStorage"/> and a <see cref="ImageStore.BlobStore"/>.
-    /// </summary>
-    /// <param name="reservedPorts">Ports that this server listens on, and that stacks therefore cannot publish.</param>
-    public static IServiceCollection AddControlApi(
-        this IServiceCollection services,
-        ControlApiDependencies api,
-        IdGenerator ids,
-        EncryptionKeyStore keys,
-        DataKeyCipher cipher,
-        IReadOnlyList<ServerListeningPort> reservedPorts
-    )
-    {
-        RefuseBareLineFeeds();
-        return services
-            .AddSingleton(api)
-            .AddSingleton(api.Store)
-            .AddSingleton(api.Streams)
-            .AddSingleton(api.Authority)
-            .AddSingleton(api.Managers)
-            .AddSingleton(api.Time)
-            .AddSingleton(ids)
-            .AddSingleton(keys)
-            .AddSingleton(cipher)
-            .AddSingleton(reservedPorts)
-            .AddSingleton<WriteConcurrencyLimiter>()
-            .AddSingleton<IdempotencyStore>()
-            .AddOpenApiDocument()
-            .AddFeatures();
-    }
-
     /// <summary>
     /// A proxy in front may not take a bare line feed for the end of a header. Call this before Kestrel is created,
     /// which has no other way to refuse it.
@@ -68,21 +33,20 @@ internal static class ControlApiRoutes
     /// <exception cref="InvalidOperationException">A route does not declare who may use it.</exception>
     public static void MapControlApi(this WebApplication app, Func<HttpContext, Caller?> authenticate)
     {
-        var api = app.Services.GetRequiredService<ControlApiDependencies>();
+        var store = app.Services.GetRequiredService<StateStore>();
+        var authority = app.Services.GetRequiredService<ClusterCertificateAuthority>();
+        var link = app.Services.GetRequiredService<IManagerClient>();
+        var time = app.Services.GetRequiredService<TimeProvider>();
         var credentials = app.Services.GetRequiredService<CredentialOperations>();
         var log = app.Services.GetRequiredService<ILoggerFactory>();
-        var access = new AccessLog(api.Time, log.CreateLogger<AccessLog>());
+        var access = new AccessLog(time, log.CreateLogger<AccessLog>());
         var problems = new ProblemResponseMiddleware(log.CreateLogger<ProblemResponseMiddleware>());
         var deniedRequests = app.Services.GetRequiredService<DeniedRequestRecorder>();
         var jwts = app.Services.GetRequiredService<JwtAuthenticator>();
-        var refusals = new DeniedNodeRequestRecorder(
-            api.Store,
-            api.Time,
-            log.CreateLogger<DeniedNodeRequestRecorder>()
-        );
+        var refusals = new DeniedNodeRequestRecorder(store, time, log.CreateLogger<DeniedNodeRequestRecorder>());
         var webhooks = new WebhookAuthenticator(credentials);
-        var accessCheck = new RouteAccessCheck(authenticate, credentials, api.Store, api.Time, refusals.Record);
-        var telemetry = new RequestTelemetry(api.Time);
+        var accessCheck = new RouteAccessCheck(authenticate, credentials, store, time, refusals.Record);
+        var telemetry = new RequestTelemetry(time);
         app.Use(next => http => telemetry.InvokeAsync(http, next));
         app.Use(next => http => access.InvokeAsync(http, next));
         app.Use(next => http => deniedRequests.InvokeAsync(http, next));
@@ -95,21 +59,22 @@ internal static class ControlApiRoutes
 
         var table = new ApiRouteTable(
             app,
-            api,
-            new IdempotencyCache(api.Time),
+            store,
+            time,
+            new IdempotencyCache(time),
             app.Services.GetRequiredService<IdempotencyStore>(),
             app.Services.GetRequiredService<WriteConcurrencyLimiter>(),
             app.Lifetime.ApplicationStopping
         );
         foreach (var routes in app.Services.GetServices<IApiRoutes>())
             routes.Map(table);
-        var rateLimiter = new NodeRateLimiter(api.Time);
-        var heartbeatEndpoint = new HeartbeatEndpoint(api.Link, authenticate, api.Authority, refusals, rateLimiter);
+        var rateLimiter = new NodeRateLimiter(time);
+        var heartbeatEndpoint = new HeartbeatEndpoint(link, authenticate, authority, refusals, rateLimiter);
         new WorkerApiRoutes(
-            api.Link,
+            link,
             app.Services.GetRequiredService<JoinNodeOperation>(),
-            api.Authority,
-            api.Store,
+            authority,
+            store,
             heartbeatEndpoint,
             refusals,
             rateLimiter

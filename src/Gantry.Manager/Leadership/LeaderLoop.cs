@@ -11,6 +11,8 @@ internal abstract partial class LeaderLoop(TimeProvider time, ILogger log)
     /// <summary>Delay between a failure and the next attempt. Long enough not to flood the log.</summary>
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
+    protected TimeProvider Time => time;
+
     public async Task RunAsync(CancellationToken leadership)
     {
         while (!leadership.IsCancellationRequested)

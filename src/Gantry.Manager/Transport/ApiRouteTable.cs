@@ -15,7 +15,8 @@ namespace Gantry.Manager.Transport;
 /// <param name="stopping">Signals that the server is shutting down: streams end, and their clients reconnect.</param>
 internal sealed class ApiRouteTable(
     IEndpointRouteBuilder routes,
-    ControlApiDependencies api,
+    StateStore store,
+    TimeProvider time,
     IdempotencyCache idempotencyCache,
     IdempotencyStore idempotencyStore,
     WriteConcurrencyLimiter writeLimiter,
@@ -92,8 +93,8 @@ internal sealed class ApiRouteTable(
         {
             var requested = access == AccessLevel.Read ? getList(http).FilterForCaller(http.Caller) : getList(http);
             if (http.WantsEvents)
-                return new ListWatchStream<T>(requested, api.Store, api.Time).RunAsync(http, http.ResumesAfter, ct);
-            var state = api.Store.Current;
+                return new ListWatchStream<T>(requested, store, time).RunAsync(http, http.ResumesAfter, ct);
+            var state = store.Current;
             return WriteAsync(
                 http,
                 new ListResponse<T>([.. requested.List(state)], state.Revision.ToString()),
@@ -133,7 +134,7 @@ internal sealed class ApiRouteTable(
             },
             http =>
             {
-                var (item, etag) = read(http, api.Store.Current);
+                var (item, etag) = read(http, store.Current);
                 http.Response.Headers.ETag = etag;
                 return WriteAsync(http, item, type);
             }
@@ -157,7 +158,7 @@ internal sealed class ApiRouteTable(
             },
             http =>
             {
-                var (page, etag) = read(http, api.Store.Current);
+                var (page, etag) = read(http, store.Current);
                 http.Response.Headers.ETag = etag;
                 return WriteAsync(http, new ApiResponse(StatusCodes.Status200OK, page));
             }
@@ -328,7 +329,7 @@ internal sealed class ApiRouteTable(
         : [];
 
     private StackChangeReport WarnIfRestoring(StackChangeReport report) =>
-        api.Store.Current.Settings.IsRestoring
+        store.Current.Settings.IsRestoring
             ? report with
             {
                 Warnings =
@@ -347,7 +348,7 @@ internal sealed class ApiRouteTable(
     {
         var request = await MutatingApiRequest.ReadAsync(http);
         if (metadata.NeedsCurrentState)
-            ApiProblemFactory.ThrowIfRestoring(api.Store.Current);
+            ApiProblemFactory.ThrowIfRestoring(store.Current);
         if (metadata.Request is null)
             request.RejectBody();
         await WriteAsync(http, await idempotencyCache.ExecuteOnceAsync(request, async () =>

@@ -1,4 +1,5 @@
 using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
 
@@ -15,21 +16,22 @@ internal sealed record NodeQueryResults<T>(IReadOnlyList<(Node Node, T Answer)> 
     /// </param>
     /// <param name="maxLength">Maximum length of an answer in bytes.</param>
     public static async Task<NodeQueryResults<T>> ReadAsync(
-        ControlApiDependencies api,
+        StateStore store,
+        WorkerStreamOpener streams,
         Func<string, WorkerStreamRequest> createRequest,
         int maxLength,
         CancellationToken ct
     )
     {
         var nodes = WorkerStreamOpener
-            .GetReachableNodes(api.Store.Current)
+            .GetReachableNodes(store.Current)
             .OrderBy(n => n.Name, StringComparer.Ordinal)
             .ToList();
         var answers = nodes
-            .Zip(await Task.WhenAll(nodes.Select(n => QueryNodeAsync(api, n, createRequest, maxLength, ct))))
+            .Zip(await Task.WhenAll(nodes.Select(n => QueryNodeAsync(streams, n, createRequest, maxLength, ct))))
             .ToList();
-        var away = api
-            .Store.Current.Nodes.Where(n => n.State is not (NodeState.Ready or NodeState.Unknown))
+        var away = store
+            .Current.Nodes.Where(n => n.State is not (NodeState.Ready or NodeState.Unknown))
             .Select(n => n.Name);
         return new NodeQueryResults<T>(
             [.. from result in answers where result.Second is not null select (result.First, result.Second)],
@@ -45,7 +47,7 @@ internal sealed record NodeQueryResults<T>(IReadOnlyList<(Node Node, T Answer)> 
 
     /// <returns>Null if the node did not answer.</returns>
     private static async Task<T?> QueryNodeAsync(
-        ControlApiDependencies api,
+        WorkerStreamOpener streams,
         Node node,
         Func<string, WorkerStreamRequest> createRequest,
         int maxLength,
@@ -54,7 +56,7 @@ internal sealed record NodeQueryResults<T>(IReadOnlyList<(Node Node, T Answer)> 
     {
         try
         {
-            var response = await api.Streams.ReadAsync(node.Id, createRequest, maxLength, ct);
+            var response = await streams.ReadAsync(node.Id, createRequest, maxLength, ct);
             return response.Length == 0 ? null : JsonWithoutDefaults.Read<T>(response.Span);
         }
         catch (Exception ex) when (ex is WorkerConnectionException or IOException)

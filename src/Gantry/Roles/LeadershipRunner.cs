@@ -1,3 +1,4 @@
+using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Managers;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
@@ -65,7 +66,7 @@ internal sealed partial class LeadershipRunner(NodeContext node, ManagerHost hos
 
             // Other nodes get a grace period to find this leader. The one that has failed is already known to be silent.
             if (failed is { } silent && store.Current.Find(silent) is { State: NodeState.Ready })
-                term.Components.Heartbeats.RecordHeartbeat(silent);
+                term.GetService<NodeHeartbeatTracker>().RecordHeartbeat(silent);
             await term.StartAsync(ct);
             LogElected(number);
             await RunTermAsync(term, number, monitor, ct);
@@ -79,7 +80,7 @@ internal sealed partial class LeadershipRunner(NodeContext node, ManagerHost hos
 
     private async Task RunTermAsync(ManagerTerm term, long number, LeadershipMonitor monitor, CancellationToken ct)
     {
-        var (store, health) = (term.Components.Store, term.GetService<ManagerHealthTracker>());
+        var (store, health) = (term.Store, term.GetService<ManagerHealthTracker>());
         var message = $"Manager {replica.Client.Credentials.Name} is now the leader.";
         await store.UpdateAsync(
             tx =>

@@ -1,7 +1,7 @@
 using Gantry.Backup.Storage;
 using Gantry.Cli.Client;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Events;
+using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.Features.Managers;
@@ -11,7 +11,6 @@ using Gantry.Manager.Features.Telemetry;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Hosting;
 using Gantry.Manager.Leadership;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Manager.Transport.OpenApi;
@@ -54,20 +53,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
         _feature = new TermFeature(local.Group is not null, local.ConfirmLeadershipAsync, _ended.Token);
         _cipher = host.OpenCipher(store.Current, local.IsReadOnly);
         Token = AdminToken.Open(host.Keys, node.Settings.Administrator.Token);
-        var clock = MonotonicClock.FromSnapshot(store.Current, node.Time);
-        _nodes = new NodeAuthenticator(host.Authority, store, clock);
-        Components = new ManagerComponents(
-            store,
-            host.Blobs,
-            _cipher,
-            EventSealSigner.Open(host.Keys),
-            host.Authority,
-            ListManagers,
-            IdGenerator.CreateSecure(),
-            SelectAcme(),
-            clock,
-            node.Logs
-        );
+        Store = store;
         var status = new ServerRuntimeStatus(
             ProductVersion.Text,
             node.Settings.Etcd is null && local.Group is null ? "sqlite" : "etcd",
@@ -79,16 +65,21 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
             PageAddress = () => host.Listeners.PageAddress,
             ReadEtcdMetrics = ct => _router.Follower?.ReadEtcdMetricsAsync(ct) ?? Task.FromResult(""),
         };
-        var api = new ControlApiDependencies(
-            store,
-            new WorkerStreamOpener(Components.Sessions.OpenAsync, Components.Ids),
-            status,
-            host.Authority,
-            Components.Sessions,
-            Components.Usages,
-            ListManagers,
-            clock
-        );
+        var options = new ManagerOptions
+        {
+            Store = store,
+            Keys = host.Keys,
+            Authority = host.Authority,
+            Cipher = _cipher,
+            Token = Token,
+            Blobs = host.Blobs,
+            Backups = FolderBackupStorage.FromDataDirectory(node.DataDirectory),
+            Status = status,
+            ListManagers = ListManagers,
+            Time = node.Time,
+            Acme = SelectAcme(),
+            ReservedPorts = host.Listeners.GetReservedPorts(_feature.IsReplicated),
+        };
         _control = new RequestPipeline(
             node.Logs,
             services =>
@@ -101,21 +92,13 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
                             HasExternalEtcd = node.Settings.Etcd is not null,
                         }
                     )
-                    .AddSingleton(host.Blobs)
                     .AddSingleton(host.Telemetry)
                     .AddSingleton(new RegistryAddresses(host.Listeners.GetApiAddresses(), ListManagers))
-                    .AddControlApi(
-                        api,
-                        Components.Ids,
-                        host.Keys,
-                        _cipher,
-                        host.Listeners.GetReservedPorts(_feature.IsReplicated)
-                    )
-                    .AddIdentityProvider(node.Settings.Oidc)
-                    .AddSingleton(Components.Events)
-                    .AddSingleton(FolderBackupStorage.FromDataDirectory(node.DataDirectory)),
+                    .AddManager(options)
+                    .AddIdentityProvider(node.Settings.Oidc),
             MapControlApi
         );
+        _nodes = GetService<NodeAuthenticator>();
         Telemetry = new RequestPipeline(
             node.Logs,
             _ => { },
@@ -124,19 +107,17 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
         );
     }
 
-    public ManagerComponents Components { get; }
+    public StateStore Store { get; }
 
     public AdminToken Token { get; }
 
     public RequestPipeline Telemetry { get; }
 
-    private StateStore Store => Components.Store;
-
     public T GetService<T>()
         where T : notnull => _control.Services.GetRequiredService<T>();
 
     public IManagerClient CreateInProcessClient() =>
-        new InProcessManagerClient(Components.Sessions) { Stopping = _control.Stopping };
+        new InProcessManagerClient(GetService<WorkerSessions>()) { Stopping = _control.Stopping };
 
     public IReadOnlyList<string> ListManagers() =>
         Store.Current.GetManagerAddresses() is { Count: > 0 } addresses ? addresses : [_node.Settings.ManagerAddress];
@@ -153,8 +134,8 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
         if (Store.Current.Settings.IsRestoring)
             LogRestoring();
         _running = new ComponentGroup(
-            [Components.Inbox],
-            [.. Components.LeaderLoops, .. GetService<IEnumerable<LeaderLoop>>()],
+            [GetService<TaskStatusInbox>()],
+            GetService<IEnumerable<LeaderLoop>>(),
             _node.Time,
             _node.Logs
         );
@@ -228,13 +209,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
                             ApiProblemFactory.CreateNoLeader(_node.Settings.Etcd is not null).Problem
                         )
             );
-        app.MapControlApi(
-            new RequestAuthenticator(
-                Token,
-                app.Services.GetRequiredService<CredentialOperations>(),
-                _nodes
-            ).Authenticate
-        );
+        app.MapControlApi(app.Services.GetRequiredService<RequestAuthenticator>().Authenticate);
     }
 
     [LoggerMessage(

@@ -33,7 +33,7 @@ internal sealed class QuorumLossNotifier(FollowerApi follower, LeaderTracker tra
         {
             await Task.Delay(Interval, time, ct);
             if (tracker.Silence > Grace && await follower.FindCopyAsync(ct) is { Term: var term })
-                await NotifyAsync(term.Components.Store.Current, term.GetService<DataKeyCipher>(), ct);
+                await NotifyAsync(term.Store.Current, term.GetService<DataKeyCipher>(), ct);
         }
     }
 

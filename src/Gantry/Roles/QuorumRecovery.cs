@@ -89,8 +89,14 @@ internal sealed class QuorumRecovery(NodeContext node, ManagerHost host, KeyRepl
         await using var etcd = node.StartEtcd(folder, isIsolated: true);
         await etcd.WaitUntilReadyAsync(ct);
         await using var copy = await ReadOnlyCopy.OpenAsync(node, host, etcd, keys, id, ct);
-        var api = copy.Term.GetService<ControlApiDependencies>();
-        return await new ClusterArchiveBuilder(api, host.Keys, new RecoveryKeyFile(host.Keys))
+        var status = copy.Term.GetService<ServerRuntimeStatus>();
+        return await new ClusterArchiveBuilder(
+            copy.Term.Store,
+            status,
+            node.Time,
+            host.Keys,
+            new RecoveryKeyFile(host.Keys)
+        )
         {
             IsStoreOutdated = true,
         }.BuildAsync(ct);

@@ -40,6 +40,6 @@ internal sealed class ReadOnlyCopy(ManagerTerm term) : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await term.DisposeAsync();
-        await term.Components.Store.DisposeAsync();
+        await term.Store.DisposeAsync();
     }
 }

@@ -1,6 +1,7 @@
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Managers;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Operations;
@@ -39,7 +40,7 @@ internal sealed partial class SingleManagerRole(NodeContext node, ManagerHost ho
         );
         SaveToken(term.Token);
         await CreateAdministratorAsync(term, ct);
-        await term.Components.Registration.AdmitOwnAsync(id, _settings.Name, _settings.Advertise, ct);
+        await term.GetService<NodeRecordUpdater>().AdmitOwnAsync(id, _settings.Name, _settings.Advertise, ct);
         if (!_settings.HasWorker)
             await store.UpdateAsync(tx => tx.Put(tx.State.Find(id)!.WithoutWorker()), ct);
         await migration.RecordFailureAsync(store, ct);
@@ -96,7 +97,7 @@ internal sealed partial class SingleManagerRole(NodeContext node, ManagerHost ho
             LogOtherToken(node.Logs.CreateLogger<SingleManagerRole>());
         if (
             _settings.Administrator is { User: { } user, Password: { } password }
-            && !term.Components.Store.Current.HasFirstUser()
+            && !term.Store.Current.HasFirstUser()
             && await term.GetService<UserOperations>().CreateFirstAsync(password, new Actor(user), ct)
                 is ObjectChangeOutcome<User>.Rejected(var reason)
         )

@@ -44,7 +44,7 @@ internal sealed partial class StoreMigration(NodeContext node, ManagerHost host,
     /// <summary>Ends the term. If the move fails, the promotions fail, and the store stays as it is.</summary>
     public async Task MoveToEtcdAsync(ManagerTerm term, CancellationToken ct)
     {
-        var store = term.Components.Store;
+        var store = term.Store;
         try
         {
             if (node.FindReplicationProblem() is { } problem)
@@ -104,7 +104,7 @@ internal sealed partial class StoreMigration(NodeContext node, ManagerHost host,
 
     private async Task CopyStoreAsync(ManagerTerm term, ManagerMember self, ManagerGroup group, CancellationToken ct)
     {
-        var store = term.Components.Store;
+        var store = term.Store;
         await using var etcd = node.StartEtcd(node.ManagerFolder, isFounder: true);
         await etcd.WaitUntilReadyAsync(ct);
         await EndTermAsync(term);
@@ -133,7 +133,7 @@ internal sealed partial class StoreMigration(NodeContext node, ManagerHost host,
         CancellationToken ct
     )
     {
-        var store = term.Components.Store;
+        var store = term.Store;
         await EndTermAsync(term);
         var tx = store.Begin();
         AddReplicationRecords(tx, self, group);

@@ -2,25 +2,23 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Gantry.Backup.Storage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Cluster;
-using Gantry.Manager.Features.Events;
 using Gantry.Manager.Features.Nodes;
+using Gantry.Manager.Features.Telemetry;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Hosting;
-using Gantry.Manager.ImageStore;
+using Gantry.Manager.Leadership;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
-using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
-using Gantry.Model.Stacks;
 using Gantry.Model.Wire;
+using Gantry.Tests.Manager;
 using Gantry.Worker.Session.Https;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
@@ -40,66 +38,36 @@ internal sealed class LinkRig : IAsyncDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-link-");
     private readonly List<IDisposable> _owned = [];
-    private readonly IdGenerator _ids = IdGenerator.CreateSeeded(1);
+    private readonly ManagerOptions _options;
     private readonly WebApplication _app;
-    private readonly TaskStatusInbox _inbox;
     private readonly CancellationTokenSource _stopCts = new();
-    private readonly RotateCaOperation _rotate;
-    private readonly Task _loopName;
-    private readonly AdminToken _admin;
+    private readonly Task _rotation;
     private int _folders;
 
     private LinkRig(StateStore store, TimeProvider time, TimeProvider shownTime)
     {
-        Store = store;
-        Authority = ClusterCertificateAuthority.Open(
-            EncryptionKeyStore.FromDataDirectory(_folder.FullName),
-            time.GetUtcNow()
-        );
-        _admin = AdminToken.Open(EncryptionKeyStore.FromDataDirectory(_folder.FullName));
-        _inbox = new TaskStatusInbox(store, time, NullLogger<TaskStatusInbox>.Instance);
-        Sessions = new WorkerSessions(
-            store,
-            _inbox,
-            new NodeRecordUpdater(store, time),
-            new NodeHeartbeatTracker(time),
-            Usages,
-            new PendingWorkerStreams(),
-            Logins.GetValueOrDefault,
-            value => value,
-            () => Managers,
-            Authority,
-            new ImageRelay(
-                store,
-                new BlobStore(Path.GetTempPath(), TimeProvider.System),
-                time,
-                NullLogger<ImageRelay>.Instance
-            ),
-            time
-        );
-        Tokens = new JoinTokenOperations(store, _ids, Authority, time);
-        _rotate = new RotateCaOperation(store, Authority, time);
-        _loopName = new CaRotationLoop(store, Authority, time, NullLogger<CaRotationLoop>.Instance).RunAsync(
-            _stopCts.Token
-        );
-        _app = Application(store, time, shownTime);
+        _options = TestManagerOptions.Create(store, _folder.FullName, () => Managers, time) with
+        {
+            Ids = IdGenerator.CreateSeeded(1),
+        };
+        _app = BuildApplication(shownTime);
+        _rotation = _app.Services.GetServices<LeaderLoop>().OfType<CaRotationLoop>().Single().RunAsync(_stopCts.Token);
     }
 
-    public StateStore Store { get; }
+    public StateStore Store => _options.Store;
 
-    public NodeResourceUsageCache Usages { get; } = new();
+    public NodeResourceUsageCache Usages => _app.Services.GetRequiredService<NodeResourceUsageCache>();
 
-    /// <summary>The cluster's registry logins, by host.</summary>
-    public Dictionary<string, RegistryLogin> Logins { get; } = [];
+    public DataKeyCipher Cipher => _options.Cipher;
 
     /// <summary>An administrator's token.</summary>
-    public string Token => _admin.JustMade!;
+    public string Token => _options.Token.JustMade!;
 
-    public ClusterCertificateAuthority Authority { get; }
+    public ClusterCertificateAuthority Authority => _options.Authority;
 
-    public WorkerSessions Sessions { get; }
+    public WorkerSessions Sessions => _app.Services.GetRequiredService<WorkerSessions>();
 
-    public JoinTokenOperations Tokens { get; }
+    public JoinTokenOperations Tokens => _app.Services.GetRequiredService<JoinTokenOperations>();
 
     public Uri Manager =>
         new(
@@ -134,7 +102,6 @@ internal sealed class LinkRig : IAsyncDisposable
             clock,
             isWrong ? clock : TimeProvider.System
         );
-        await rig._inbox.StartAsync(Ct);
         await rig._app.StartAsync(Ct);
         return rig;
     }
@@ -193,7 +160,9 @@ internal sealed class LinkRig : IAsyncDisposable
     /// </summary>
     public async Task RotateAsync(bool finish = false)
     {
-        await _rotate.RunAsync(new CaRotateRequest(finish), default, new Actor("ana"), dryRun: false, Ct);
+        await _app
+            .Services.GetRequiredService<RotateCaOperation>()
+            .RunAsync(new CaRotateRequest(finish), default, new Actor("ana"), dryRun: false, Ct);
         await WhenAsync(state =>
             finish ? state.Settings.CaRotation is null : state.Settings.CaRotation is not { To: null }
         );
@@ -258,43 +227,22 @@ internal sealed class LinkRig : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         await _stopCts.CancelAsync();
-        await _loopName;
+        await _rotation;
         _stopCts.Dispose();
         _owned.ForEach(o => o.Dispose());
         await _app.DisposeAsync();
-        await _inbox.StopAsync(CancellationToken.None);
-        _inbox.Dispose();
         await Store.DisposeAsync();
         _folder.Delete(recursive: true);
     }
 
-    private WebApplication Application(StateStore store, TimeProvider time, TimeProvider shownTime)
+    private WebApplication BuildApplication(TimeProvider shownTime)
     {
         var builder = WebApplication.CreateSlimBuilder();
         builder.Logging.ClearProviders();
-        var system = new ServerRuntimeStatus(
-            "1.2.3",
-            "memory",
-            time.GetUtcNow(),
-            () => null,
-            _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>([])
-        );
-        var keys = EncryptionKeyStore.FromDataDirectory(_folder.FullName);
-        var api = new ControlApiDependencies(
-            store,
-            new WorkerStreamOpener(Sessions.OpenAsync, _ids),
-            system,
-            Authority,
-            Sessions,
-            Usages,
-            () => Managers,
-            time
-        );
         builder
-            .Services.AddControlApi(api, _ids, keys, new DataKeyCipher(new byte[32]), [])
-            .AddSingleton(new BlobStore(Path.GetTempPath(), TimeProvider.System))
-            .AddSingleton(FolderBackupStorage.FromDataDirectory(keys.Path))
-            .AddSingleton(new EventIntegrityVerifier(store, EventSealSigner.Open(keys)));
+            .Services.AddManager(_options)
+            .AddSingleton(_ => new TelemetryExporter("1.2.3", "n1", otlpEndpoint: null, TimeProvider.System))
+            .AddHostedService(provider => provider.GetRequiredService<TaskStatusInbox>());
         var presented = new ServerCertificateProvider(Authority, ["localhost"], [IPAddress.Loopback], shownTime);
         builder.WebHost.ConfigureKestrel(kestrel =>
             kestrel.Listen(IPAddress.Loopback, 0, listen => listen.UseHttps(presented.Handshakes))
@@ -308,12 +256,7 @@ internal sealed class LinkRig : IAsyncDisposable
             }
         );
 
-        var authenticator = new RequestAuthenticator(
-            _admin,
-            app.Services.GetRequiredService<CredentialOperations>(),
-            new NodeAuthenticator(Authority, store, time)
-        );
-        app.MapControlApi(authenticator.Authenticate);
+        app.MapControlApi(app.Services.GetRequiredService<RequestAuthenticator>().Authenticate);
         return app;
     }
 }

@@ -1,4 +1,5 @@
 using Gantry.Model.Ids;
+using Gantry.Model.Registries;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
@@ -21,7 +22,7 @@ public sealed class LoginTests
     {
         await using var rig = await LinkRig.StartAsync();
         var node = await rig.JoinClusterAsync();
-        rig.Logins[Host] = new RegistryLogin(Host, "ana", "secret");
+        await StoreLoginAsync(rig);
         await RunAsync(rig, node.Id, $"{Host}/shop/web:1");
         using var managerClient = rig.CreateClient(node);
         await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
@@ -34,7 +35,7 @@ public sealed class LoginTests
     {
         await using var rig = await LinkRig.StartAsync();
         var (node, other) = (await rig.JoinClusterAsync("web"), await rig.JoinClusterAsync("other"));
-        rig.Logins[Host] = new RegistryLogin(Host, "ana", "secret");
+        await StoreLoginAsync(rig);
         await RunAsync(rig, node.Id, "registry.test/shop/web:1");
         await RunAsync(rig, node.Id, $"{Host}/shop/web:1", TaskState.Complete);
         await RunAsync(rig, other.Id, $"{Host}/shop/web:1");
@@ -48,6 +49,15 @@ public sealed class LoginTests
         Assert.True(rejected.IsRefused, rejected.Message);
         Assert.Contains($"requested the login for {Host}", rejected.Message, StringComparison.Ordinal);
         await rig.WhenRecordedAsync($"the login for {Host}");
+    }
+
+    private static async Task StoreLoginAsync(LinkRig rig)
+    {
+        var login = rig.Cipher.Seal(JsonWithoutDefaults.WriteBytes(new RegistryLogin(Host, "ana", "secret")));
+        await rig.Store.UpdateAsync(
+            tx => tx.Put(new StoredRegistryLogin(Host, "ana", login, DateTimeOffset.UnixEpoch)),
+            Ct
+        );
     }
 
     private async Task RunAsync(LinkRig rig, NodeId node, string image, TaskState state = TaskState.Assigned)

@@ -21,7 +21,17 @@ public sealed class TemplatedSecretTests
         await rig.Store.UpdateAsync(
             tx =>
             {
-                tx.Put(new StoredSecretVersion(SecretKind.Config, "conf", 1, [7], "", DateTimeOffset.UnixEpoch, "ann"));
+                tx.Put(
+                    new StoredSecretVersion(
+                        SecretKind.Config,
+                        "conf",
+                        1,
+                        rig.Cipher.Seal([7]),
+                        "",
+                        DateTimeOffset.UnixEpoch,
+                        "ann"
+                    )
+                );
                 tx.Put(service);
                 tx.Put(
                     SampleObjects.Revision(service.Id, 1) with

@@ -24,12 +24,10 @@ internal sealed class SyslogForwardingLoop(
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan SendTimeout = TimeSpan.FromSeconds(30);
 
-    private readonly TimeProvider _time = time;
-
     protected override async Task WatchAsync(CancellationToken leadership)
     {
         // Most commits have no audit event. Skipping them in memory spares a write and a read of each.
-        for (long checkedUntil = 0; ; await Task.Delay(MinInterval, _time, leadership))
+        for (long checkedUntil = 0; ; await Task.Delay(MinInterval, Time, leadership))
         {
             await store.WaitUntilAsync(
                 state => Find(state) is not null && state.Revision.Number > checkedUntil,
@@ -73,7 +71,7 @@ internal sealed class SyslogForwardingLoop(
                 if (problem is not null && forwarding.Problem is null)
                     tx.AddEvent(
                         new ClusterEvent(
-                            _time.GetUtcNow(),
+                            Time.GetUtcNow(),
                             AuditEventType.ForwardingFailed,
                             $"Could not forward the audit log to {forwarding.Address}, retrying. {problem}"
                         )
@@ -82,12 +80,12 @@ internal sealed class SyslogForwardingLoop(
             ct
         );
         if (problem is not null)
-            await Task.Delay(RetryDelay, _time, ct);
+            await Task.Delay(RetryDelay, Time, ct);
     }
 
     private async Task<string?> TrySendAsync(AuditForwarding forwarding, List<StoredEvent> events, CancellationToken ct)
     {
-        using var timeoutCts = new CancellationTokenSource(SendTimeout, _time);
+        using var timeoutCts = new CancellationTokenSource(SendTimeout, Time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {

@@ -1,6 +1,5 @@
 using Gantry.Manager.Leadership;
 using Gantry.Manager.State;
-using Gantry.Manager.Transport;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -13,7 +12,12 @@ namespace Gantry.Manager.Features.Autoscaling;
 /// The only writer of <see cref="Service.AutoscaledReplicas"/> between deploys. A new leader starts the delay before a
 /// step down again.
 /// </summary>
-internal sealed class AutoscaleLoop(ControlApiDependencies api, ILogger<AutoscaleLoop> log) : LeaderLoop(api.Time, log)
+internal sealed class AutoscaleLoop(
+    StateStore store,
+    NodeResourceUsageCache usages,
+    TimeProvider time,
+    ILogger<AutoscaleLoop> log
+) : LeaderLoop(time, log)
 {
     /// <summary>Half the interval in which nodes report their usage.</summary>
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
@@ -23,13 +27,13 @@ internal sealed class AutoscaleLoop(ControlApiDependencies api, ILogger<Autoscal
     /// <summary>Measures each service once, and scales it if needed.</summary>
     internal async Task EvaluateAsync(DateTimeOffset now, CancellationToken ct)
     {
-        var (state, earlier) = (api.Store.Current, _low);
+        var (state, earlier) = (store.Current, _low);
         _low = [];
         foreach (var service in state.Services)
         {
             if (service.FileSpec.Autoscale is not { } policy || !CanScale(state, service))
                 continue;
-            var load = ServiceLoad.Measure(state, service, policy, api.Usages, now);
+            var load = ServiceLoad.Measure(state, service, policy, usages, now);
             var decision = AutoscaleDecision.Decide(
                 policy,
                 service.Spec.Replicas,
@@ -39,7 +43,7 @@ internal sealed class AutoscaleLoop(ControlApiDependencies api, ILogger<Autoscal
             );
             _low[service.Id] = decision.Low;
             if (decision.Replicas != service.Spec.Replicas)
-                await api.Store.UpdateAsync(tx => Scale(tx, service, decision.Replicas, load, now), ct);
+                await store.UpdateAsync(tx => Scale(tx, service, decision.Replicas, load, now), ct);
         }
     }
 
@@ -47,8 +51,8 @@ internal sealed class AutoscaleLoop(ControlApiDependencies api, ILogger<Autoscal
     {
         while (true)
         {
-            await Task.Delay(Interval, api.Time, leadership);
-            await EvaluateAsync(api.Time.GetUtcNow(), leadership);
+            await Task.Delay(Interval, Time, leadership);
+            await EvaluateAsync(Time.GetUtcNow(), leadership);
         }
     }
 

@@ -16,7 +16,6 @@ internal abstract partial class BackupLoop(StateStore store, TimeProvider time, 
     /// <summary>How late a backup may start in an idle cluster.</summary>
     private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(20);
 
-    private readonly TimeProvider _time = time;
     private readonly ILogger _log = log;
 
     protected StateStore Store => store;
@@ -25,7 +24,7 @@ internal abstract partial class BackupLoop(StateStore store, TimeProvider time, 
     {
         while (true)
         {
-            var (state, now) = (store.Current, _time.GetUtcNow());
+            var (state, now) = (store.Current, Time.GetUtcNow());
 
             // During a restore, new backups must not displace the old ones: the operator may still need another.
             var plans = state.Settings.IsRestoring ? [] : FindPlans(state).ToList();
@@ -38,8 +37,8 @@ internal abstract partial class BackupLoop(StateStore store, TimeProvider time, 
                 await AttemptAsync(due, now, leadership);
             else if (FindObsolete(state).FirstOrDefault() is { } obsolete)
                 await store.UpdateAsync(tx => tx.Remove(obsolete), leadership);
-            await Task.Delay(MinInterval, _time, leadership);
-            await store.TryWaitForChangeAsync(state.Revision, MaxInterval, _time, leadership);
+            await Task.Delay(MinInterval, Time, leadership);
+            await store.TryWaitForChangeAsync(state.Revision, MaxInterval, Time, leadership);
         }
     }
 
@@ -76,7 +75,7 @@ internal abstract partial class BackupLoop(StateStore store, TimeProvider time, 
                 ),
             ct
         );
-        using var timeoutCts = new CancellationTokenSource(GetTimeout(plan), _time);
+        using var timeoutCts = new CancellationTokenSource(GetTimeout(plan), Time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
@@ -125,11 +124,11 @@ internal abstract partial class BackupLoop(StateStore store, TimeProvider time, 
                     change(tx.State.GetBackupStatus(plan.Name)) with
                     {
                         IsRunning = false,
-                        LastAttemptAt = _time.GetUtcNow(),
+                        LastAttemptAt = Time.GetUtcNow(),
                     }
                 );
                 tx.AddEvent(
-                    new ClusterEvent(_time.GetUtcNow(), type, message)
+                    new ClusterEvent(Time.GetUtcNow(), type, message)
                     {
                         Stack = plan.Service?.Stack,
                         Service = plan.Service?.Name,

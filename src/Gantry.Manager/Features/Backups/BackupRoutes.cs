@@ -1,4 +1,5 @@
 using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Microsoft.AspNetCore.Http;
@@ -7,7 +8,8 @@ namespace Gantry.Manager.Features.Backups;
 
 /// <summary>The API routes for backups.</summary>
 internal sealed class BackupRoutes(
-    ControlApiDependencies api,
+    StateStore store,
+    TimeProvider time,
     BackupOperations backups,
     UpdateBackupSettingsOperation updateSettings,
     BackupStorageProvider storages
@@ -84,7 +86,7 @@ internal sealed class BackupRoutes(
 
     private async Task ListAsync(HttpContext http, CancellationToken ct)
     {
-        var state = api.Store.Current;
+        var state = store.Current;
         var files = await storages.ListAsync(state, ct);
         await ApiRouteTable.WriteAsync(
             http,
@@ -123,7 +125,7 @@ internal sealed class BackupRoutes(
 
     private ApiResponse ToResponse(ObjectChangeOutcome<BackupPlan> outcome) =>
         ApiResponse.FromJson(
-            ChangeResponseMapper.GetResultOrThrow(outcome).ToItem(api.Time.GetUtcNow()),
+            ChangeResponseMapper.GetResultOrThrow(outcome).ToItem(time.GetUtcNow()),
             BackupJsonContext.Default.BackupItem
         );
 }

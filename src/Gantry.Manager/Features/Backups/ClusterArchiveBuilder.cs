@@ -8,7 +8,9 @@ namespace Gantry.Manager.Features.Backups;
 
 /// <summary>Makes a backup of the running cluster, consistent at one revision. No other work pauses.</summary>
 internal sealed class ClusterArchiveBuilder(
-    ControlApiDependencies api,
+    StateStore store,
+    ServerRuntimeStatus server,
+    TimeProvider time,
     EncryptionKeyStore keys,
     RecoveryKeyFile recoveryKey
 )
@@ -24,7 +26,7 @@ internal sealed class ClusterArchiveBuilder(
         while (true)
         {
             ct.ThrowIfCancellationRequested();
-            var (keyFiles, hasPassphrase, state) = (keys.ReadAll(), keys.HasPassphrase, api.Store.Current);
+            var (keyFiles, hasPassphrase, state) = (keys.ReadAll(), keys.HasPassphrase, store.Current);
 
             // If the keys did not change around the snapshot, the two are what a crash at that moment would have left.
             // Every rotation recovers from that.
@@ -33,10 +35,10 @@ internal sealed class ClusterArchiveBuilder(
 
             var manifest = new BackupManifest(
                 $"{state.Settings.ClusterId}",
-                api.System.Version,
+                server.Version,
                 state.Revision.Epoch,
                 state.Revision.Number,
-                IsStoreOutdated && events is [.., var last] ? last.At : api.Time.GetUtcNow(),
+                IsStoreOutdated && events is [.., var last] ? last.At : time.GetUtcNow(),
                 key.Id,
                 hasPassphrase
             );
@@ -52,8 +54,8 @@ internal sealed class ClusterArchiveBuilder(
     /// <returns>Null if events have expired since the snapshot, whose seals would report them as missing.</returns>
     private async Task<IReadOnlyList<EventBatchRow>?> ReadEventsAsync(Snapshot state, CancellationToken ct)
     {
-        var events = await api.Store.ReadEventRowsAsync(after: 0, state.Revision.Number, int.MaxValue, ct);
-        return state.EventSeals.FirstOrDefault()?.After == api.Store.Current.EventSeals.FirstOrDefault()?.After
+        var events = await store.ReadEventRowsAsync(after: 0, state.Revision.Number, int.MaxValue, ct);
+        return state.EventSeals.FirstOrDefault()?.After == store.Current.EventSeals.FirstOrDefault()?.After
             ? events
             : null;
     }

@@ -3,26 +3,27 @@ using Gantry.Backup.Archive;
 using Gantry.Backup.Storage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
-using Gantry.Manager.Transport;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Backups;
 
 /// <summary>Makes the scheduled backups of the cluster: on the manager, and in S3 if that is configured.</summary>
 internal sealed partial class ClusterBackupLoop(
-    ControlApiDependencies api,
+    StateStore store,
+    ClusterCertificateAuthority authority,
+    TimeProvider time,
     ClusterArchiveBuilder builder,
     BackupStorageProvider storages,
     EncryptionKeyStore keys,
     ILogger<ClusterBackupLoop> log
-) : BackupLoop(api.Store, api.Time, log)
+) : BackupLoop(store, time, log)
 {
     // Workers do not trust a manager that is restored with an earlier CA, so a rotation needs a new backup at once.
     protected override IEnumerable<BackupPlan> FindPlans(Snapshot state)
     {
-        var (plan, authority) = (BackupPlan.CreateForCluster(state), api.Authority.Keys);
-        var keyState = $"{authority.Fingerprint} {keys.HasPassphrase}";
-        var wasEverRotated = authority.CrossSigned is not null;
+        var (plan, caKeys) = (BackupPlan.CreateForCluster(state), authority.Keys);
+        var keyState = $"{caKeys.Fingerprint} {keys.HasPassphrase}";
+        var wasEverRotated = caKeys.CrossSigned is not null;
         return
         [
             plan with

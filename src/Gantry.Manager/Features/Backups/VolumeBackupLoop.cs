@@ -3,7 +3,6 @@ using Gantry.Backup.Storage;
 using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
-using Gantry.Manager.Transport;
 using Gantry.Model.Backups;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
@@ -14,11 +13,13 @@ namespace Gantry.Manager.Features.Backups;
 
 /// <summary>Makes the backups of <c>x-gantry.backup</c>: in S3 if that is configured, else on the manager.</summary>
 internal sealed class VolumeBackupLoop(
-    ControlApiDependencies api,
+    StateStore store,
+    WorkerStreamOpener streams,
+    TimeProvider time,
     VolumeBackupRelay relay,
     BackupStorageProvider storages,
     ILogger<VolumeBackupLoop> log
-) : BackupLoop(api.Store, api.Time, log)
+) : BackupLoop(store, time, log)
 {
     /// <summary>Timers cannot wait much longer.</summary>
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromDays(30);
@@ -53,7 +54,7 @@ internal sealed class VolumeBackupLoop(
             // Standard output is dropped: it may be the dump itself, which must not end up in an event.
             if (
                 policy.Command is { } command
-                && await TaskCommandRunner.RunAsync(api.Streams, volumes.Key, command, Stream.Null, ct) is { } failure
+                && await TaskCommandRunner.RunAsync(streams, volumes.Key, command, Stream.Null, ct) is { } failure
             )
                 throw new BackupException($"The backup command failed in {volumes.Key.Name}: {failure}");
             foreach (var source in volumes)

@@ -1,3 +1,4 @@
+using Gantry.Manager.Crypto;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -7,7 +8,8 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Cluster;
 
 /// <summary>The API routes for the cluster CA.</summary>
-internal sealed class CaRoutes(ControlApiDependencies api, RotateCaOperation rotateCa) : IApiRoutes
+internal sealed class CaRoutes(StateStore store, ClusterCertificateAuthority authority, RotateCaOperation rotateCa)
+    : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
@@ -16,7 +18,7 @@ internal sealed class CaRoutes(ControlApiDependencies api, RotateCaOperation rot
             "Returns the cluster's CA and, during a rotation, the nodes that still use the old CA. To rotate the CA, send this response's ETag in If-Match.",
             (_, state) =>
                 (
-                    CaItemMapper.ToItem(state, state.Settings, api.Authority),
+                    CaItemMapper.ToItem(state, state.Settings, authority),
                     $"\"{state.GetModifiedRevision(StoredObjectKey.Settings)}\""
                 ),
             ApiJsonContext.Default.CaItem
@@ -48,7 +50,7 @@ internal sealed class CaRoutes(ControlApiDependencies api, RotateCaOperation rot
             )
         );
         return ApiResponse.FromJson(
-            CaItemMapper.ToItem(api.Store.Current, settings, api.Authority),
+            CaItemMapper.ToItem(store.Current, settings, authority),
             ApiJsonContext.Default.CaItem
         );
     }

@@ -7,8 +7,7 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Cluster;
 
 /// <summary>The API routes for the cluster settings.</summary>
-internal sealed class ClusterRoutes(ControlApiDependencies api, UpdateClusterSettingsOperation updateCluster)
-    : IApiRoutes
+internal sealed class ClusterRoutes(StateStore store, UpdateClusterSettingsOperation updateCluster) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
@@ -49,7 +48,7 @@ internal sealed class ClusterRoutes(ControlApiDependencies api, UpdateClusterSet
             )
         );
         return ApiResponse.FromJson(
-            ClusterItemMapper.ToItem(api.Store.Current, settings),
+            ClusterItemMapper.ToItem(store.Current, settings),
             ApiJsonContext.Default.ClusterItem
         );
     }

@@ -9,7 +9,8 @@ namespace Gantry.Manager.Features.Cluster;
 
 /// <summary>The API route for the state of the managers and their backups.</summary>
 internal sealed class ClusterStatusRoutes(
-    ControlApiDependencies api,
+    ServerRuntimeStatus server,
+    TimeProvider time,
     RecoveryKeyFile recoveryKey,
     ManagerHealthTracker managers
 ) : IApiRoutes
@@ -27,9 +28,9 @@ internal sealed class ClusterStatusRoutes(
         var settings = state.GetBackupSettings();
         return new ClusterStatus(
             $"{state.Settings.ClusterId}",
-            state.Nodes.FirstOrDefault(node => node.Id == api.System.NodeId())?.Name ?? "",
-            api.System.Version,
-            [.. BackupPlan.FindAll(state).Select(plan => plan.ToItem(api.Time.GetUtcNow()))],
+            state.Nodes.FirstOrDefault(node => node.Id == server.NodeId())?.Name ?? "",
+            server.Version,
+            [.. BackupPlan.FindAll(state).Select(plan => plan.ToItem(time.GetUtcNow()))],
             recoveryKey.HasKey(settings.ExportedKeyId),
             settings.S3,
             RestoreComparison.Compare(state)

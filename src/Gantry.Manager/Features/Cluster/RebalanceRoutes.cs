@@ -1,5 +1,6 @@
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning.Rebalancing;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Microsoft.AspNetCore.Http;
@@ -7,7 +8,7 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Cluster;
 
 /// <summary>The API routes for rebalancing.</summary>
-internal sealed class RebalanceRoutes(ControlApiDependencies api, RebalanceTasksOperation rebalance) : IApiRoutes
+internal sealed class RebalanceRoutes(StateStore store, RebalanceTasksOperation rebalance) : IApiRoutes
 {
     public void Map(ApiRouteTable routes) =>
         routes.MapMutation(
@@ -40,7 +41,7 @@ internal sealed class RebalanceRoutes(ControlApiDependencies api, RebalanceTasks
             .. plan.UnderWay.Select(m => ToItem(m, isUnderWay: true)),
             .. plan.Moves.Select(m => ToItem(m, isUnderWay: false)),
         ];
-        var list = new ListResponse<RebalanceMove>(moves, api.Store.Current.Revision.ToString());
+        var list = new ListResponse<RebalanceMove>(moves, store.Current.Revision.ToString());
         return ApiResponse.FromJson(list, ApiJsonContext.Default.ListResponseRebalanceMove);
     }
 

@@ -1,11 +1,13 @@
 using Gantry.Manager.Crypto;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 
 namespace Gantry.Manager.Features.Cluster;
 
 /// <summary>The API routes for the status of the server.</summary>
-internal sealed class ServerStatusRoutes(ControlApiDependencies api, DecryptionCheck decryption) : IApiRoutes
+internal sealed class ServerStatusRoutes(StateStore store, ServerRuntimeStatus server, DecryptionCheck decryption)
+    : IApiRoutes
 {
     public void Map(ApiRouteTable routes) =>
         routes.MapRead(
@@ -17,7 +19,7 @@ internal sealed class ServerStatusRoutes(ControlApiDependencies api, DecryptionC
 
     private async Task<ServerStatus> ReadAsync(CancellationToken ct)
     {
-        var (runtimeStatus, state) = (api.System, api.Store.Current);
+        var (runtimeStatus, state) = (server, store.Current);
         var node = runtimeStatus.NodeId() is { } id ? state.Find(id) : null;
 
         // Not among the checks of /ready, which anybody may read: the problem names secrets and users.

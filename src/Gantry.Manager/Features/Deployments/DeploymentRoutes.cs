@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
@@ -8,7 +9,8 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Deployments;
 
 /// <summary>The API routes for deployments.</summary>
-internal sealed class DeploymentRoutes(ControlApiDependencies api, RolloutControlOperation changeRollout) : IApiRoutes
+internal sealed class DeploymentRoutes(StateStore store, TimeProvider time, RolloutControlOperation changeRollout)
+    : IApiRoutes
 {
     private static readonly (RolloutAction Action, string Summary)[] Actions =
     [
@@ -45,9 +47,9 @@ internal sealed class DeploymentRoutes(ControlApiDependencies api, RolloutContro
             },
             (http, ct) =>
             {
-                var deployment = api.Store.Current.ResolveDeployment(http.GetRouteText("deployment"));
+                var deployment = store.Current.ResolveDeployment(http.GetRouteText("deployment"));
                 return http.WantsEvents
-                    ? new DeploymentStream(api.Store, api.Time).RunAsync(http, deployment.Id, ct)
+                    ? new DeploymentStream(store, time).RunAsync(http, deployment.Id, ct)
                     : ApiRouteTable.WriteAsync(http, deployment, ApiJsonContext.Default.Deployment);
             }
         );
@@ -59,7 +61,7 @@ internal sealed class DeploymentRoutes(ControlApiDependencies api, RolloutContro
                 new RouteMetadata(AccessLevel.Write, summary) { Response = typeof(Deployment) },
                 async request =>
                 {
-                    var id = api.Store.Current.ResolveDeployment(request.Http.GetRouteText("deployment")).Id;
+                    var id = store.Current.ResolveDeployment(request.Http.GetRouteText("deployment")).Id;
                     var changed = ChangeResponseMapper.GetResultOrThrow(
                         await changeRollout.RunAsync(
                             id,

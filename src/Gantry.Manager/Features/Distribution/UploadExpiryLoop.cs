@@ -17,13 +17,11 @@ internal sealed class UploadExpiryLoop(
     /// <summary>Clients send the requests of an upload right after one another.</summary>
     private static readonly TimeSpan UploadTimeout = TimeSpan.FromMinutes(5);
 
-    private readonly TimeProvider _time = time;
-
     protected override async Task WatchAsync(CancellationToken leadership)
     {
         while (true)
         {
-            await Task.Delay(Interval, _time, leadership);
+            await Task.Delay(Interval, Time, leadership);
             sessions.CloseIdle(UploadTimeout);
             leases.Expire();
         }

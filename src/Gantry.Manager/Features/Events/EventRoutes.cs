@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Events;
 
 /// <summary>The API routes for events.</summary>
-internal sealed class EventRoutes(ControlApiDependencies api, EventIntegrityVerifier verifier) : IApiRoutes
+internal sealed class EventRoutes(StateStore store, TimeProvider time, EventIntegrityVerifier verifier) : IApiRoutes
 {
     private const int DefaultLimit = 100;
     private const int MaxBatchSize = 10_000;
@@ -55,15 +55,15 @@ internal sealed class EventRoutes(ControlApiDependencies api, EventIntegrityVeri
             async (http, ct) =>
             {
                 if (http.WantsEvents)
-                    await new EventFeedStream(api.Store, api.Time, ParseFilter(http)).RunAsync(
+                    await new EventFeedStream(store, time, ParseFilter(http)).RunAsync(
                         http,
-                        ParseQuery(http, api.Store),
+                        ParseQuery(http, store),
                         ct
                     );
                 else
                     await ApiRouteTable.WriteAsync(
                         http,
-                        await ListAsync(api.Store, http, ct),
+                        await ListAsync(store, http, ct),
                         ApiJsonContext.Default.ListResponseEventItem
                     );
             }

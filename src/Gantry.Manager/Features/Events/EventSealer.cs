@@ -20,19 +20,17 @@ internal sealed class EventSealer(StateStore store, EventSealSigner signer, Time
     /// <summary>The longest delay before old events are removed in an idle cluster.</summary>
     private static readonly TimeSpan MaxInterval = TimeSpan.FromMinutes(10);
 
-    private readonly TimeProvider _time = time;
-
     protected override async Task WatchAsync(CancellationToken leadership)
     {
         try
         {
             for (long removed = 0; ; )
             {
-                await Task.Delay(SealInterval, _time, leadership);
+                await Task.Delay(SealInterval, Time, leadership);
                 var seenRevision = store.Current.Revision;
                 await SealAsync(leadership);
                 removed = await RemoveExpiredAsync(removed, leadership);
-                await store.TryWaitForChangeAsync(seenRevision, MaxInterval, _time, leadership);
+                await store.TryWaitForChangeAsync(seenRevision, MaxInterval, Time, leadership);
             }
         }
         catch (OperationCanceledException) when (leadership.IsCancellationRequested)
@@ -53,7 +51,7 @@ internal sealed class EventSealer(StateStore store, EventSealSigner signer, Time
     {
         // Commits become durable in the order of their revisions: no event of an earlier one can follow.
         var state = store.Current;
-        var (last, now) = (state.EventSeals.LastOrDefault(), _time.GetUtcNow());
+        var (last, now) = (state.EventSeals.LastOrDefault(), Time.GetUtcNow());
         var capacity = EventSealChain.GetNextCapacity(last, now, signer);
         var rows = await store.ReadEventRowsAsync(last?.Until ?? 0, state.Revision.Number, capacity, ct);
         if (rows.Count == 0)
@@ -104,9 +102,9 @@ internal sealed class EventSealer(StateStore store, EventSealSigner signer, Time
 
         // Seals first: after a crash in between there are events without a seal, which the next run removes, but never
         // seals of events that seem to be missing.
-        for (var i = EventSealChain.CountExpired([.. store.Current.EventSeals], _time.GetUtcNow(), signer); i > 0; i--)
+        for (var i = EventSealChain.CountExpired([.. store.Current.EventSeals], Time.GetUtcNow(), signer); i > 0; i--)
             await ArchiveOldestAsync(ct);
-        await store.UpdateAsync(tx => AuditArchiveChain.RemoveExpired(tx, _time.GetUtcNow(), signer), ct);
+        await store.UpdateAsync(tx => AuditArchiveChain.RemoveExpired(tx, Time.GetUtcNow(), signer), ct);
         var start = store.Current.EventSeals.FirstOrDefault()?.After ?? 0;
         if (start > removed)
             await store.RemoveEventsAsync(start, ct);

@@ -1,3 +1,4 @@
+using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -7,5 +8,8 @@ namespace Gantry.Manager.Features.Events;
 internal static class EventsFeature
 {
     public static IServiceCollection AddEvents(this IServiceCollection services) =>
-        services.AddSingleton<IApiRoutes, EventRoutes>();
+        services
+            .AddSingleton<EventIntegrityVerifier>()
+            .AddSingleton<LeaderLoop, EventSealer>()
+            .AddSingleton<IApiRoutes, EventRoutes>();
 }

@@ -1,3 +1,5 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
@@ -6,7 +8,12 @@ using Gantry.Model.Wire;
 namespace Gantry.Manager.Features.Images;
 
 /// <summary>Removes the unused images of all nodes and of the cluster's registry. Safe to repeat.</summary>
-internal sealed class ImagePruner(ControlApiDependencies api, RemoveManifestOperation registry)
+internal sealed class ImagePruner(
+    StateStore store,
+    WorkerStreamOpener streams,
+    TimeProvider time,
+    RemoveManifestOperation registry
+)
 {
     private const int MaxResponseBytes = 1 << 20;
 
@@ -15,7 +22,8 @@ internal sealed class ImagePruner(ControlApiDependencies api, RemoveManifestOper
     {
         // Ignore cancellation, so that removals are recorded even if the client disconnects.
         var results = await NodeQueryResults<IReadOnlyList<PrunedImage>>.ReadAsync(
-            api,
+            store,
+            streams,
             id => new WorkerStreamRequest(id, WorkerStreamType.PruneImages) { IsDryRun = isDryRun },
             MaxResponseBytes,
             isDryRun ? ct : CancellationToken.None
@@ -24,11 +32,8 @@ internal sealed class ImagePruner(ControlApiDependencies api, RemoveManifestOper
         {
             var message =
                 $"{actor} removed unused images from node {node.Name}: {string.Join(", ", images.Select(i => i.Name))}.";
-            var pruned = actor.CreateEvent(api.Time.GetUtcNow(), EventType.ImagePruned, message) with
-            {
-                NodeId = node.Id,
-            };
-            await api.Store.UpdateAsync(tx => tx.AddEvent(pruned), CancellationToken.None);
+            var pruned = actor.CreateEvent(time.GetUtcNow(), EventType.ImagePruned, message) with { NodeId = node.Id };
+            await store.UpdateAsync(tx => tx.AddEvent(pruned), CancellationToken.None);
         }
 
         return new ImagePruneResponse(

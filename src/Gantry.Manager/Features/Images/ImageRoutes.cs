@@ -1,4 +1,5 @@
 using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Wire;
@@ -8,7 +9,7 @@ namespace Gantry.Manager.Features.Images;
 
 /// <summary>The API routes for images.</summary>
 internal sealed class ImageRoutes(
-    ControlApiDependencies api,
+    StateStore store,
     ImageDigestLookup digests,
     ImagePruner pruner,
     ImageUploadRelay uploads,
@@ -55,7 +56,7 @@ internal sealed class ImageRoutes(
                 );
                 ApiProblemFactory.ThrowIfForbidden(
                     http.Caller.CheckHostAccess(
-                        StackHostPrivilegeDetector.InspectImage(api.Store.Current, $"image {image}", image)
+                        StackHostPrivilegeDetector.InspectImage(store.Current, $"image {image}", image)
                     )
                 );
                 var found = await digests.ResolveAsync(image, [], ct);

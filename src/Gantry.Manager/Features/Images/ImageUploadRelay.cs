@@ -1,4 +1,5 @@
 using System.Net.WebSockets;
+using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
@@ -11,7 +12,9 @@ namespace Gantry.Manager.Features.Images;
 
 /// <summary>Passes an image from a client to a node or to the cluster's registry. Nodes get it from there when they need it.</summary>
 internal sealed class ImageUploadRelay(
-    ControlApiDependencies api,
+    StateStore store,
+    WorkerStreamOpener streams,
+    TimeProvider time,
     RegistryAddresses addresses,
     ImageArchiveImporter importer
 )
@@ -56,9 +59,9 @@ internal sealed class ImageUploadRelay(
         var unnamed = requested is null ? null : http.Caller.CheckImageName(requested);
         var name = unnamed is null ? requested : null;
         var node = http.GetQueryText("node") is { } wanted
-            ? api.Store.Current.ResolveNode(wanted)
-            : Choose(api.Store.Current, http.GetQueryText("id"));
-        await using var worker = await api.Streams.OpenAsync(
+            ? store.Current.ResolveNode(wanted)
+            : Choose(store.Current, http.GetQueryText("id"));
+        await using var worker = await streams.OpenAsync(
             node.Id,
             id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveImage) { Image = name },
             ct
@@ -76,7 +79,7 @@ internal sealed class ImageUploadRelay(
                     await WaitUntilListedAsync(node.Id, name ?? result.Id, result.Id, ct);
                 await client.WriteMessageAsync(result with { Node = node.Name, Warning = unnamed }, ct);
             },
-            api.Time,
+            time,
             ct
         );
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
@@ -97,15 +100,15 @@ internal sealed class ImageUploadRelay(
     // Other nodes can find the image only after it is listed, and a deploy may follow immediately.
     private async Task WaitUntilListedAsync(NodeId node, string image, string id, CancellationToken ct)
     {
-        using var timeoutCts = new CancellationTokenSource(ListingTimeout, api.Time);
+        using var timeoutCts = new CancellationTokenSource(ListingTimeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         while (
-            api.Store.Current is var state
+            store.Current is var state
             && state.FindImageInventory(node)?.Find(image)?.Id != id
             && !timeoutCts.IsCancellationRequested
         )
-            await api
-                .Store.WaitForChangeAsync(state.Revision, linkedCts.Token)
+            await store
+                .WaitForChangeAsync(state.Revision, linkedCts.Token)
                 .ConfigureAwait(
                     ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
                 );

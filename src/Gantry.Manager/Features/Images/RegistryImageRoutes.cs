@@ -1,5 +1,6 @@
 using Gantry.Manager.ImageStore;
 using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Images;
@@ -9,7 +10,8 @@ namespace Gantry.Manager.Features.Images;
 
 /// <summary>The routes of the control API for images in the cluster's registry.</summary>
 internal sealed class RegistryImageRoutes(
-    ControlApiDependencies api,
+    StateStore store,
+    TimeProvider time,
     RegistryAddresses addresses,
     BlobStore blobs,
     RemoveManifestOperation removal
@@ -73,12 +75,12 @@ internal sealed class RegistryImageRoutes(
     private async Task ExportAsync(HttpContext http, CancellationToken ct)
     {
         var (repository, reference) = ParseName(http.GetQueryText("name") ?? "", http.Caller, isChange: false);
-        var state = api.Store.Current;
+        var state = store.Current;
         var manifest = state.FindManifest(repository, reference) ?? throw CreateNotFoundError(repository, reference);
         var platform = new ImagePlatform("linux", http.GetQueryText("architecture") ?? "amd64");
         try
         {
-            var archive = await RegistryImageArchive.OpenAsync(state, blobs, manifest, platform, api.Time, ct);
+            var archive = await RegistryImageArchive.OpenAsync(state, blobs, manifest, platform, time, ct);
             http.Response.ContentType = "application/x-tar";
             await archive.WriteAsync(http.Response.Body, knownLayers: 0, ct);
         }

@@ -12,7 +12,7 @@ namespace Gantry.Manager.Features.Ingress;
 
 /// <summary>The API routes for the ingress and its certificates.</summary>
 internal sealed class IngressApiRoutes(
-    ControlApiDependencies api,
+    StateStore store,
     StoreCertificateOperation storeCertificate,
     RemoveCertificateOperation removeCertificate,
     PauseServiceIngressOperation pauseIngress
@@ -97,7 +97,7 @@ internal sealed class IngressApiRoutes(
                 },
                 async request =>
                 {
-                    var id = api.Store.Current.ResolveService(request.Http.GetRouteText("service")).Id;
+                    var id = store.Current.ResolveService(request.Http.GetRouteText("service")).Id;
                     var service = ChangeResponseMapper.GetResultOrThrow(
                         await pauseIngress.RunAsync(
                             id,
@@ -109,7 +109,7 @@ internal sealed class IngressApiRoutes(
                         )
                     );
                     return ApiResponse.FromJson(
-                        ServiceItemMapper.ToItem(api.Store.Current, service),
+                        ServiceItemMapper.ToItem(store.Current, service),
                         ApiJsonContext.Default.ServiceItem
                     );
                 }

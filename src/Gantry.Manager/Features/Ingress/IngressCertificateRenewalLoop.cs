@@ -37,8 +37,6 @@ internal sealed partial class IngressCertificateRenewalLoop(
     private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromHours(6);
 
-    private readonly TimeProvider _time = time;
-
     protected override async Task WatchAsync(CancellationToken leadership)
     {
         // An ACME order can take minutes, so it runs in the background, one at a time. Meanwhile the loop keeps signing
@@ -51,7 +49,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
                 var state = store.Current;
                 if (!cipher.IsLocked)
                 {
-                    var due = RequiredIngressCertificateFinder.FindDue(state, _time.GetUtcNow());
+                    var due = RequiredIngressCertificateFinder.FindDue(state, Time.GetUtcNow());
                     foreach (var required in due.Where(c => c.Source == IngressCertificateSource.Internal))
                         await SignAsync(required, leadership);
                     if (acmeOrder.IsCompleted)
@@ -65,7 +63,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
                     await RemoveUnneededAsync(state, leadership);
                 }
 
-                await Task.Delay(MinInterval, _time, leadership);
+                await Task.Delay(MinInterval, Time, leadership);
                 await WaitForChangeAsync(state, acmeOrder, leadership);
             }
         }
@@ -93,7 +91,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
         await store.UpdateAsync(
             tx =>
             {
-                var now = _time.GetUtcNow();
+                var now = Time.GetUtcNow();
                 if (
                     tx.State.FindCertificate(GeneratedIngressCertificateNames.Authority) is not { } authority
                     || authority.ValidUntil <= now
@@ -126,7 +124,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
             using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
             var chain = await OrderCertificateAsync(
                 required,
-                new AcmeClient(http, acme.Directory, accountKey, _time),
+                new AcmeClient(http, acme.Directory, accountKey, Time),
                 IngressCertificateFactory.CreateRequest(required.Host, keyPair).CreateSigningRequest(),
                 ct
             );
@@ -221,7 +219,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
             tx => tx.Put(GetOrCreateCertificate(tx, required) with { Challenges = [challenge] }),
             ct
         );
-        await Task.Delay(PropagationDelay, _time, ct);
+        await Task.Delay(PropagationDelay, Time, ct);
     }
 
     /// <returns>The reason for the failure, ending with a period.</returns>
@@ -250,7 +248,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
         {
             Problem = reason,
             Failures = existing.Failures + 1,
-            RetryAt = _time.GetUtcNow() + (retryAfter > backoff ? retryAfter : backoff),
+            RetryAt = Time.GetUtcNow() + (retryAfter > backoff ? retryAfter : backoff),
             Challenges = [],
         };
     }
@@ -265,7 +263,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
         await store.UpdateAsync(
             tx =>
             {
-                var now = _time.GetUtcNow();
+                var now = Time.GetUtcNow();
                 var next = change(GetOrCreateCertificate(tx, required)) with { UpdatedAt = now };
                 tx.Put(next);
                 tx.AddEvent(new ClusterEvent(now, eventType, formatMessage(next)));
@@ -275,7 +273,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
 
     private StoredIngressCertificate GetOrCreateCertificate(Transaction tx, RequiredIngressCertificate required) =>
         tx.State.FindCertificate(required.Name)
-        ?? new StoredIngressCertificate(required.Name, required.Source, _time.GetUtcNow());
+        ?? new StoredIngressCertificate(required.Name, required.Source, Time.GetUtcNow());
 
     /// <summary>
     /// Returns the key of the cluster's ACME account. The key is created once for each ACME server, so that the
@@ -296,7 +294,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
                     var created = new StoredIngressCertificate(
                         name,
                         IngressCertificateSource.AcmeAccount,
-                        _time.GetUtcNow()
+                        Time.GetUtcNow()
                     )
                     {
                         SealedKey = cipher.Seal(pem),
@@ -315,7 +313,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
 
     private async Task RemoveUnneededAsync(Snapshot state, CancellationToken ct)
     {
-        if (RequiredIngressCertificateFinder.FindUnneeded(state, _time.GetUtcNow()).ToList() is { Count: > 0 } unneeded)
+        if (RequiredIngressCertificateFinder.FindUnneeded(state, Time.GetUtcNow()).ToList() is { Count: > 0 } unneeded)
         {
             await store.UpdateAsync(
                 tx =>

@@ -1,3 +1,4 @@
+using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -11,5 +12,6 @@ internal static class IngressFeature
             .AddSingleton<PauseServiceIngressOperation>()
             .AddSingleton<RemoveCertificateOperation>()
             .AddSingleton<StoreCertificateOperation>()
+            .AddSingleton<LeaderLoop, IngressCertificateRenewalLoop>()
             .AddSingleton<IApiRoutes, IngressApiRoutes>();
 }

@@ -1,4 +1,5 @@
 using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
@@ -9,7 +10,7 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Jobs;
 
 /// <summary>The API routes for jobs.</summary>
-internal sealed class JobRoutes(ControlApiDependencies api, JobOperations jobs, OneOffCommandOperation runOnce)
+internal sealed class JobRoutes(StateStore store, TimeProvider time, JobOperations jobs, OneOffCommandOperation runOnce)
     : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
@@ -17,7 +18,7 @@ internal sealed class JobRoutes(ControlApiDependencies api, JobOperations jobs, 
         routes.MapList(
             "/v1/jobs",
             "Returns all jobs, with their schedules and last runs.",
-            http => JobLists.Create(api.Store.Current.GetStackFilter(http), http.GetQueryFlag("scheduled"), api.Time),
+            http => JobLists.Create(store.Current.GetStackFilter(http), http.GetQueryFlag("scheduled"), time),
             [404],
             ("stack", "Only return jobs of this stack."),
             ("scheduled", "If true, only return jobs with a schedule.")
@@ -25,7 +26,7 @@ internal sealed class JobRoutes(ControlApiDependencies api, JobOperations jobs, 
         routes.MapList(
             "/v1/services/{service}/runs",
             "Returns the runs of a job, oldest first.",
-            http => JobLists.CreateRunList(api.Store.Current.ResolveService(http.GetRouteText("service")).Id),
+            http => JobLists.CreateRunList(store.Current.ResolveService(http.GetRouteText("service")).Id),
             [404, 409]
         );
         routes.MapMutation(
@@ -117,15 +118,11 @@ internal sealed class JobRoutes(ControlApiDependencies api, JobOperations jobs, 
         }
 
         ServiceId ResolveServiceId(MutatingApiRequest request) =>
-            api.Store.Current.ResolveService(request.Http.GetRouteText("service")).Id;
+            store.Current.ResolveService(request.Http.GetRouteText("service")).Id;
 
         ApiResponse ToResponse(ObjectChangeOutcome<Service> outcome) =>
             ApiResponse.FromJson(
-                JobItemMapper.ToItem(
-                    api.Store.Current,
-                    ChangeResponseMapper.GetResultOrThrow(outcome),
-                    api.Time.GetUtcNow()
-                ),
+                JobItemMapper.ToItem(store.Current, ChangeResponseMapper.GetResultOrThrow(outcome), time.GetUtcNow()),
                 ApiJsonContext.Default.JobItem
             );
     }

@@ -9,41 +9,44 @@ using Gantry.Model.Nodes;
 namespace Gantry.Manager.Features.Managers;
 
 /// <summary>Knows from their pings which managers are reachable. Kept in memory, for one term.</summary>
-internal sealed class ManagerHealthTracker(ControlApiDependencies api, LocalManager local)
+internal sealed class ManagerHealthTracker(
+    StateStore store,
+    ServerRuntimeStatus server,
+    TimeProvider time,
+    LocalManager local
+)
 {
     private const int SilentElectionTimeouts = 4;
 
     private readonly ConcurrentDictionary<NodeId, (ManagerPing Ping, long At)> _pings = new();
-    private readonly long _startedAt = api.Time.GetTimestamp();
+    private readonly long _startedAt = time.GetTimestamp();
 
     /// <inheritdoc cref="LocalManager.HasExternalEtcd"/>
     public bool HasExternalEtcd => local.HasExternalEtcd;
 
     private TimeSpan MaxSilence => SilentElectionTimeouts * (local.Group?.ElectionTimeout ?? TimeSpan.Zero);
 
-    public void Record(NodeId node, ManagerPing ping) => _pings[node] = (ping, api.Time.GetTimestamp());
+    public void Record(NodeId node, ManagerPing ping) => _pings[node] = (ping, time.GetTimestamp());
 
     /// <returns>Null if the manager has not been in contact lately.</returns>
     public ManagerPing? FindPing(NodeId node)
     {
-        if (node == api.System.NodeId())
-            return new ManagerPing("", api.System.Version, local.GetEtcdStatus());
-        return _pings.TryGetValue(node, out var last) && api.Time.GetElapsedTime(last.At) < MaxSilence
-            ? last.Ping
-            : null;
+        if (node == server.NodeId())
+            return new ManagerPing("", server.Version, local.GetEtcdStatus());
+        return _pings.TryGetValue(node, out var last) && time.GetElapsedTime(last.At) < MaxSilence ? last.Ping : null;
     }
 
     /// <summary>Whether the manager is in contact, and its etcd member responds.</summary>
-    public bool IsReachable(NodeId node) => node == api.System.NodeId() || FindPing(node) is { Etcd.Id: not 0 };
+    public bool IsReachable(NodeId node) => node == server.NodeId() || FindPing(node) is { Etcd.Id: not 0 };
 
     /// <summary>At the start of a term, gives the followers time to find this leader.</summary>
     public async Task WaitForFollowersAsync(CancellationToken ct)
     {
         while (
-            api.Time.GetElapsedTime(_startedAt) < MaxSilence
-            && api.Store.Current.GetMembers().Any(m => m.Phase == ManagerPhase.Active && !IsReachable(m.NodeId))
+            time.GetElapsedTime(_startedAt) < MaxSilence
+            && store.Current.GetMembers().Any(m => m.Phase == ManagerPhase.Active && !IsReachable(m.NodeId))
         )
-            await Task.Delay(MaxSilence / 100, api.Time, ct);
+            await Task.Delay(MaxSilence / 100, time, ct);
     }
 
     /// <summary>Returns the followers that can take over, the one that a user has chosen first.</summary>
@@ -51,7 +54,7 @@ internal sealed class ManagerHealthTracker(ControlApiDependencies api, LocalMana
         [
             .. state
                 .GetMembers()
-                .Where(m => m.Phase == ManagerPhase.Active && m.NodeId != api.System.NodeId() && IsReachable(m.NodeId))
+                .Where(m => m.Phase == ManagerPhase.Active && m.NodeId != server.NodeId() && IsReachable(m.NodeId))
                 .OrderByDescending(m => m.SuccessorOfTerm == local.Term),
         ];
 
@@ -60,7 +63,7 @@ internal sealed class ManagerHealthTracker(ControlApiDependencies api, LocalMana
             .. (
                 from node in state.Nodes
                 let member = state.FindByName<ManagerMember>($"{node.Id}")
-                where member is not null || node.Id == api.System.NodeId()
+                where member is not null || node.Id == server.NodeId()
                 select ToItem(node, member)
             ).OrderBy(item => item.Node, StringComparer.Ordinal),
         ];
@@ -71,7 +74,7 @@ internal sealed class ManagerHealthTracker(ControlApiDependencies api, LocalMana
         var etcd = ping is { Etcd.Id: not 0 } ? ping.Etcd : null;
         var role = member switch
         {
-            _ when node.Id == api.System.NodeId() && !local.IsReadOnly => ManagerItem.Leader,
+            _ when node.Id == server.NodeId() && !local.IsReadOnly => ManagerItem.Leader,
             { Phase: ManagerPhase.Joining } => ManagerItem.Joining,
             { Phase: ManagerPhase.Leaving } => ManagerItem.Leaving,
             { Phase: ManagerPhase.Failed } => ManagerItem.Failed,

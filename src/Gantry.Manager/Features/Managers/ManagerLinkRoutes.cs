@@ -11,7 +11,9 @@ namespace Gantry.Manager.Features.Managers;
 
 /// <summary>The routes by which nodes find the leader, become managers, and stay in contact as followers.</summary>
 internal sealed class ManagerLinkRoutes(
-    ControlApiDependencies api,
+    StateStore store,
+    Func<IReadOnlyList<string>> managers,
+    TimeProvider time,
     LocalManager local,
     ManagerHealthTracker health,
     JoinNodeOperation nodes,
@@ -75,7 +77,7 @@ internal sealed class ManagerLinkRoutes(
         caller.Node is { } node && state.FindMember(node) is { Phase: ManagerPhase.Joining } member ? member : null;
 
     private Task SendEtcdAsync(HttpContext http, CancellationToken ct) =>
-        FindJoining(api.Store.Current, http.Caller) is not null
+        FindJoining(store.Current, http.Caller) is not null
         && http.GetRouteText("architecture") == $"{RuntimeInformation.ProcessArchitecture}"
         && local.FindEtcdBinary() is { } path
             ? http.Response.SendFileAsync(path, ct)
@@ -85,8 +87,8 @@ internal sealed class ManagerLinkRoutes(
 
     private async Task<ManagerJoinResponse> JoinAsync(Caller caller, ManagerJoinRequest request, CancellationToken ct)
     {
-        await api.Store.UpdateAsync(tx => RecordRequest(tx, caller, request), ct);
-        var state = api.Store.Current;
+        await store.UpdateAsync(tx => RecordRequest(tx, caller, request), ct);
+        var state = store.Current;
         if (FindJoining(state, caller) is not { PeerUrl: { } url } member)
             return new ManagerJoinResponse(IsPromoted: false, state.Revision.Epoch);
 
@@ -115,7 +117,7 @@ internal sealed class ManagerLinkRoutes(
                 ? $"A cluster can have at most {ManagerMember.MaxCount} managers. Demote one first."
                 : FindEtcdMismatch(request) ?? request.Problem;
         if (problem is not null)
-            MembershipDecision.Fail(tx, member, problem, api.Time.GetUtcNow());
+            MembershipDecision.Fail(tx, member, problem, time.GetUtcNow());
         else
             tx.Put(member with { Address = request.Address, PeerUrl = request.PeerUrl });
     }
@@ -128,7 +130,7 @@ internal sealed class ManagerLinkRoutes(
 
     private async Task<ManagerPingResponse> PingAsync(Caller caller, ManagerPing ping, CancellationToken ct)
     {
-        var state = api.Store.Current;
+        var state = store.Current;
 
         // Until a user confirms the restore, the managers from before it may be the ones to keep.
         if (state.Settings.Restore is { ConfirmedAt: null })
@@ -138,7 +140,7 @@ internal sealed class ManagerLinkRoutes(
             local.Term,
             IsMember: false,
             local.GetEtcdStatus(),
-            api.Managers()
+            managers()
         );
         if (
             caller is not { Node: { } node, Authority: { } issuer }

@@ -1,5 +1,6 @@
 using Gantry.Manager.ImageStore;
 using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
@@ -10,7 +11,9 @@ namespace Gantry.Manager.Features.Managers;
 
 /// <summary>The API routes that change the managers. <c>GET /v1/cluster/status</c> shows their progress.</summary>
 internal sealed class ManagerRoutes(
-    ControlApiDependencies api,
+    StateStore store,
+    ServerRuntimeStatus server,
+    TimeProvider time,
     LocalManager local,
     ManagerHealthTracker health,
     BlobReplicas blobs,
@@ -34,7 +37,7 @@ internal sealed class ManagerRoutes(
         );
         MapChange(routes, "transfer-leader", "Asks the leader to hand over to another manager.", (changes, nodes) =>
             nodes is not [var node] ? "Name exactly one node."
-            : node.Id == api.System.NodeId() ? null
+            : node.Id == server.NodeId() ? null
             : changes.TransferLeadership(node, local.Term)
         );
         routes.MapMutation(
@@ -56,7 +59,7 @@ internal sealed class ManagerRoutes(
 
     // A manager that is lost can be demoted in any case: waiting would not bring its copies back.
     private string? FindUncopiedImages(List<Node> demoted) =>
-        blobs.HaveOnlyCopy([.. demoted.Select(node => node.Id).Where(health.IsReachable)], api.System.NodeId())
+        blobs.HaveOnlyCopy([.. demoted.Select(node => node.Id).Where(health.IsReachable)], server.NodeId())
             ? "The remaining managers have not yet copied all images of the cluster's registry. Retry in a moment. If that does not help, check their disk space and their logs."
             : null;
 
@@ -90,12 +93,12 @@ internal sealed class ManagerRoutes(
         if (findProblem?.Invoke() is { } obstacle)
             throw ApiProblemFactory.CreateRefused(obstacle);
         await health.WaitForFollowersAsync(request.Aborted);
-        var selection = await api.Store.UpdateAsync(
+        var selection = await store.UpdateAsync(
             tx =>
             {
                 var nodes = names.Select(name => tx.State.ResolveNode(name)).DistinctBy(node => node.Id).ToList();
                 var changes = new ManagerChanges(
-                    new ChangeContext(tx, request.Actor, api.Time.GetUtcNow(), ids),
+                    new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids),
                     health.IsReachable,
                     local.HasExternalEtcd
                 );

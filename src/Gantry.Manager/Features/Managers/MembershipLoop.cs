@@ -10,11 +10,13 @@ namespace Gantry.Manager.Features.Managers;
 
 /// <summary>Makes the members of etcd match the managers in the store, one change at a time.</summary>
 internal sealed class MembershipLoop(
-    ControlApiDependencies api,
+    StateStore store,
+    ServerRuntimeStatus server,
+    TimeProvider time,
     LocalManager local,
     ManagerHealthTracker health,
     ILogger<MembershipLoop> log
-) : LeaderLoop(api.Time, log)
+) : LeaderLoop(time, log)
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
@@ -23,38 +25,33 @@ internal sealed class MembershipLoop(
         await health.WaitForFollowersAsync(leadership);
         while (true)
         {
-            var state = api.Store.Current;
+            var state = store.Current;
             if (state.GetAll<ManagerMember>().All(member => member.Phase == ManagerPhase.Active))
-                await api.Store.WaitForChangeAsync(state.Revision, leadership);
+                await store.WaitForChangeAsync(state.Revision, leadership);
             else
                 await AdvanceAsync(leadership);
-            await Task.Delay(PollInterval, api.Time, leadership);
+            await Task.Delay(PollInterval, Time, leadership);
         }
     }
 
     private async Task AdvanceAsync(CancellationToken ct)
     {
         var peers = local.Etcd is null
-            ? MembershipDecision.InferPeers(api.Store.Current.GetMembers(), api.System.NodeId(), health.IsReachable)
+            ? MembershipDecision.InferPeers(store.Current.GetMembers(), server.NodeId(), health.IsReachable)
             : await local.Etcd.ListPeersAsync(ct);
-        await api.Store.UpdateAsync(
+        await store.UpdateAsync(
             tx =>
                 MembershipDecision.RecordProgress(
                     tx,
                     peers,
                     node => health.FindPing(node)?.Etcd.Problem,
-                    api.Time.GetUtcNow()
+                    Time.GetUtcNow()
                 ),
             ct
         );
         if (
             local.Etcd is not { } etcd
-            || MembershipDecision.FindNextStep(
-                api.Store.Current.GetMembers(),
-                peers,
-                api.System.NodeId(),
-                health.IsReachable
-            )
+            || MembershipDecision.FindNextStep(store.Current.GetMembers(), peers, server.NodeId(), health.IsReachable)
                 is not { } step
         )
             return;
@@ -74,7 +71,7 @@ internal sealed class MembershipLoop(
             problem = ex.Message;
         }
 
-        await api.Store.UpdateAsync(
+        await store.UpdateAsync(
             tx =>
             {
                 if (step.Member is { } member && tx.State.FindMember(member.NodeId) == member)

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Gantry.Manager.Crypto;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -8,7 +9,13 @@ using Gantry.Model.Wire;
 namespace Gantry.Manager.Features.Monitoring;
 
 /// <summary>The API route for the state of the monitor stack.</summary>
-internal sealed class MonitorRoutes(ControlApiDependencies api) : IApiRoutes
+internal sealed class MonitorRoutes(
+    StateStore store,
+    WorkerStreamOpener streams,
+    ClusterCertificateAuthority authority,
+    Func<IReadOnlyList<string>> managers,
+    TimeProvider time
+) : IApiRoutes
 {
     private const int MaxOutputBytes = 256 << 10;
 
@@ -18,13 +25,13 @@ internal sealed class MonitorRoutes(ControlApiDependencies api) : IApiRoutes
         routes.MapRead(
             "/v1/monitor",
             "Asks the Prometheus of the monitor stack whether each part of it works.",
-            async (_, ct) => new MonitorStatus(await CheckAsync(ct), api.Managers(), api.Authority.CertificatePem),
+            async (_, ct) => new MonitorStatus(await CheckAsync(ct), managers(), authority.CertificatePem),
             MonitorJsonContext.Default.MonitorStatus
         );
 
     private async Task<IReadOnlyList<MonitorPart>> CheckAsync(CancellationToken ct)
     {
-        var state = api.Store.Current;
+        var state = store.Current;
         return state.FindStack(MonitorStatus.Stack) is null
             ? []
             : MonitorEvaluator.Evaluate(state, await QueryAsync(state, ct));
@@ -39,7 +46,7 @@ internal sealed class MonitorRoutes(ControlApiDependencies api) : IApiRoutes
         )
             return MonitorObservations.FromFailure("it is not running.");
 
-        using var timeoutCts = new CancellationTokenSource(QueryTimeout, api.Time);
+        using var timeoutCts = new CancellationTokenSource(QueryTimeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         var buffer = new byte[MaxOutputBytes];
         using var output = new MemoryStream(buffer);
@@ -56,8 +63,7 @@ internal sealed class MonitorRoutes(ControlApiDependencies api) : IApiRoutes
                 MonitorObservations.Query,
             ];
             return
-                await TaskCommandRunner.RunAsync(api.Streams, prometheus, command, output, linkedCts.Token)
-                    is { } failure
+                await TaskCommandRunner.RunAsync(streams, prometheus, command, output, linkedCts.Token) is { } failure
                 ? MonitorObservations.FromFailure(failure)
                 : MonitorObservations.Parse(buffer.AsSpan(0, (int)output.Position));
         }

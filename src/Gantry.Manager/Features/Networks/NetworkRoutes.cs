@@ -4,7 +4,7 @@ using Gantry.Model.Api;
 namespace Gantry.Manager.Features.Networks;
 
 /// <summary>The API routes for networks.</summary>
-internal sealed class NetworkRoutes(ControlApiDependencies api) : IApiRoutes
+internal sealed class NetworkRoutes(NodeConnectivityCollector connectivity) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
@@ -12,7 +12,7 @@ internal sealed class NetworkRoutes(ControlApiDependencies api) : IApiRoutes
         routes.MapRead(
             "/v1/network-status",
             "Returns the current network status of each node: its connections to other nodes, and the container addresses to which it routes the traffic for each service.",
-            (http, ct) => new NodeConnectivityCollector(api).ReadAsync(http.GetQueryText("service"), ct),
+            (http, ct) => connectivity.ReadAsync(http.GetQueryText("service"), ct),
             ApiJsonContext.Default.ClusterNetworkStatus,
             ("service", "Only report problems of this service (full name), and problems that affect whole nodes.")
         );

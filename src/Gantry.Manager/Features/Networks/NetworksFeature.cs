@@ -7,5 +7,5 @@ namespace Gantry.Manager.Features.Networks;
 internal static class NetworksFeature
 {
     public static IServiceCollection AddNetworks(this IServiceCollection services) =>
-        services.AddSingleton<IApiRoutes, NetworkRoutes>();
+        services.AddSingleton<NodeConnectivityCollector>().AddSingleton<IApiRoutes, NetworkRoutes>();
 }

@@ -1,3 +1,5 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Networks;
@@ -6,7 +8,7 @@ using Gantry.Model.Wire;
 namespace Gantry.Manager.Features.Networks;
 
 /// <summary>Collects the network state of all nodes and finds inconsistencies.</summary>
-internal sealed class NodeConnectivityCollector(ControlApiDependencies api)
+internal sealed class NodeConnectivityCollector(StateStore store, WorkerStreamOpener streams)
 {
     private const int MaxResponseBytes = 1 << 24;
 
@@ -14,7 +16,8 @@ internal sealed class NodeConnectivityCollector(ControlApiDependencies api)
     public async Task<ClusterNetworkStatus> ReadAsync(string? service, CancellationToken ct)
     {
         var results = await NodeQueryResults<NodeNetworkStatus>.ReadAsync(
-            api,
+            store,
+            streams,
             id => new WorkerStreamRequest(id, WorkerStreamType.NetworkStatus),
             MaxResponseBytes,
             ct
@@ -24,7 +27,7 @@ internal sealed class NodeConnectivityCollector(ControlApiDependencies api)
             known,
             [
                 .. NetworkConsistencyCheck
-                    .Check(api.Store.Current, known)
+                    .Check(store.Current, known)
                     .Where(f => service is null || f.Service is null || f.Service == service),
             ],
             results.Missing

@@ -22,7 +22,6 @@ internal sealed partial class NodeOperationLoop(
     /// <summary>How often deadlines and retry times are checked. Everything else is a change of the store.</summary>
     private static readonly TimeSpan TimerInterval = TimeSpan.FromMilliseconds(250);
 
-    private readonly TimeProvider _time = time;
     private readonly ILogger _log = log;
     private readonly Dictionary<int, (Task Task, CancellationTokenSource Cts)> _attempts = [];
 
@@ -41,7 +40,7 @@ internal sealed partial class NodeOperationLoop(
                 await (
                     active.Count == 0
                         ? store.WaitForChangeAsync(state.Revision, leadership)
-                        : store.TryWaitForChangeAsync(state.Revision, TimerInterval, _time, leadership)
+                        : store.TryWaitForChangeAsync(state.Revision, TimerInterval, Time, leadership)
                 );
             }
         }
@@ -81,7 +80,7 @@ internal sealed partial class NodeOperationLoop(
 
     private async Task AdvanceAsync(Snapshot state, NodeOperation operation, CancellationToken ct)
     {
-        var decision = NodeOperationDecision.Decide(state, operation, _time.GetUtcNow());
+        var decision = NodeOperationDecision.Decide(state, operation, Time.GetUtcNow());
         if (
             decision is NodeOperationDecision.Wait
             || (decision is NodeOperationDecision.Run && _attempts.ContainsKey(operation.Id))
@@ -105,7 +104,7 @@ internal sealed partial class NodeOperationLoop(
         if (tx.State.FindOperation(id) is not { IsActive: true } operation)
             return null;
 
-        var now = _time.GetUtcNow();
+        var now = Time.GetUtcNow();
         switch (NodeOperationDecision.Decide(tx.State, operation, now))
         {
             case NodeOperationDecision.Run when !operation.DependsOn.Any(_attempts.ContainsKey):
@@ -136,7 +135,7 @@ internal sealed partial class NodeOperationLoop(
         {
             var handler = handlers.FirstOrDefault(candidate => candidate.CanRun(operation.Type))
                 ?? throw new NodeOperationException("A newer version of Gantry has queued it. Upgrade this manager.");
-            await handler.RunAsync(new NodeOperationAttempt(operation, store, client, ids, _time), ct);
+            await handler.RunAsync(new NodeOperationAttempt(operation, store, client, ids, Time), ct);
         }
         catch (Exception ex) when (!ct.IsCancellationRequested)
         {
@@ -147,7 +146,7 @@ internal sealed partial class NodeOperationLoop(
         }
 
         await store.UpdateAsync(
-            tx => NodeOperationTransitions.RecordAttempt(tx, operation.Id, failure, _time.GetUtcNow()),
+            tx => NodeOperationTransitions.RecordAttempt(tx, operation.Id, failure, Time.GetUtcNow()),
             ct
         );
     }

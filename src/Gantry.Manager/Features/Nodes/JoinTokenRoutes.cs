@@ -1,4 +1,5 @@
 using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Microsoft.AspNetCore.Http;
@@ -6,12 +7,17 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Nodes;
 
 /// <summary>The API routes for join tokens.</summary>
-internal sealed class JoinTokenRoutes(ControlApiDependencies api, JoinTokenOperations joinTokens) : IApiRoutes
+internal sealed class JoinTokenRoutes(
+    StateStore store,
+    Func<IReadOnlyList<string>> managers,
+    TimeProvider time,
+    JoinTokenOperations joinTokens
+) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
         routes.MapList("/v1/join-tokens", "Returns all join tokens, without the text that machines need to join.", _ =>
-            NodeLists.CreateJoinTokenList(api.Time)
+            NodeLists.CreateJoinTokenList(time)
         );
         routes.MapMutation(
             HttpMethods.Post,
@@ -52,21 +58,21 @@ internal sealed class JoinTokenRoutes(ControlApiDependencies api, JoinTokenOpera
             )
         );
         var created = new NewJoinToken(
-            JoinTokenItemMapper.ToItem(token, api.Time.GetUtcNow()),
+            JoinTokenItemMapper.ToItem(token, time.GetUtcNow()),
             text.ToString(),
-            api.Managers()
+            managers()
         );
         return ApiResponse.FromJson(created, ApiJsonContext.Default.NewJoinToken);
     }
 
     private async Task<ApiResponse> RevokeAsync(MutatingApiRequest request)
     {
-        var id = api.Store.Current.ResolveJoinToken(request.Http.GetRouteText("joinToken")).Id;
+        var id = store.Current.ResolveJoinToken(request.Http.GetRouteText("joinToken")).Id;
         var token = ChangeResponseMapper.GetResultOrThrow(
             await joinTokens.RevokeAsync(id, GetPrecondition(request), request.Actor, request.IsDryRun, request.Aborted)
         );
         return ApiResponse.FromJson(
-            JoinTokenItemMapper.ToItem(token, api.Time.GetUtcNow()),
+            JoinTokenItemMapper.ToItem(token, time.GetUtcNow()),
             ApiJsonContext.Default.JoinTokenItem
         );
     }

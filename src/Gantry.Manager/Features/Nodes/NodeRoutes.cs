@@ -10,7 +10,9 @@ namespace Gantry.Manager.Features.Nodes;
 
 /// <summary>The API routes for nodes.</summary>
 internal sealed class NodeRoutes(
-    ControlApiDependencies api,
+    StateStore store,
+    ServerRuntimeStatus server,
+    NodeResourceUsageCache usages,
     DeclareNodeLostOperation declareNodeLost,
     RemoveNodeOperation removeNode,
     UpdateNodeSettingsOperation updateNode
@@ -19,7 +21,7 @@ internal sealed class NodeRoutes(
     public void Map(ApiRouteTable routes)
     {
         routes.MapList("/v1/nodes", "Returns all nodes.", http =>
-            NodeLists.Create(() => FindCurrentNode(http), api.Usages)
+            NodeLists.Create(() => FindCurrentNode(http), usages)
         );
         routes.MapItem(
             "/v1/nodes/{node}",
@@ -30,7 +32,7 @@ internal sealed class NodeRoutes(
         routes.MapList(
             "/v1/nodes/{node}/leaving",
             "Returns the tasks that still have to move off a draining node, and why they have not moved yet. Empty when all of them have been replaced and the node can be removed.",
-            http => NodeLists.CreateDrainList(api.Store.Current.ResolveNode(http.GetRouteText("node")).Id),
+            http => NodeLists.CreateDrainList(store.Current.ResolveNode(http.GetRouteText("node")).Id),
             [404, 409]
         );
         routes.MapMutation(
@@ -103,7 +105,7 @@ internal sealed class NodeRoutes(
 
     private (NodeItem, string?) ToItemWithETag(HttpContext http, Snapshot state, Node node) =>
         (
-            NodeItemMapper.ToItem(state, node, FindCurrentNode(http), api.Usages),
+            NodeItemMapper.ToItem(state, node, FindCurrentNode(http), usages),
             $"\"{NodeEtagPrecondition.GetETag(node)}\""
         );
 
@@ -123,14 +125,14 @@ internal sealed class NodeRoutes(
         );
 
     private NodeId? FindCurrentNode(HttpContext http) =>
-        http.Features.Get<ForwardedByFeature>()?.Node ?? api.System.NodeId();
+        http.Features.Get<ForwardedByFeature>()?.Node ?? server.NodeId();
 
     private NodeId ResolveNodeId(MutatingApiRequest request) =>
-        api.Store.Current.ResolveNode(request.Http.GetRouteText("node")).Id;
+        store.Current.ResolveNode(request.Http.GetRouteText("node")).Id;
 
     private ApiResponse ToResponse(MutatingApiRequest request, Node node) =>
         ApiResponse.FromJson(
-            NodeItemMapper.ToItem(api.Store.Current, node, FindCurrentNode(request.Http), api.Usages),
+            NodeItemMapper.ToItem(store.Current, node, FindCurrentNode(request.Http), usages),
             ApiJsonContext.Default.NodeItem
         );
 

@@ -24,14 +24,12 @@ internal sealed class AlertLoop(
     /// <summary>Certificates expire, silences end and managers fall silent without a change of the store.</summary>
     private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(20);
 
-    private readonly TimeProvider _time = time;
-
     protected override async Task WatchAsync(CancellationToken leadership)
     {
         var timer = new AlertTimer();
         while (true)
         {
-            var (state, now) = (store.Current, _time.GetUtcNow());
+            var (state, now) = (store.Current, Time.GetUtcNow());
             var channels = state.GetAll<NotificationChannel>().ToList();
 
             // A restored store shows the problems of the past.
@@ -45,9 +43,9 @@ internal sealed class AlertLoop(
                 await store.UpdateAsync(tx => NotificationPlanner.Apply(tx, due, over, ids, now), leadership);
             }
 
-            await Task.Delay(MinInterval, _time, leadership);
+            await Task.Delay(MinInterval, Time, leadership);
             var timeout = timer.IsRunning ? TimerInterval : MaxInterval;
-            await store.TryWaitForChangeAsync(state.Revision, timeout, _time, leadership);
+            await store.TryWaitForChangeAsync(state.Revision, timeout, Time, leadership);
         }
     }
 }

@@ -26,7 +26,6 @@ internal sealed class DeliveryLoop(
     private static readonly TimeSpan BusyInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(15);
 
-    private readonly TimeProvider _time = time;
     private readonly Dictionary<string, (Task Task, DateTimeOffset StartedAt)> _attempts = [];
 
     protected override async Task WatchAsync(CancellationToken leadership)
@@ -40,7 +39,7 @@ internal sealed class DeliveryLoop(
                 foreach (var channel in channels.Where(IsDue))
                     await StartAsync(channel, leadership);
                 var timeout = channels.Exists(channel => channel.Queue.Count > 0) ? BusyInterval : IdleInterval;
-                await store.TryWaitForChangeAsync(state.Revision, timeout, _time, leadership);
+                await store.TryWaitForChangeAsync(state.Revision, timeout, Time, leadership);
             }
         }
         finally
@@ -53,7 +52,7 @@ internal sealed class DeliveryLoop(
 
     private bool IsDue(NotificationChannel channel)
     {
-        var (last, now) = (_attempts.GetValueOrDefault(channel.Name), _time.GetUtcNow());
+        var (last, now) = (_attempts.GetValueOrDefault(channel.Name), Time.GetUtcNow());
         if (last.Task is { IsCompleted: false })
             return false;
         return channel.Queue.Count > 0
@@ -66,7 +65,7 @@ internal sealed class DeliveryLoop(
         // If the last result could not be stored, the loop reports that and pauses.
         if (_attempts.Remove(channel.Name, out var last))
             await last.Task;
-        _attempts[channel.Name] = (DeliverAsync(channel.Name, ct), _time.GetUtcNow());
+        _attempts[channel.Name] = (DeliverAsync(channel.Name, ct), Time.GetUtcNow());
     }
 
     private async Task DeliverAsync(string name, CancellationToken ct)
@@ -79,8 +78,8 @@ internal sealed class DeliveryLoop(
             var message = channel.Queue is [var first, ..] ? first : null;
             if (message is null && channel.Type != ChannelTarget.Heartbeat)
                 return;
-            var problem = await new NotificationSender(cipher, _time).SendAsync(channel, message, ct);
-            await store.UpdateAsync(tx => RecordResult(tx, channel, message, problem, _time.GetUtcNow()), ct);
+            var problem = await new NotificationSender(cipher, Time).SendAsync(channel, message, ct);
+            await store.UpdateAsync(tx => RecordResult(tx, channel, message, problem, Time.GetUtcNow()), ct);
             if (problem is not null || channel.Queue.Count <= 1)
                 return;
         }

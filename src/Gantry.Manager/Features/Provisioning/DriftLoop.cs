@@ -20,13 +20,11 @@ internal sealed class DriftLoop(
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(45);
 
-    private readonly TimeProvider _time = time;
-
     protected override async Task WatchAsync(CancellationToken leadership)
     {
         while (true)
         {
-            await Task.Delay(Interval, _time, leadership);
+            await Task.Delay(Interval, Time, leadership);
             var state = store.Current;
             await Task.WhenAll(
                 from resource in state.GetAll<ProvisionedResource>()
@@ -73,7 +71,7 @@ internal sealed class DriftLoop(
 
     private async Task CheckAsync(ProvisionedResource resource, ResourceMember member, CancellationToken ct)
     {
-        using var timeoutCts = new CancellationTokenSource(CheckTimeout, _time);
+        using var timeoutCts = new CancellationTokenSource(CheckTimeout, Time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
@@ -87,7 +85,7 @@ internal sealed class DriftLoop(
                     .FindDriftAsync(resource, member, linkedCts.Token),
             };
             if (drift != member.Drift)
-                await store.UpdateAsync(tx => Record(tx, resource, member, drift, _time.GetUtcNow()), ct);
+                await store.UpdateAsync(tx => Record(tx, resource, member, drift, Time.GetUtcNow()), ct);
         }
         catch (Exception ex)
             when (ex is NodeOperationException or OperationCanceledException && !ct.IsCancellationRequested)

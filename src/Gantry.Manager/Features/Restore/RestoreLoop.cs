@@ -7,17 +7,15 @@ namespace Gantry.Manager.Features.Restore;
 /// <summary>Advances a restore as the nodes report.</summary>
 internal sealed class RestoreLoop(StateStore store, TimeProvider time, ILogger<RestoreLoop> log) : LeaderLoop(time, log)
 {
-    private readonly TimeProvider _time = time;
-
     protected override async Task WatchAsync(CancellationToken leadership)
     {
         while (store.Current is { Settings.IsRestoring: true } state)
         {
-            await store.UpdateAsync(tx => RestoreTransitions.Advance(tx, _time.GetUtcNow()), leadership);
+            await store.UpdateAsync(tx => RestoreTransitions.Advance(tx, Time.GetUtcNow()), leadership);
             await store.WaitForChangeAsync(state.Revision, leadership);
         }
 
         // A restore begins only while the server is stopped.
-        await Task.Delay(Timeout.InfiniteTimeSpan, _time, leadership);
+        await Task.Delay(Timeout.InfiniteTimeSpan, Time, leadership);
     }
 }

@@ -10,7 +10,7 @@ namespace Gantry.Manager.Features.Secrets;
 
 /// <summary>The API routes for secrets.</summary>
 internal sealed class SecretRoutes(
-    ControlApiDependencies api,
+    StateStore store,
     UnlockSecretsOperation unlockSecrets,
     RotateDataKeyOperation rotateDataKey,
     StoreSecretOperation setSecret,
@@ -201,8 +201,7 @@ internal sealed class SecretRoutes(
                 )
         );
 
-        string ResolveName(HttpContext http) =>
-            GetLatestVersion(api.Store.Current, kind, http.GetRouteText("name")).Name;
+        string ResolveName(HttpContext http) => GetLatestVersion(store.Current, kind, http.GetRouteText("name")).Name;
     }
 
     private static StoredSecretVersion GetLatestVersion(Snapshot state, SecretKind kind, string name) =>
@@ -221,7 +220,7 @@ internal sealed class SecretRoutes(
 
     private ApiResponse ToResponse(ObjectChangeOutcome<StoredSecretVersion> outcome)
     {
-        var (state, version) = (api.Store.Current, ChangeResponseMapper.GetResultOrThrow(outcome));
+        var (state, version) = (store.Current, ChangeResponseMapper.GetResultOrThrow(outcome));
         var item = SecretLists.ToItem(state, version) with
         {
             Restarts = [.. SecretItemMapper.FindRestarts(state, version)],

@@ -9,7 +9,9 @@ namespace Gantry.Manager.Features.Services;
 
 /// <summary>The API routes for services.</summary>
 internal sealed class ServiceRoutes(
-    ControlApiDependencies api,
+    StateStore store,
+    ExplanationBuilder explanations,
+    TaskLogResponseWriter logs,
     ScaleServiceOperation scaleService,
     UpdateServiceOperation updateService,
     RestartServiceOperation restartService,
@@ -22,7 +24,7 @@ internal sealed class ServiceRoutes(
         routes.MapList(
             "/v1/services",
             "Returns all services.",
-            http => ServiceLists.Create(api.Store.Current.GetStackFilter(http)),
+            http => ServiceLists.Create(store.Current.GetStackFilter(http)),
             [404],
             ("stack", "Only return services of this stack.")
         );
@@ -101,7 +103,7 @@ internal sealed class ServiceRoutes(
         routes.MapRead(
             "/v1/services/{service}/explanation",
             "Explains why a service is pending, restarting or unhealthy, and how to fix it.",
-            new ExplanationBuilder(api).ExplainServiceAsync,
+            explanations.ExplainServiceAsync,
             ApiJsonContext.Default.Explanation
         );
         routes.MapStream(
@@ -111,11 +113,11 @@ internal sealed class ServiceRoutes(
                 Problems = [404, 409, 503],
                 Query = [.. TaskLogResponseWriter.Query, ("run", "Only return the logs of this run of a job.")],
             },
-            new TaskLogResponseWriter(api).WriteServiceLogsAsync
+            logs.WriteServiceLogsAsync
         );
 
         ServiceId ResolveServiceId(MutatingApiRequest request) =>
-            api.Store.Current.ResolveService(request.Http.GetRouteText("service")).Id;
+            store.Current.ResolveService(request.Http.GetRouteText("service")).Id;
     }
 
     private static (byte[], string) Read(HttpContext http, Snapshot state, ServiceListCache pages)

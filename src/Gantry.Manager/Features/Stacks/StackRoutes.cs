@@ -15,7 +15,8 @@ namespace Gantry.Manager.Features.Stacks;
 
 /// <summary>The API routes for stacks.</summary>
 internal sealed class StackRoutes(
-    ControlApiDependencies api,
+    StateStore store,
+    TaskLogResponseWriter logs,
     DeployStackOperation deployStack,
     RemoveStackOperation removeStack,
     StopStackOperation stopStack,
@@ -34,7 +35,7 @@ internal sealed class StackRoutes(
         routes.MapList(
             "/v1/stacks/{name}/services",
             "Returns the services of a stack.",
-            http => ServiceLists.Create(api.Store.Current.ResolveStack(http.GetRouteText("name")).Name),
+            http => ServiceLists.Create(store.Current.ResolveStack(http.GetRouteText("name")).Name),
             [404]
         );
         routes.MapStream(
@@ -43,7 +44,7 @@ internal sealed class StackRoutes(
             {
                 Problems = [404, 503],
             },
-            new TaskLogResponseWriter(api).WriteStackLogsAsync
+            logs.WriteStackLogsAsync
         );
         routes.MapChange<DeployRequest>(
             HttpMethods.Put,
@@ -148,7 +149,7 @@ internal sealed class StackRoutes(
         routes.MapList(
             "/v1/stacks/{name}/revisions",
             "Returns the stored revisions of a stack, newest first.",
-            http => StackLists.CreateRevisionList(api.Store.Current.ResolveStack(http.GetRouteText("name")).Name),
+            http => StackLists.CreateRevisionList(store.Current.ResolveStack(http.GetRouteText("name")).Name),
             [404]
         );
 
@@ -160,7 +161,7 @@ internal sealed class StackRoutes(
             "Returns the compose files of a stack as they were deployed, and the files that they refer to.",
             (http, _) =>
             {
-                var (state, stack) = (api.Store.Current, api.Store.Current.ResolveStack(http.GetRouteText("name")));
+                var (state, stack) = (store.Current, store.Current.ResolveStack(http.GetRouteText("name")));
                 var revision = state.FindStackRevision(stack.Name, stack.Revision)
                     ?? throw ApiProblemFactory.CreateNotFound(
                         $"The compose files of stack '{stack.Name}' are not stored on the server."
@@ -181,7 +182,7 @@ internal sealed class StackRoutes(
         routes.MapRead(
             "/v1/stacks/{name}/diff",
             "Returns the differences between two revisions of a stack.",
-            (http, _) => Task.FromResult(CompareRevisions(http, api.Store.Current)),
+            (http, _) => Task.FromResult(CompareRevisions(http, store.Current)),
             ApiJsonContext.Default.StackRevisionDifference,
             ("from", "Number of the older revision (default: the one before 'to')."),
             ("to", "Number of the newer revision (default: the current one).")
@@ -197,7 +198,7 @@ internal sealed class StackRoutes(
             "json" => ComposeOutputFormat.Json,
             var other => throw ApiProblemFactory.CreateInvalidRequest($"'{other}' is not a format: use yaml or json."),
         };
-        return StackConfigReader.ReadAsync(api.Store, name, format, ct);
+        return StackConfigReader.ReadAsync(store, name, format, ct);
     }
 
     private static StackRevisionDifference CompareRevisions(HttpContext http, Snapshot state)

@@ -1,6 +1,7 @@
 using Gantry.Compose;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Stacks;
@@ -9,7 +10,7 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Standalone;
 
 /// <summary>The API routes that change the ingress routes of a service without a compose file.</summary>
-internal sealed class StandaloneIngressRoutes(ControlApiDependencies api, DeployStackOperation deploy) : IApiRoutes
+internal sealed class StandaloneIngressRoutes(StateStore store, DeployStackOperation deploy) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
@@ -27,9 +28,9 @@ internal sealed class StandaloneIngressRoutes(ControlApiDependencies api, Deploy
             {
                 request.RejectPrecondition("A route");
                 var body = request.Read(StandaloneJsonContext.Default.IngressRouteRequest);
-                var service = api.Store.Current.ResolveService(request.Http.GetRouteText("service"), request.Caller);
+                var service = store.Current.ResolveService(request.Http.GetRouteText("service"), request.Caller);
                 var current = await StackConfigReader.ReadAsync(
-                    api.Store,
+                    store,
                     service.Stack,
                     ComposeOutputFormat.Json,
                     request.Aborted

@@ -1,5 +1,6 @@
 using Gantry.Manager.Features.Networks;
 using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
@@ -9,7 +10,7 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Standalone;
 
 /// <summary>The API routes that create and remove a network.</summary>
-internal sealed class StandaloneNetworkRoutes(ControlApiDependencies api, IdGenerator ids) : IApiRoutes
+internal sealed class StandaloneNetworkRoutes(StateStore store, TimeProvider time, IdGenerator ids) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
@@ -44,13 +45,13 @@ internal sealed class StandaloneNetworkRoutes(ControlApiDependencies api, IdGene
     private async Task<ApiResponse> ChangeAsync(MutatingApiRequest request, Func<ChangeContext, Network> apply)
     {
         request.RejectPrecondition("A network");
-        var network = await api.Store.UpdateAsync(
-            tx => apply(new ChangeContext(tx, request.Actor, api.Time.GetUtcNow(), ids)),
+        var network = await store.UpdateAsync(
+            tx => apply(new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids)),
             request.IsDryRun,
             request.Aborted
         );
         return ApiResponse.FromJson(
-            NetworkItemMapper.ToItem(api.Store.Current, network),
+            NetworkItemMapper.ToItem(store.Current, network),
             ApiJsonContext.Default.NetworkItem
         );
     }

@@ -12,8 +12,12 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Standalone;
 
 /// <summary>The API routes that run, stop and remove a task.</summary>
-internal sealed class StandaloneTaskRoutes(ControlApiDependencies api, DeployStackOperation deploy, IdGenerator ids)
-    : IApiRoutes
+internal sealed class StandaloneTaskRoutes(
+    StateStore store,
+    TimeProvider time,
+    DeployStackOperation deploy,
+    IdGenerator ids
+) : IApiRoutes
 {
     private const string LocalTasksLabel = "gantry.local-tasks";
 
@@ -73,7 +77,7 @@ internal sealed class StandaloneTaskRoutes(ControlApiDependencies api, DeploySta
             "Serves the local API of a worker.",
             async (http, _) =>
             {
-                var state = api.Store.Current;
+                var state = store.Current;
                 var node = state.ResolveNode(http.GetRouteText("node"));
                 if (node.Labels.GetValueOrDefault(LocalTasksLabel) != "true")
                     throw ApiProblemFactory.CreateForbidden(
@@ -89,18 +93,18 @@ internal sealed class StandaloneTaskRoutes(ControlApiDependencies api, DeploySta
         );
 
     private NodeId? FindNode(MutatingApiRequest request) =>
-        request.Http.GetQueryText("node") is { } name ? api.Store.Current.ResolveNode(name).Id : null;
+        request.Http.GetQueryText("node") is { } name ? store.Current.ResolveNode(name).Id : null;
 
     private async Task<ApiResponse> StopAsync(MutatingApiRequest request, Caller caller, NodeId? node)
     {
         request.RejectPrecondition("A task");
-        var item = await api.Store.UpdateAsync(
+        var item = await store.UpdateAsync(
             tx =>
             {
                 var task = tx.State.ResolveTask(request.Http.GetRouteText("task"), caller);
                 if (node is { } id && !IsOnNode(tx.State, task, id))
                     throw ApiProblemFactory.CreateNotFound($"Task {task.Id} is not on node {tx.State.Find(id)?.Name}.");
-                var change = new ChangeContext(tx, caller.Actor, api.Time.GetUtcNow(), ids);
+                var change = new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids);
                 var stopped = StopTaskOperation.Apply(
                     change,
                     task,
@@ -151,7 +155,7 @@ internal sealed class StandaloneTaskRoutes(ControlApiDependencies api, DeploySta
     // Only the reconcile loop creates tasks.
     private async Task<TaskItem> WaitForTaskAsync(string stack, CancellationToken ct)
     {
-        for (var state = api.Store.Current; ; state = api.Store.Current)
+        for (var state = store.Current; ; state = store.Current)
         {
             if (state.GetServices(stack).SelectMany(s => state.GetTasks(s.Id)).FirstOrDefault() is { } task)
                 return TaskItemMapper.ToItem(state, task);
@@ -159,7 +163,7 @@ internal sealed class StandaloneTaskRoutes(ControlApiDependencies api, DeploySta
                 throw ApiProblemFactory.CreateConflict(
                     $"Stack '{stack}' was changed before its task was created. See 'gantry deployment ls'."
                 );
-            await api.Store.WaitForChangeAsync(state.Revision, ct);
+            await store.WaitForChangeAsync(state.Revision, ct);
         }
     }
 }

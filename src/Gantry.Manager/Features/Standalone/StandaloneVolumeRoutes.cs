@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
@@ -10,7 +11,7 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Standalone;
 
 /// <summary>The API route that creates a volume.</summary>
-internal sealed partial class StandaloneVolumeRoutes(ControlApiDependencies api, IdGenerator ids) : IApiRoutes
+internal sealed partial class StandaloneVolumeRoutes(StateStore store, TimeProvider time, IdGenerator ids) : IApiRoutes
 {
     public void Map(ApiRouteTable routes) =>
         routes.MapMutation(
@@ -29,8 +30,8 @@ internal sealed partial class StandaloneVolumeRoutes(ControlApiDependencies api,
             {
                 request.RejectPrecondition("A new volume");
                 var spec = ToSpec(request.Read(StandaloneJsonContext.Default.CreateVolumeRequest));
-                var item = await api.Store.UpdateAsync(
-                    tx => Create(new ChangeContext(tx, request.Actor, api.Time.GetUtcNow(), ids), spec),
+                var item = await store.UpdateAsync(
+                    tx => Create(new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids), spec),
                     request.IsDryRun,
                     request.Aborted
                 );

@@ -11,7 +11,7 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Tasks;
 
 /// <summary>Forwards the streams of an exec session between a WebSocket and the worker that runs the command.</summary>
-internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
+internal sealed class ExecBridge(StateStore store, WorkerStreamOpener streams, TimeProvider time, JobOperations jobs)
 {
     public const string Protocol = "gantry.exec.v1";
 
@@ -29,7 +29,7 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
         if (!http.WebSockets.WebSocketRequestedProtocols.Contains(Protocol))
             throw ApiProblemFactory.CreateInvalidRequest($"The WebSocket must request sub-protocol {Protocol}.");
 
-        await using var worker = await api.Streams.OpenAsync(
+        await using var worker = await streams.OpenAsync(
             task.NodeId!.Value,
             id => new WorkerStreamRequest(id, WorkerStreamType.Exec, task.Id),
             ct
@@ -50,7 +50,7 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
 
             // Cancelling the read aborts the connection, and the last data sent would be lost: wait for the client to
             // close first.
-            await Task.WhenAny(typing, Task.Delay(CloseTimeout, api.Time, stopCts.Token));
+            await Task.WhenAny(typing, Task.Delay(CloseTimeout, time, stopCts.Token));
         }
         finally
         {
@@ -71,7 +71,7 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
     {
         if (
             request.User is { Length: > 0 } user
-            && http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.InspectUser(api.Store.Current, "--user", user))
+            && http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.InspectUser(store.Current, "--user", user))
                 is { } forbidden
         )
         {
@@ -90,9 +90,9 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
         var program = request.Command is [{ } first, ..]
             ? $"'{string.Concat(first.TakeWhile(c => !char.IsWhiteSpace(c) && !char.IsControl(c)).Take(MaxProgramLength))}'"
             : "a command";
-        var name = TaskSlotQueries.GetName(api.Store.Current, task);
+        var name = TaskSlotQueries.GetName(store.Current, task);
         var begun = actor.CreateEvent(
-            api.Time.GetUtcNow(),
+            time.GetUtcNow(),
             EventType.TaskExec,
             $"{actor} started {program} in {name}."
         ) with
@@ -104,7 +104,7 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
         };
         try
         {
-            await api.Store.UpdateAsync(tx => tx.AddEvent(begun), ct);
+            await store.UpdateAsync(tx => tx.AddEvent(begun), ct);
         }
         catch (Exception ex) when (ex is StoreUnavailableException or StoreConflictException)
         {
@@ -115,7 +115,7 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
     // Nothing else stops a 'gantry run -it' container whose client was killed or disconnected.
     private async Task EndOpenAsync(ServiceTask task, HttpContext http)
     {
-        if (api.Store.Current.Find(task.ServiceId) is { } service && OneOffCommandOperation.IsOpen(service))
+        if (store.Current.Find(task.ServiceId) is { } service && OneOffCommandOperation.IsOpen(service))
             await jobs.CancelAsync(
                 task.ServiceId,
                 number: null,
@@ -128,7 +128,7 @@ internal sealed class ExecBridge(ControlApiDependencies api, JobOperations jobs)
 
     private ServiceTask ResolveRunningTask(HttpContext http)
     {
-        var state = api.Store.Current;
+        var state = store.Current;
         var task = state.ResolveTask(http.GetRouteText("task"));
         if (state.FindRevision(task.ServiceId, task.Revision) is { } revision)
             ApiProblemFactory.ThrowIfForbidden(

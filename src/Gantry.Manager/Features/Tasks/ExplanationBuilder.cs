@@ -1,5 +1,6 @@
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning.Explaining;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Tasks;
@@ -9,7 +10,7 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Tasks;
 
 /// <summary>Adds the last lines of output to explanations, if the worker delivers them in time.</summary>
-internal sealed class ExplanationBuilder(ControlApiDependencies api)
+internal sealed class ExplanationBuilder(StateStore store, WorkerStreamOpener streams, TimeProvider time)
 {
     private const int TailLines = 10;
 
@@ -18,9 +19,9 @@ internal sealed class ExplanationBuilder(ControlApiDependencies api)
 
     public Task<Explanation> ExplainTaskAsync(HttpContext http, CancellationToken ct)
     {
-        var state = api.Store.Current;
+        var state = store.Current;
         var task = state.ResolveTask(http.GetRouteText("task"));
-        var explanation = TaskExplainer.Explain(state, task, api.Time.GetUtcNow()) with
+        var explanation = TaskExplainer.Explain(state, task, time.GetUtcNow()) with
         {
             Subject = TaskSlotQueries.GetName(state, task),
         };
@@ -33,11 +34,11 @@ internal sealed class ExplanationBuilder(ControlApiDependencies api)
 
     public Task<Explanation> ExplainServiceAsync(HttpContext http, CancellationToken ct)
     {
-        var state = api.Store.Current;
+        var state = store.Current;
         var (explanation, task) = ServiceExplainer.Explain(
             state,
             state.ResolveService(http.GetRouteText("service")),
-            api.Time.GetUtcNow()
+            time.GetUtcNow()
         );
         return WithLinesAsync(explanation, task, ct);
     }
@@ -48,12 +49,12 @@ internal sealed class ExplanationBuilder(ControlApiDependencies api)
             return explanation;
 
         var lines = new List<string>();
-        using var timeoutCts = new CancellationTokenSource(RequestTimeout, api.Time);
+        using var timeoutCts = new CancellationTokenSource(RequestTimeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
             await foreach (
-                var line in new TaskLogReader(api.Store, api.Streams).ReadAsync(
+                var line in new TaskLogReader(store, streams).ReadAsync(
                     task,
                     new TaskLogOptions(Tail: TailLines),
                     linkedCts.Token

@@ -15,7 +15,7 @@ namespace Gantry.Manager.Features.Tasks;
 /// <summary>
 /// Streams logs over HTTP, one JSON document per line, until the client disconnects or the last task ends.
 /// </summary>
-internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
+internal sealed class TaskLogResponseWriter(StateStore store, WorkerStreamOpener streams, TimeProvider time)
 {
     private const int MaxLines = 1_000_000;
 
@@ -32,7 +32,7 @@ internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
 
     public Task WriteTaskLogsAsync(HttpContext http, CancellationToken ct)
     {
-        var state = api.Store.Current;
+        var state = store.Current;
         var task = state.ResolveTask(http.GetRouteText("task"));
         if (task is { HasEnded: true, Observed.IsContainerGone: true })
             throw ApiProblemFactory.CreateLogsGone(
@@ -56,9 +56,9 @@ internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
 
     public Task WriteServiceLogsAsync(HttpContext http, CancellationToken ct)
     {
-        var service = api.Store.Current.ResolveService(http.GetRouteText("service"));
+        var service = store.Current.ResolveService(http.GetRouteText("service"));
         var run = http.GetQueryNumber("run", int.MaxValue);
-        if (run is { } number && api.Store.Current.FindRun(service.Id, number) is null)
+        if (run is { } number && store.Current.FindRun(service.Id, number) is null)
             throw ApiProblemFactory.CreateNotFound(
                 $"{service.FullName} has no run {number}, or it is no longer stored. List the runs with 'gantry job history {service.FullName}'."
             );
@@ -67,7 +67,7 @@ internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
 
     public Task WriteStackLogsAsync(HttpContext http, CancellationToken ct)
     {
-        var stack = api.Store.Current.ResolveStack(http.GetRouteText("name")).Name;
+        var stack = store.Current.ResolveStack(http.GetRouteText("name")).Name;
         return WriteAsync(
             http,
             current =>
@@ -94,7 +94,7 @@ internal sealed class TaskLogResponseWriter(ControlApiDependencies api)
             http.GetQueryTime("until"),
             http.GetQueryNumber("tail", MaxLines)
         );
-        var logs = new TaskLogMerger(api.Store, new TaskLogReader(api.Store, api.Streams), api.Time, getTasks);
+        var logs = new TaskLogMerger(store, new TaskLogReader(store, streams), time, getTasks);
         http.Response.ContentType = "application/x-ndjson";
         http.Response.Headers["X-Accel-Buffering"] = "no";
         if (options.Follow)

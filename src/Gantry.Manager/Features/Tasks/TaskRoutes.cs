@@ -1,4 +1,5 @@
 using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
@@ -7,7 +8,12 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Tasks;
 
 /// <summary>The API routes for tasks.</summary>
-internal sealed class TaskRoutes(ControlApiDependencies api, ExecBridge exec) : IApiRoutes
+internal sealed class TaskRoutes(
+    StateStore store,
+    ExplanationBuilder explanations,
+    TaskLogResponseWriter logs,
+    ExecBridge exec
+) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
@@ -29,11 +35,10 @@ internal sealed class TaskRoutes(ControlApiDependencies api, ExecBridge exec) : 
             ApiJsonContext.Default.TaskItem
         );
 
-        var logs = new TaskLogResponseWriter(api);
         routes.MapRead(
             "/v1/tasks/{task}/explanation",
             "Explains why a task is pending, restarting or unhealthy, and how to fix it.",
-            new ExplanationBuilder(api).ExplainTaskAsync,
+            explanations.ExplainTaskAsync,
             ApiJsonContext.Default.Explanation
         );
         routes.MapStream(
@@ -61,7 +66,7 @@ internal sealed class TaskRoutes(ControlApiDependencies api, ExecBridge exec) : 
 
         TaskFilter ParseFilter(HttpContext http)
         {
-            var state = api.Store.Current;
+            var state = store.Current;
             ServiceId? service = http.GetQueryText("service") is { } name
                 ? state.ResolveService(name, http.Caller).Id
                 : null;

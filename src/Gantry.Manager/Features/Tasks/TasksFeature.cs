@@ -7,5 +7,9 @@ namespace Gantry.Manager.Features.Tasks;
 internal static class TasksFeature
 {
     public static IServiceCollection AddTasks(this IServiceCollection services) =>
-        services.AddSingleton<ExecBridge>().AddSingleton<IApiRoutes, TaskRoutes>();
+        services
+            .AddSingleton<ExecBridge>()
+            .AddSingleton<TaskLogResponseWriter>()
+            .AddSingleton<ExplanationBuilder>()
+            .AddSingleton<IApiRoutes, TaskRoutes>();
 }

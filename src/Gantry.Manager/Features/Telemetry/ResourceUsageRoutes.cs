@@ -10,7 +10,12 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Telemetry;
 
 /// <summary>Resource usage: of each task now, and of services, nodes and the cluster over time.</summary>
-internal sealed class ResourceUsageRoutes(ControlApiDependencies api) : IApiRoutes
+internal sealed class ResourceUsageRoutes(
+    StateStore store,
+    WorkerStreamOpener streams,
+    NodeResourceUsageCache usages,
+    TimeProvider time
+) : IApiRoutes
 {
     private static readonly TimeSpan MinWindow = TimeSpan.FromMinutes(1);
 
@@ -23,7 +28,7 @@ internal sealed class ResourceUsageRoutes(ControlApiDependencies api) : IApiRout
 
     public void Map(ApiRouteTable routes)
     {
-        var history = api.Usages.History;
+        var history = usages.History;
         routes.MapRead(
             "/v1/usage",
             "Returns the resource usage of the cluster over time: the sum of its nodes.",
@@ -35,10 +40,7 @@ internal sealed class ResourceUsageRoutes(ControlApiDependencies api) : IApiRout
             "/v1/nodes/{node}/usage",
             "Returns the resource usage of a node over time, including processes that do not belong to its tasks.",
             http =>
-                history.GetHistory(
-                    api.Store.Current.ResolveNode(http.GetRouteText("node")).Id,
-                    GetRequestedWindow(http)
-                ),
+                history.GetHistory(store.Current.ResolveNode(http.GetRouteText("node")).Id, GetRequestedWindow(http)),
             ApiJsonContext.Default.ResourceUsageHistory,
             WindowParameter
         );
@@ -47,7 +49,7 @@ internal sealed class ResourceUsageRoutes(ControlApiDependencies api) : IApiRout
             "Returns the resource usage of a service over time: the sum of its tasks.",
             http =>
                 history.GetHistory(
-                    api.Store.Current.ResolveService(http.GetRouteText("service")).Id,
+                    store.Current.ResolveService(http.GetRouteText("service")).Id,
                     GetRequestedWindow(http)
                 ),
             ApiJsonContext.Default.ResourceUsageHistory,
@@ -78,8 +80,8 @@ internal sealed class ResourceUsageRoutes(ControlApiDependencies api) : IApiRout
 
     private ListResponse<ServiceResourceUsage> GetServiceUsage(Caller caller)
     {
-        var (state, history) = (api.Store.Current, api.Usages.History);
-        var usages =
+        var (state, history) = (store.Current, usages.History);
+        var items =
             from service in state.Services
             where caller.CanSee(service.Stack)
             orderby service.FullName
@@ -92,12 +94,12 @@ internal sealed class ResourceUsageRoutes(ControlApiDependencies api) : IApiRout
             {
                 CpuLastHour = history.GetCpuLastHour(service.Id),
             };
-        return new ListResponse<ServiceResourceUsage>([.. usages], state.Revision.ToString());
+        return new ListResponse<ServiceResourceUsage>([.. items], state.Revision.ToString());
     }
 
     private async Task<ListResponse<TaskResourceUsage>> GetTaskUsageAsync(HttpContext http, CancellationToken ct)
     {
-        var (state, caller) = (api.Store.Current, http.Caller);
+        var (state, caller) = (store.Current, http.Caller);
         var stack = http.GetQueryText("stack") is { } name ? state.ResolveStack(name).Name : null;
         ServiceId? service = http.GetQueryText("service") is { } text ? state.ResolveService(text, caller).Id : null;
         var there = new TaskFilter(stack, service, Node: null, EndedTaskInclusionMode.All)
@@ -107,7 +109,7 @@ internal sealed class ResourceUsageRoutes(ControlApiDependencies api) : IApiRout
         var filled = there.Where(t => t.IsLive).Select(GetSlot).ToHashSet();
 
         // A lost task whose slot has been refilled does not count as missing.
-        return await new TaskUsageCollector(api.Store, api.Streams, api.Time).ReadAsync(
+        return await new TaskUsageCollector(store, streams, time).ReadAsync(
             there.FindAll(t => !t.IsLost || !filled.Contains(GetSlot(t))),
             ct
         );

@@ -1,6 +1,5 @@
 using Gantry.Manager.Leadership;
 using Gantry.Manager.State;
-using Gantry.Manager.Transport;
 using Gantry.Model.Certificates;
 using Gantry.Model.Deployments;
 using Gantry.Model.Jobs;
@@ -12,27 +11,32 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Manager.Features.Telemetry;
 
 /// <summary>Publishes the metrics of the cluster while this manager leads, and measures and traces the changes of the store.</summary>
-internal sealed class TelemetryLoop(ControlApiDependencies api, TelemetryExporter exporter, ILogger<TelemetryLoop> log)
-    : LeaderLoop(api.Time, log)
+internal sealed class TelemetryLoop(
+    StateStore store,
+    NodeResourceUsageCache usages,
+    TimeProvider time,
+    TelemetryExporter exporter,
+    ILogger<TelemetryLoop> log
+) : LeaderLoop(time, log)
 {
     protected override async Task WatchAsync(CancellationToken leadership)
     {
-        var revision = api.Store.Current.Revision;
-        using var metrics = new ClusterMetrics(api.Store, api.Usages);
-        using var tracer = new DeploymentTracer(api.Store);
+        var revision = store.Current.Revision;
+        using var metrics = new ClusterMetrics(store, usages);
+        using var tracer = new DeploymentTracer(store);
         while (true)
         {
             exporter.Reserve(metrics.ListNames());
             try
             {
-                await foreach (var set in api.Store.WatchAsync(revision, leadership))
+                await foreach (var set in store.WatchAsync(revision, leadership))
                     Record(set, metrics, tracer);
                 return;
             }
             catch (RevisionCompactedException)
             {
                 // Only some measurements are lost.
-                revision = api.Store.Current.Revision;
+                revision = store.Current.Revision;
             }
         }
     }
@@ -83,7 +87,7 @@ internal sealed class TelemetryLoop(ControlApiDependencies api, TelemetryExporte
 
     private void Record(ChangeSet set, ClusterMetrics metrics, DeploymentTracer tracer)
     {
-        var (now, hasNewLabels) = (api.Time.GetUtcNow() - api.Time.GetElapsedTime(set.PublishedAt), false);
+        var (now, hasNewLabels) = (Time.GetUtcNow() - Time.GetElapsedTime(set.PublishedAt), false);
         foreach (var change in set.Changes)
         {
             if (change is ObjectChange.Of<ServiceTask> { New: { } task, Old: var old })

@@ -1,5 +1,6 @@
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -8,8 +9,13 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Manager.Features.Upgrades;
 
 /// <summary>Upgrades one node at a time, each in an operation. All progress is stored, because the leader restarts too.</summary>
-internal sealed class UpgradeLoop(ControlApiDependencies api, IdGenerator ids, ILogger<UpgradeLoop> log)
-    : LeaderLoop(api.Time, log)
+internal sealed class UpgradeLoop(
+    StateStore store,
+    ServerRuntimeStatus server,
+    TimeProvider time,
+    IdGenerator ids,
+    ILogger<UpgradeLoop> log
+) : LeaderLoop(time, log)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
 
@@ -17,19 +23,19 @@ internal sealed class UpgradeLoop(ControlApiDependencies api, IdGenerator ids, I
     {
         while (true)
         {
-            var state = api.Store.Current;
+            var state = store.Current;
             if (UpgradeTransitions.FindRunning(state) is not null)
-                await api.Store.UpdateAsync(
+                await store.UpdateAsync(
                     tx =>
                         UpgradeTransitions.Advance(
-                            new ChangeContext(tx, new Actor("gantry"), api.Time.GetUtcNow(), ids),
-                            api.System.NodeId()
+                            new ChangeContext(tx, new Actor("gantry"), Time.GetUtcNow(), ids),
+                            server.NodeId()
                         ),
                     leadership
                 );
 
-            await Task.Delay(Interval, api.Time, leadership);
-            await api.Store.WaitForChangeAsync(state.Revision, leadership);
+            await Task.Delay(Interval, Time, leadership);
+            await store.WaitForChangeAsync(state.Revision, leadership);
         }
     }
 }

@@ -12,8 +12,12 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Upgrades;
 
 /// <summary>The API routes that upload a binary, start an upgrade to it, and show its progress.</summary>
-internal sealed class UpgradeRoutes(ControlApiDependencies api, NodeUpgradeClient client, ManagerHealthTracker managers)
-    : IApiRoutes
+internal sealed class UpgradeRoutes(
+    StateStore store,
+    TimeProvider time,
+    NodeUpgradeClient client,
+    ManagerHealthTracker managers
+) : IApiRoutes
 {
     private const int MinTimeoutSeconds = 5;
     private const int MaxTimeoutSeconds = 3600;
@@ -64,11 +68,11 @@ internal sealed class UpgradeRoutes(ControlApiDependencies api, NodeUpgradeClien
             );
         var (nodes, actor) = (GetNodesOrRefuse(), http.Caller.Actor);
         var uploaded = actor.CreateEvent(
-            api.Time.GetUtcNow(),
+            time.GetUtcNow(),
             UpgradeEventType.Uploaded,
             $"{actor} uploaded a binary for an upgrade."
         );
-        await api.Store.UpdateAsync(tx => tx.AddEvent(uploaded), ct);
+        await store.UpdateAsync(tx => tx.AddEvent(uploaded), ct);
         using var socket = await http.WebSockets.AcceptWebSocketAsync(NodeUpgradeResult.Protocol);
         await using var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
         var results = await client.SendAsync(nodes, new ChunkedStreamReader(stream), ct);
@@ -96,7 +100,7 @@ internal sealed class UpgradeRoutes(ControlApiDependencies api, NodeUpgradeClien
             )
         );
         await managers.WaitForFollowersAsync(request.Aborted);
-        var (state, version) = (api.Store.Current, results.FirstOrDefault()?.Version ?? "");
+        var (state, version) = (store.Current, results.FirstOrDefault()?.Version ?? "");
         if (
             (
                 UpgradeChecks.CheckResults(nodes, results)
@@ -109,20 +113,20 @@ internal sealed class UpgradeRoutes(ControlApiDependencies api, NodeUpgradeClien
         {
             Pending = [.. nodes.Select(node => node.Id)],
         };
-        var outcome = await api.Store.UpdateAsync(
-            tx => UpgradeTransitions.Start(tx, upgrade, request.Actor, api.Time.GetUtcNow()),
+        var outcome = await store.UpdateAsync(
+            tx => UpgradeTransitions.Start(tx, upgrade, request.Actor, time.GetUtcNow()),
             request.IsDryRun,
             request.Aborted
         );
         return ApiResponse.FromJson(
-            ToStatus(api.Store.Current, ChangeResponseMapper.GetResultOrThrow(outcome)),
+            ToStatus(store.Current, ChangeResponseMapper.GetResultOrThrow(outcome)),
             UpgradeJsonContext.Default.UpgradeStatus
         );
     }
 
     private List<Node> GetNodesOrRefuse()
     {
-        var state = api.Store.Current;
+        var state = store.Current;
         return UpgradeChecks.CheckCluster(state) is { } problem
             ? throw ApiProblemFactory.CreateRefused(problem)
             : [.. UpgradeChecks.GetUpgradableNodes(state)];

@@ -10,7 +10,8 @@ namespace Gantry.Manager.Features.Users;
 
 /// <summary>Login, and the sessions, tokens and access keys of users.</summary>
 internal sealed class CredentialRoutes(
-    ControlApiDependencies api,
+    StateStore store,
+    ServerRuntimeStatus server,
     CredentialOperations credentialOperations,
     LoginEndpoint logins
 ) : IApiRoutes
@@ -88,7 +89,7 @@ internal sealed class CredentialRoutes(
                 request.RejectPrecondition("The code");
                 return Task.FromResult(
                     ApiResponse.FromJson(
-                        new WebUiAccessResponse(api.System.PageAddress(), credentialOperations.FirstUserCode),
+                        new WebUiAccessResponse(server.PageAddress(), credentialOperations.FirstUserCode),
                         ApiJsonContext.Default.WebUiAccessResponse
                     )
                 );
@@ -151,7 +152,7 @@ internal sealed class CredentialRoutes(
             {
                 request.RejectPrecondition("A token");
                 var credential = ResolveCredential(
-                    api.Store.Current,
+                    store.Current,
                     request.Caller,
                     request.Http.GetRouteText("credential")
                 );

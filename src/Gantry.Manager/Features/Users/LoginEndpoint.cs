@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
@@ -14,14 +15,15 @@ namespace Gantry.Manager.Features.Users;
 /// Logs users in and out. Attempts are rate-limited per address, so an attacker cannot lock out other users.
 /// </summary>
 internal sealed class LoginEndpoint(
-    ControlApiDependencies api,
+    StateStore store,
+    TimeProvider time,
     CredentialOperations credentialOperations,
     UserOperations userOperations,
     TotpOperations totp,
     DeniedRequestRecorder deniedRequests
 )
 {
-    private readonly LoginRateLimiter _limits = new(api.Time);
+    private readonly LoginRateLimiter _limits = new(time);
 
     public async Task LogInAsync(HttpContext http, CancellationToken ct)
     {
@@ -110,7 +112,7 @@ internal sealed class LoginEndpoint(
         var caller = http.Caller;
         if (caller.Credential is { } credential)
             await credentialOperations.RevokeAsync(credential, caller.Actor, dryRun: false, ct);
-        http.Response.Cookies.Delete(SessionCookie.Name, SessionCookie.CreateOptions(api.Time.GetUtcNow()));
+        http.Response.Cookies.Delete(SessionCookie.Name, SessionCookie.CreateOptions(time.GetUtcNow()));
         http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
@@ -125,7 +127,7 @@ internal sealed class LoginEndpoint(
         catch (ApiProblemException ex) when (ex.Problem.Code == "login_failed")
         {
             // An unknown name is not recorded: it may be a password that was typed into the wrong field.
-            var name = api.Store.Current.FindUser(request.User)?.Name ?? "anonymous";
+            var name = store.Current.FindUser(request.User)?.Name ?? "anonymous";
             await deniedRequests.RecordWrongPasswordAsync(new Actor(name, address));
             throw;
         }
@@ -133,7 +135,7 @@ internal sealed class LoginEndpoint(
 
     // Takes as long for an unknown user.
     private Task<bool> MatchesAsync(string user, string password, CancellationToken ct) =>
-        Task.Run(() => PasswordHasher.Matches(password, api.Store.Current.FindUser(user)?.PasswordHash), ct);
+        Task.Run(() => PasswordHasher.Matches(password, store.Current.FindUser(user)?.PasswordHash), ct);
 
     /// <returns>The caller's address, as text.</returns>
     private string Begin(HttpContext http, string user)

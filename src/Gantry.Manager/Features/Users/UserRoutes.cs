@@ -11,7 +11,7 @@ using Microsoft.Extensions.DependencyInjection;
 namespace Gantry.Manager.Features.Users;
 
 /// <summary>Users and groups.</summary>
-internal sealed class UserRoutes(ControlApiDependencies api, UserOperations userOperations) : IApiRoutes
+internal sealed class UserRoutes(StateStore store, UserOperations userOperations) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
@@ -80,7 +80,7 @@ internal sealed class UserRoutes(ControlApiDependencies api, UserOperations user
             "/v1/roles",
             "Returns all roles, with their permissions and users.",
             (http, _) =>
-                Task.FromResult(new ListResponse<UserRoleItem>(ListRoles(http), api.Store.Current.Revision.ToString())),
+                Task.FromResult(new ListResponse<UserRoleItem>(ListRoles(http), store.Current.Revision.ToString())),
             ApiJsonContext.Default.ListResponseUserRoleItem
         );
         routes.MapItem(
@@ -129,7 +129,7 @@ internal sealed class UserRoutes(ControlApiDependencies api, UserOperations user
                             request.IsDryRun,
                             request.Aborted
                         ),
-                    g => UserItemMapper.ToItem(api.Store.Current, g),
+                    g => UserItemMapper.ToItem(store.Current, g),
                     ApiJsonContext.Default.UserGroupItem
                 )
         );
@@ -151,7 +151,7 @@ internal sealed class UserRoutes(ControlApiDependencies api, UserOperations user
                             request.IsDryRun,
                             request.Aborted
                         ),
-                    g => UserItemMapper.ToItem(api.Store.Current, g),
+                    g => UserItemMapper.ToItem(store.Current, g),
                     ApiJsonContext.Default.UserGroupItem
                 )
         );
@@ -159,7 +159,7 @@ internal sealed class UserRoutes(ControlApiDependencies api, UserOperations user
 
     private IReadOnlyList<UserRoleItem> ListRoles(HttpContext http) =>
         UserRoleItemMapper.ToItems(
-            api.Store.Current,
+            store.Current,
             http.RequestServices.GetRequiredService<EndpointDataSource>().Endpoints
         );
 

@@ -1,5 +1,6 @@
 using System.Net.WebSockets;
 using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Nodes;
@@ -9,16 +10,21 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Volumes;
 
 /// <summary>Passes the content of a volume between a client and the node that holds it.</summary>
-internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyInspector volumeCopies)
+internal sealed class VolumeBackupRelay(
+    StateStore store,
+    WorkerStreamOpener streams,
+    TimeProvider time,
+    VolumeCopyInspector volumeCopies
+)
 {
     public async Task BackUpAsync(HttpContext http, CancellationToken ct)
     {
         var volume = http.GetRouteText("volume");
         ApiProblemFactory.ThrowIfForbidden(
-            http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.InspectVolume(api.Store.Current, volume))
+            http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.InspectVolume(store.Current, volume))
         );
         var (node, isPaused) = (
-            VolumeLocator.ToRead(api.Store.Current, volume, http.GetQueryText("node")),
+            VolumeLocator.ToRead(store.Current, volume, http.GetQueryText("node")),
             http.GetQueryFlag("pause")
         );
         await using var worker = await OpenArchiveAsync(node, volume, isPaused, MustBePlain(http, volume), ct);
@@ -46,7 +52,7 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyIn
         CancellationToken ct
     )
     {
-        var worker = await api.Streams.OpenAsync(
+        var worker = await streams.OpenAsync(
             node.Id,
             id => new WorkerStreamRequest(id, WorkerStreamType.SendVolume)
             {
@@ -76,7 +82,7 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyIn
 
     public async Task RestoreAsync(HttpContext http, CancellationToken ct)
     {
-        var (volume, isForced, state) = (http.GetRouteText("volume"), http.GetQueryFlag("force"), api.Store.Current);
+        var (volume, isForced, state) = (http.GetRouteText("volume"), http.GetQueryFlag("force"), store.Current);
         ApiProblemFactory.ThrowIfForbidden(
             http.Caller.CheckPrivilegedUse(
                 StackHostPrivilegeDetector
@@ -92,11 +98,11 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyIn
                 $"Volumes are restored over a WebSocket with sub-protocol {VolumeOperationResult.Protocol}: use 'gantry volume restore'."
             );
         ApiProblemFactory.ThrowIfRestoring(state);
-        var node = VolumeLocator.ToWrite(api.Store.Current, volume, http.GetQueryText("node"));
-        if (VolumeLocator.FindRestoreObstacle(api.Store.Current, volume, node, isForced) is { } used)
+        var node = VolumeLocator.ToWrite(store.Current, volume, http.GetQueryText("node"));
+        if (VolumeLocator.FindRestoreObstacle(store.Current, volume, node, isForced) is { } used)
             throw ApiProblemFactory.CreateRefused(used);
-        var spec = VolumeLocator.GetSpecToRestore(api.Store.Current, volume, node);
-        await using var worker = await api.Streams.OpenAsync(
+        var spec = VolumeLocator.GetSpecToRestore(store.Current, volume, node);
+        await using var worker = await streams.OpenAsync(
             node.Id,
             id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveVolume)
             {
@@ -126,7 +132,7 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyIn
                     ct
                 );
             },
-            api.Time,
+            time,
             ct
         );
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
@@ -135,19 +141,19 @@ internal sealed class VolumeBackupRelay(ControlApiDependencies api, VolumeCopyIn
     // The node may have a volume of this name that it has not reported yet.
     private bool MustBePlain(HttpContext http, string volume) =>
         http.Caller.Access < AccessLevel.Operate
-        && !StackHostPrivilegeDetector.InspectVolume(api.Store.Current, volume).Any();
+        && !StackHostPrivilegeDetector.InspectVolume(store.Current, volume).Any();
 
     private async Task RecordAsync(string volume, Node node, Actor actor, CancellationToken ct)
     {
         var restored = actor.CreateEvent(
-            api.Time.GetUtcNow(),
+            time.GetUtcNow(),
             EventType.VolumeRestored,
             $"{actor} restored volume {volume} on node {node.Name} from a backup."
         ) with
         {
             NodeId = node.Id,
         };
-        await api.Store.UpdateAsync(tx => tx.AddEvent(restored), ct);
+        await store.UpdateAsync(tx => tx.AddEvent(restored), ct);
 
         // The user's next command may need the copy, which the node has reported as incomplete meanwhile.
         await volumeCopies.WaitForRestoreAsync(volume, node.Id, ct);

@@ -1,3 +1,5 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Volumes;
@@ -6,7 +8,7 @@ using Gantry.Model.Wire;
 namespace Gantry.Manager.Features.Volumes;
 
 /// <summary>Asks all nodes for the disk usage of their volumes.</summary>
-internal sealed class VolumeDiskUsageCollector(ControlApiDependencies api)
+internal sealed class VolumeDiskUsageCollector(StateStore store, WorkerStreamOpener streams)
 {
     // A hundred bytes per volume: enough for ten thousand volumes.
     private const int MaxResponseBytes = 1 << 20;
@@ -14,7 +16,8 @@ internal sealed class VolumeDiskUsageCollector(ControlApiDependencies api)
     public async Task<VolumeDiskUsageResponse> ReadAsync(bool isMeasured, CancellationToken ct)
     {
         var results = await NodeQueryResults<IReadOnlyList<VolumeDiskUsage>>.ReadAsync(
-            api,
+            store,
+            streams,
             id => new WorkerStreamRequest(id, WorkerStreamType.VolumeUses) { IsMeasured = isMeasured },
             MaxResponseBytes,
             ct

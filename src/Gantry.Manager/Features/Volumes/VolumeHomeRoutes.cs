@@ -1,6 +1,7 @@
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
@@ -10,7 +11,8 @@ namespace Gantry.Manager.Features.Volumes;
 
 /// <summary>The routes that show and change which node has the data of a volume.</summary>
 internal sealed class VolumeHomeRoutes(
-    ControlApiDependencies api,
+    StateStore store,
+    TimeProvider time,
     VolumeCopyInspector volumeCopies,
     ChangeVolumeHomeOperation changeVolumeHome
 ) : IApiRoutes
@@ -87,9 +89,9 @@ internal sealed class VolumeHomeRoutes(
             "Returns the volumes and tasks that cannot leave a node by themselves if it is drained.",
             http =>
                 DrainPlanBuilder.Build(
-                    api.Store.Current,
-                    api.Store.Current.ResolveNode(http.GetRouteText("node")),
-                    api.Time.GetUtcNow()
+                    store.Current,
+                    store.Current.ResolveNode(http.GetRouteText("node")),
+                    time.GetUtcNow()
                 ),
             ApiJsonContext.Default.DrainPlan
         );
@@ -116,7 +118,7 @@ internal sealed class VolumeHomeRoutes(
         var (name, body) = (request.Http.GetRouteText("volume"), readBody());
         if (body is not EmptyRequestBody)
             await volumeCopies.RefreshAsync([name], request.Aborted);
-        if (VolumeItemMapper.Find(api.Store.Current, name) is null && api.Store.Current.FindCopies(name).Count == 0)
+        if (VolumeItemMapper.Find(store.Current, name) is null && store.Current.FindCopies(name).Count == 0)
             throw ApiProblemFactory.CreateNotFound($"No volume '{name}' found. List volumes with 'gantry volume ls'.");
         var item = ChangeResponseMapper.GetResultOrThrow(
             await changeVolumeHome.RunAsync(

@@ -1,4 +1,5 @@
 using Gantry.Manager.Operations;
+using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Provisioning;
@@ -9,7 +10,8 @@ namespace Gantry.Manager.Features.Volumes;
 
 /// <summary>The API routes for volumes.</summary>
 internal sealed class VolumeRoutes(
-    ControlApiDependencies api,
+    StateStore store,
+    VolumeDiskUsageCollector diskUsage,
     RemoveVolumeOperation removeVolume,
     VolumeBackupRelay backups
 ) : IApiRoutes
@@ -44,7 +46,7 @@ internal sealed class VolumeRoutes(
             async request =>
             {
                 request.RejectPrecondition("A volume");
-                var (name, state) = (request.Http.GetRouteText("volume"), api.Store.Current);
+                var (name, state) = (request.Http.GetRouteText("volume"), store.Current);
                 if (
                     state.FindByName<ProvisionedResource>(ResourceKindNames.Get(ResourceKind.Volume).GetSubject(name))
                         is not null
@@ -78,7 +80,7 @@ internal sealed class VolumeRoutes(
         routes.MapRead(
             "/v1/volume-uses",
             "How many containers mount each volume on each node and, with size=true, the size of each volume.",
-            (http, ct) => new VolumeDiskUsageCollector(api).ReadAsync(http.GetQueryFlag("size"), ct),
+            (http, ct) => diskUsage.ReadAsync(http.GetQueryFlag("size"), ct),
             ApiJsonContext.Default.VolumeDiskUsageResponse,
             (
                 "size",

@@ -12,6 +12,7 @@ internal static class VolumesFeature
             .AddSingleton<RemoveVolumeOperation>()
             .AddSingleton<VolumeBackupRelay>()
             .AddSingleton<VolumeCopyInspector>()
+            .AddSingleton<VolumeDiskUsageCollector>()
             .AddSingleton<IApiRoutes, VolumeHomeRoutes>()
             .AddSingleton<IApiRoutes, VolumeRoutes>();
 }

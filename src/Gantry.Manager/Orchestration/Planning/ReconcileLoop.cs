@@ -34,13 +34,11 @@ internal sealed partial class ReconcileLoop(
     /// </summary>
     private static readonly TimeSpan FullPassInterval = TimeSpan.FromSeconds(30);
 
-    private readonly TimeProvider _time = time;
-
     protected override async Task WatchAsync(CancellationToken leadership)
     {
         var seenRevision = store.Current.Revision;
         var scope = ReconcileScope.Everything;
-        var fullPassAt = _time.GetUtcNow() + FullPassInterval;
+        var fullPassAt = Time.GetUtcNow() + FullPassInterval;
         var schedule = new ReconcileSchedule();
         var alone = 0;
         IReadOnlyList<ChangeSet> sets = [];
@@ -62,7 +60,7 @@ internal sealed partial class ReconcileLoop(
                 continue;
             }
 
-            var now = _time.GetUtcNow();
+            var now = Time.GetUtcNow();
             scope = scope.With(ReconcileScope.TakeDue(schedule, now));
 
             // The time is further ahead than possible: the clock was set back, and entries scheduled before that would
@@ -84,22 +82,22 @@ internal sealed partial class ReconcileLoop(
         CancellationToken ct
     )
     {
-        var start = _time.GetTimestamp();
+        var start = Time.GetTimestamp();
         var round = await store.UpdateAsync(
             tx =>
             {
                 // The end of a restore changes the settings, which starts a full round.
                 var schedule = tx.State.Settings.IsRestoring
                     ? new ReconcileSchedule()
-                    : decide(tx, scope, _time.GetUtcNow());
+                    : decide(tx, scope, Time.GetUtcNow());
                 Failpoint.Hit("manager.after-decide");
                 return (schedule, tx.Writes.Count > 0, tx.IsFull);
             },
             ct
         );
-        ManagerMetrics.ReconcileDuration.Record(_time.GetElapsedTime(start).TotalSeconds);
+        ManagerMetrics.ReconcileDuration.Record(Time.GetElapsedTime(start).TotalSeconds);
         if (causes is [var oldest, ..])
-            ManagerMetrics.ReconcileLag.Record(_time.GetElapsedTime(oldest.PublishedAt).TotalSeconds);
+            ManagerMetrics.ReconcileLag.Record(Time.GetElapsedTime(oldest.PublishedAt).TotalSeconds);
         return round;
     }
 
@@ -122,7 +120,7 @@ internal sealed partial class ReconcileLoop(
             tx =>
                 tx.AddEvent(
                     new ClusterEvent(
-                        _time.GetUtcNow(),
+                        Time.GetUtcNow(),
                         EventType.ClusterUnsettled,
                         $"Reconciling did not converge in {MaxUnpromptedRounds} rounds and was paused; the last round {description}. This is a bug in Gantry: please report it with the server's log."
                     )
@@ -133,17 +131,17 @@ internal sealed partial class ReconcileLoop(
         // The event is a change too. Any other changes at the same time count as something else.
         (_, seenRevision, var sets) = GetScopeSince(seenRevision);
         if (sets.Count == 1)
-            await WaitAsync(seenRevision, _time.GetUtcNow() + FullPassInterval, ct);
+            await WaitAsync(seenRevision, Time.GetUtcNow() + FullPassInterval, ct);
         return seenRevision;
     }
 
     /// <returns>False when there was already something to do.</returns>
     private async Task<bool> WaitAsync(ClusterRevision seenRevision, DateTimeOffset until, CancellationToken ct)
     {
-        var delay = until - _time.GetUtcNow();
+        var delay = until - Time.GetUtcNow();
         if (delay <= TimeSpan.Zero || store.Current.Revision != seenRevision)
             return false;
-        using var timeoutCts = new CancellationTokenSource(delay, _time);
+        using var timeoutCts = new CancellationTokenSource(delay, Time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {

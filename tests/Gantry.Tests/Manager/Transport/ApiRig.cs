@@ -4,10 +4,8 @@ using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Gantry.Backup.Storage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.Features.Events;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Features.Telemetry;
 using Gantry.Manager.Features.Users;
@@ -18,7 +16,6 @@ using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
-using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
@@ -42,13 +39,12 @@ internal sealed class ApiRig : IAsyncDisposable
     private readonly CancellationTokenSource _stopCts = new();
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-api-");
     private readonly List<Task> _loops = [];
-    private TaskStatusInbox? _inbox;
 
     private ApiRig(MemoryBackend backend, StateStore store) => (Backend, Store) = (backend, store);
 
     public MemoryBackend Backend { get; }
 
-    public NodeResourceUsageCache Usages { get; } = new();
+    public NodeResourceUsageCache Usages => App.Services.GetRequiredService<NodeResourceUsageCache>();
 
     public StateStore Store { get; }
 
@@ -85,16 +81,9 @@ internal sealed class ApiRig : IAsyncDisposable
             await StateStore.OpenAsync(backend, ids, TimeProvider.System, NullLogger<StateStore>.Instance, Ct)
         );
         await rig.AddNodeAsync(ids);
-        rig._loops.Add(
-            new ReconcileLoop(
-                rig.Store,
-                (tx, scope, now) => ReconcileRound.Advance(tx, scope, now, ids),
-                TimeProvider.System,
-                NullLogger<ReconcileLoop>.Instance
-            ).RunAsync(rig._stopCts.Token)
-        );
-        rig._loops.Add(rig.ObeyAsync());
         await rig.ListenAsync(ids);
+        rig.StartLoop(rig.App.Services.GetServices<LeaderLoop>().OfType<ReconcileLoop>().Single());
+        rig._loops.Add(rig.SimulateWorkersAsync());
         return rig;
     }
 
@@ -104,8 +93,7 @@ internal sealed class ApiRig : IAsyncDisposable
         Http.Dispose();
         await App.StopAsync(Ct);
         await App.DisposeAsync();
-        await _inbox!.StopAsync(Ct);
-        _inbox.Dispose();
+
         await ListenAsync(IdGenerator.CreateSecure());
     }
 
@@ -226,9 +214,7 @@ internal sealed class ApiRig : IAsyncDisposable
         foreach (var loop in _loops)
             await loop.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         _stopCts.Dispose();
-        if (_inbox is not null)
-            await _inbox.StopAsync(CancellationToken.None);
-        _inbox?.Dispose();
+
         await Store.DisposeAsync();
         _folder.Delete(recursive: true);
     }
@@ -240,66 +226,20 @@ internal sealed class ApiRig : IAsyncDisposable
         builder.WebHost.ConfigureKestrel(kestrel =>
             kestrel.ListenUnixSocket(SocketPath, listen => listen.Protocols = HttpProtocols.Http1)
         );
-        var streams = new WorkerStreamOpener((_, request, _) => Task.FromResult(Worker(request)), ids);
-        var authority = ClusterCertificateAuthority.Open(
-            EncryptionKeyStore.FromDataDirectory(_folder.FullName),
-            TimeProvider.System.GetUtcNow()
-        );
-        var inbox = new TaskStatusInbox(Store, TimeProvider.System, NullLogger<TaskStatusInbox>.Instance);
-        await inbox.StartAsync(Ct);
-        _inbox = inbox;
-        var sessions = new WorkerSessions(
-            Store,
-            inbox,
-            new NodeRecordUpdater(Store, TimeProvider.System),
-            new NodeHeartbeatTracker(TimeProvider.System),
-            Usages,
-            new PendingWorkerStreams(),
-            _ => null,
-            value => value,
-            () => Managers,
-            authority,
-            new ImageRelay(Store, Blobs, TimeProvider.System, NullLogger<ImageRelay>.Instance),
-            TimeProvider.System
-        );
-        var seals = EventSealSigner.Open(EncryptionKeyStore.FromDataDirectory(_folder.FullName));
-        var node = Store.Current.Nodes.First().Id;
-        var system = new ServerRuntimeStatus(
-            "1.2.3",
-            "memory",
-            TimeProvider.System.GetUtcNow(),
-            () => node,
-            _ => Task.FromResult<IReadOnlyList<ServerSelfCheckResult>>([new ServerSelfCheckResult("engine", null)])
-        );
-        var keys = EncryptionKeyStore.FromDataDirectory(_folder.FullName);
-        var api = new ControlApiDependencies(
-            Store,
-            streams,
-            system,
-            authority,
-            sessions,
-            Usages,
-            () => Managers,
-            TimeProvider.System
-        );
+        var options = TestManagerOptions.Create(Store, _folder.FullName, () => Managers, TimeProvider.System) with
+        {
+            Ids = ids,
+            Cipher = Cipher,
+            Blobs = Blobs,
+            ReservedPorts = [new ServerListeningPort(4000, "tcp", null, "the control API")],
+        };
         builder
-            .Services.AddControlApi(
-                api,
-                ids,
-                keys,
-                Cipher,
-                [new ServerListeningPort(4000, "tcp", null, "the control API")]
-            )
-            .AddSingleton(Blobs)
-            .AddSingleton(_ => new TelemetryExporter("1.2.3", "n1", otlpEndpoint: null, TimeProvider.System))
-            .AddSingleton(FolderBackupStorage.FromDataDirectory(_folder.FullName))
-            .AddSingleton(new EventIntegrityVerifier(Store, seals));
+            .Services.AddManager(options)
+            .AddHostedService(provider => provider.GetRequiredService<TaskStatusInbox>())
+            .AddSingleton(new WorkerStreamOpener((_, request, _) => Task.FromResult(Worker(request)), ids))
+            .AddSingleton(_ => new TelemetryExporter("1.2.3", "n1", otlpEndpoint: null, TimeProvider.System));
         App = builder.Build();
-        var authenticator = new RequestAuthenticator(
-            AdminToken.Open(keys),
-            App.Services.GetRequiredService<CredentialOperations>(),
-            new NodeAuthenticator(authority, Store, TimeProvider.System)
-        );
+        var authenticator = App.Services.GetRequiredService<RequestAuthenticator>();
         App.MapControlApi(http =>
             http.Request.Headers["X-Caller"] == "nobody" ? null
             : http.Request.Headers.Authorization.Count + http.Request.Headers.Cookie.Count > 0
@@ -352,7 +292,7 @@ internal sealed class ApiRig : IAsyncDisposable
             Ct
         );
 
-    private async Task ObeyAsync()
+    private async Task SimulateWorkersAsync()
     {
         while (!_stopCts.IsCancellationRequested)
         {

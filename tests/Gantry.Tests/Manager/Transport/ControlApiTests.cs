@@ -4,7 +4,7 @@ using Gantry.Model.Deployments;
 
 namespace Gantry.Tests.Manager.Transport;
 
-public sealed class ControlApiDependenciesTests
+public sealed class ControlApiTests
 {
     private const string Web = """
         services:

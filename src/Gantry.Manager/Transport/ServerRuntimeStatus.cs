@@ -1,24 +1,7 @@
-using Gantry.Manager.Crypto;
-using Gantry.Manager.Operations;
-using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
-using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Transport;
-
-/// <summary>The parts of the server that the control API is built on.</summary>
-/// <param name="Managers">Addresses of the managers for workers, <c>https://host:port</c>.</param>
-internal sealed record ControlApiDependencies(
-    StateStore Store,
-    WorkerStreamOpener Streams,
-    ServerRuntimeStatus System,
-    ClusterCertificateAuthority Authority,
-    IManagerClient Link,
-    NodeResourceUsageCache Usages,
-    Func<IReadOnlyList<string>> Managers,
-    TimeProvider Time
-);
 
 /// <summary>The version, identity and self-checks of the running server.</summary>
 /// <param name="NodeId">This server's own node; null until its worker has connected, and when it has none.</param>
