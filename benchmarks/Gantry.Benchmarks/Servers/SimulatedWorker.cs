@@ -65,7 +65,13 @@ internal sealed class SimulatedWorker : IAsyncDisposable
     )
     {
         var own = new NodeCredentialsStore(Directory.CreateDirectory($"{folder}/{name}").FullName);
-        var credentials = await new ClusterJoinClient(own, time).JoinAsync(manager, token, name, "127.0.0.1", ct);
+        var credentials = await new ClusterJoinClient(own, new ManagerDialer(time)).JoinAsync(
+            manager,
+            token,
+            name,
+            "127.0.0.1",
+            ct
+        );
         var worker = new SimulatedWorker(credentials, name, assigned, time);
         worker._running = worker.RunAsync();
         return worker;
@@ -88,11 +94,7 @@ internal sealed class SimulatedWorker : IAsyncDisposable
             using var session = CancellationTokenSource.CreateLinkedTokenSource(_endedCts.Token);
             try
             {
-                using var manager = new ManagerConnection(
-                    new Uri(_credentials.Managers[0]),
-                    ManagerCertificateValidator.CreateOptions(_credentials.Authorities, _credentials.Certificate),
-                    _time
-                );
+                using var manager = new ManagerDialer(_time).Connect(_credentials.Managers[0], _credentials);
                 await TalkAsync(manager, session);
             }
             catch (WorkerConnectionException ex)

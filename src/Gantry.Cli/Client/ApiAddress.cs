@@ -13,10 +13,6 @@ internal abstract record ApiAddress
 
     private ApiAddress() { }
 
-    /// <summary>Returns the socket of a node's local API, which lies beside that of its manager.</summary>
-    public static string GetWorkerSocketPath(string controlSocket) =>
-        Path.Combine(Path.GetDirectoryName(controlSocket) ?? "", "worker.sock");
-
     /// <exception cref="CliException">The text has neither form; plain HTTP is rejected by name.</exception>
     public static ApiAddress Parse(string text)
     {

@@ -7,6 +7,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
+using Gantry.Model.Threading;
 using Gantry.Model.Users;
 
 namespace Gantry.Cli.Client;

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Gantry.Cli.Output;
+using Gantry.Model.Threading;
 
 namespace Gantry.Cli.Client;
 

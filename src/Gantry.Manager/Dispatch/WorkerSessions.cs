@@ -266,7 +266,9 @@ internal sealed class WorkerSessions(
     {
         // Just after the manager has started, a node is listed as ready before its worker has connected again.
         if (store.Current.Find(node) is { State: NodeState.Ready } && _reconnected.TryGetValue(node, out var first))
-            await first.Task.WaitAsync(StreamOpenTimeout, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await first
+                .Task.WaitAsync(StreamOpenTimeout, time, ct)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         var name = store.Current.Find(node)?.Name ?? $"{node}";
         if (!_connections.TryGetValue(node, out var connection))
@@ -277,7 +279,7 @@ internal sealed class WorkerSessions(
         try
         {
             await connection.EnqueueRequestAsync(request, ct);
-            return new WorkerSessionStream(await opened.WaitAsync(StreamOpenTimeout, ct), connection.Ended);
+            return new WorkerSessionStream(await opened.WaitAsync(StreamOpenTimeout, time, ct), connection.Ended);
         }
         catch (TimeoutException ex)
         {
@@ -387,9 +389,9 @@ internal sealed class WorkerSessions(
             for (var seenRevision = ClusterRevision.None; ; )
             {
                 await store.WaitForChangeAsync(seenRevision, CancellationToken.None);
-                var start = TimeProvider.System.GetTimestamp();
+                var start = time.GetTimestamp();
                 var shared = GetSharedAssignments();
-                var buildTime = TimeProvider.System.GetElapsedTime(start);
+                var buildTime = time.GetElapsedTime(start);
                 if (shared.State.Revision == seenRevision)
                     return;
                 seenRevision = shared.State.Revision;
@@ -400,11 +402,10 @@ internal sealed class WorkerSessions(
                 }
 
                 // A change of one service rebuilds the tables of all. The pause lets a burst of deploys share a rebuild.
-                // It depends on processor time, so it uses the real clock.
                 if (shared.Inputs != seenInputs)
                     await Task.Delay(
                         TimeSpan.FromTicks(Math.Min(PausePerBuildTime * buildTime.Ticks, MaxBuildPause.Ticks)),
-                        TimeProvider.System,
+                        time,
                         CancellationToken.None
                     );
                 seenInputs = shared.Inputs;

@@ -19,7 +19,7 @@ internal sealed class DockerEngine : IEngine, IDisposable
         Json = new DockerJsonApi(_http);
     }
 
-    public DockerJsonApi Json { get; }
+    public IEngineJsonApi Json { get; }
 
     public DockerContainerApi Containers { get; }
 

@@ -18,6 +18,8 @@ internal interface IEngine
 
     IEngineVolumeApi Volumes { get; }
 
+    IEngineJsonApi Json { get; }
+
     /// <summary>Responds within the ping timeout or throws. All later calls use the returned version.</summary>
     Task<EngineApiVersion> PingAsync(CancellationToken ct);
 

@@ -28,8 +28,6 @@ internal sealed partial class Ipv6PortForwarder(ILogger log) : IAsyncDisposable
     /// </summary>
     public void Listen(IReadOnlySet<int> ports)
     {
-        if (!Socket.OSSupportsIPv6)
-            return;
         foreach (var port in _listeners.Keys.Except(ports).ToList())
         {
             _listeners.Remove(port, out var gone);

@@ -8,7 +8,7 @@ namespace Gantry.Worker.Networking;
 /// client whose first packet is still on its way, or was lost and will be sent again; this one can. Not for concurrent
 /// use.
 /// </summary>
-internal sealed class LeavingBackends(TimeProvider time)
+internal sealed class LeavingBackends(IHostNetwork host, TimeProvider time)
 {
     public static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(100);
 
@@ -38,7 +38,7 @@ internal sealed class LeavingBackends(TimeProvider time)
     /// <summary>Reads all flows of the kernel, but only shortly after a container has left.</summary>
     public bool HaveClientsConnecting()
     {
-        if (_left.Count > 0 && time.GetElapsedTime(_since) < ConnectTimeout && ConntrackTable.IsAnyConnecting(_left))
+        if (_left.Count > 0 && time.GetElapsedTime(_since) < ConnectTimeout && host.IsAnyConnecting(_left))
             return true;
         _left.Clear();
         return false;

@@ -1,10 +1,11 @@
 using System.Net;
 using System.Text.Json;
+using System.Text.RegularExpressions;
 
 namespace Gantry.Worker.Networking;
 
 /// <summary>Parses the ports that the kernel's table routes, from its listing (<c>nft -j</c>). Pure.</summary>
-internal static class NftablesListingParser
+internal static partial class NftablesListingParser
 {
     public static IReadOnlySet<PublishedPortKey> ParsePublishedPorts(string listing)
     {
@@ -60,4 +61,34 @@ internal static class NftablesListingParser
             "sctp" => PortProtocol.Sctp,
             _ => null,
         };
+
+    /// <summary>The addresses to which the kernel's table translates each virtual address. Pure.</summary>
+    /// <param name="listing">As printed by <c>nft -j</c>; null if there is no table.</param>
+    public static IReadOnlyDictionary<string, IReadOnlyList<string>> ParseVirtualTargets(string? listing)
+    {
+        var targets = new Dictionary<string, IReadOnlyList<string>>();
+        if (listing is null)
+            return targets;
+        using var document = JsonDocument.Parse(listing);
+        foreach (var item in document.RootElement.GetProperty("nftables").EnumerateArray())
+        {
+            // Releases of nft nest the map differently; the addresses in the rule are all that it has.
+            if (
+                item.TryGetProperty("rule", out var rule)
+                && ServiceVirtualAddresses.ParseChainAddress(rule.GetProperty("chain").GetString() ?? "") is { } address
+            )
+                targets[address] =
+                [
+                    .. AddressRegex()
+                        .Matches(rule.GetProperty("expr").GetRawText())
+                        .Select(m => m.Value)
+                        .Order(StringComparer.Ordinal),
+                ];
+        }
+
+        return targets;
+    }
+
+    [GeneratedRegex(@"\b\d{1,3}(\.\d{1,3}){3}\b")]
+    private static partial Regex AddressRegex();
 }

@@ -11,7 +11,7 @@ namespace Gantry.Worker.Networking;
 /// one own table <c>ip gantry_…</c>, one rule in DOCKER-USER, and two settings of the container bridges; for IPv6,
 /// <see cref="Ipv6NetworkReconciler"/>. Not for concurrent use.
 /// </summary>
-internal sealed partial class PortRouteReconciler
+internal sealed partial class PortRouteReconciler : IPortRules
 {
     private readonly string _table;
     private readonly IptablesForwardRule _forward;
@@ -51,17 +51,8 @@ internal sealed partial class PortRouteReconciler
         _log = log;
     }
 
-    /// <summary>
-    /// Why the rules for IPv6 could not be applied last time; null if they were. Those for IPv4 do not depend on them.
-    /// </summary>
     public string? Ipv6Problem { get; private set; }
 
-    /// <summary>Compares all routes with the kernel's rules, and repairs external changes.</summary>
-    /// <exception cref="NetworkingException">A tool is missing or the kernel rejected the rules; the message says which
-    /// and what to do.</exception>
-    /// <exception cref="ArgumentException">
-    /// An invalid route: not IPv4, or a duplicate port. Nothing was changed.
-    /// </exception>
     public async Task<PortRouteApplyResult> ApplyAsync(DesiredNftablesRuleset assigned, CancellationToken ct)
     {
         var (desired, bridges) = FilterExistingNetworks(assigned);
@@ -72,12 +63,6 @@ internal sealed partial class PortRouteReconciler
         return PortRouteApplyResult.Repaired;
     }
 
-    /// <summary>
-    /// Like <see cref="ApplyAsync"/>, but faster, for the many changes of a deployment: it assumes that the kernel
-    /// still has the last rules and applies only the difference. Call <see cref="ApplyAsync"/> from time to time as
-    /// well.
-    /// </summary>
-    /// <inheritdoc cref="ApplyAsync" path="/exception"/>
     public async Task FollowAsync(DesiredNftablesRuleset assigned, CancellationToken ct)
     {
         var (desired, bridges) = FilterExistingNetworks(assigned);
@@ -117,14 +102,14 @@ internal sealed partial class PortRouteReconciler
         await SetHairpinsAsync(desired, ct);
     }
 
-    /// <summary>
-    /// Reads the ports that the kernel routes for this suffix, including those set by a previous process.
-    /// </summary>
-    /// <exception cref="NetworkingException">nftables is not installed.</exception>
     public async Task<IReadOnlySet<PublishedPortKey>> ReadRoutedPortsAsync(CancellationToken ct) =>
         await ListAsync(ct) is { } listing
             ? NftablesListingParser.ParsePublishedPorts(listing)
             : new HashSet<PublishedPortKey>();
+
+    public async Task<IReadOnlyDictionary<string, IReadOnlyList<string>>> ReadVirtualTargetsAsync(
+        CancellationToken ct
+    ) => NftablesListingParser.ParseVirtualTargets(await ListAsync(ct));
 
     /// <summary>
     /// Removes everything with this suffix, and nothing else. Does not depend on what this process applied.

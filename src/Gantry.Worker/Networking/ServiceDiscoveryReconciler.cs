@@ -17,7 +17,8 @@ namespace Gantry.Worker.Networking;
 /// <param name="onUpdated">Called with the full state after every change, to store it in the worker's memory.</param>
 internal sealed partial class ServiceDiscoveryReconciler(
     DnsServer dns,
-    PortRouteReconciler ports,
+    IHostNetwork host,
+    IPortRules ports,
     PublishedBackendAddresses published,
     Action<ServiceDiscoveryState> onUpdated,
     TimeProvider time,
@@ -47,7 +48,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
     private volatile IReadOnlyList<ConflictingPort>? _conflicts;
     private readonly ChangeSignal _heldChanged = new();
     private readonly ChangeSignal _applied = new();
-    private readonly LeavingBackends _leaving = new(time);
+    private readonly LeavingBackends _leaving = new(host, time);
     private long _version;
     private long _appliedVersion;
 
@@ -225,7 +226,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
             _ours = result.Routes.Routes.Select(r => r.Key).ToHashSet();
             ipv6.Listen(
                 _ours
-                    .Where(port => port is { HostIp: null, Protocol: PortProtocol.Tcp })
+                    .Where(port => host.SupportsIpv6 && port is { HostIp: null, Protocol: PortProtocol.Tcp })
                     .Select(port => port.Port)
                     .ToHashSet()
             );
@@ -262,7 +263,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
         var result = PortRouteMappingResult.Create(routes, state.Networks, _ => null);
         if (!result.Routes.Routes.All(r => ours.Contains(r.Key)))
         {
-            var listening = await ListeningPorts.ReadAsync(ct);
+            var listening = await host.ReadListeningPortsAsync(ct);
             result = PortRouteMappingResult.Create(routes, state.Networks, route =>
                 ours.Contains(route.Key)
                     ? null
@@ -331,7 +332,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
     {
         _state = state;
         dns.Names = state.BuildNameTable(_mesh);
-        dns.Listen(state.Resolvers);
+        host.ServeDns(dns, state.Resolvers);
         _changed.Writer.TryWrite(true);
         if (isNews)
             onUpdated(state);

@@ -12,7 +12,7 @@ namespace Gantry.Worker.Provisioning;
 internal sealed class NodeCommandRunner(
     ProvisioningSettings settings,
     ProvisionedServices services,
-    DockerJsonApi engine,
+    IEngineJsonApi engine,
     ImportCommandHandler imports
 )
 {

@@ -1,6 +1,7 @@
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Model.Threading;
 using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
@@ -19,13 +20,13 @@ internal sealed class NodeStatusCollector(
     NodeImageWatcher images,
     Func<NodeResourceUsage> usage,
     Func<IReadOnlyList<TaskCgroupUsage>> tasks,
+    Func<IReadOnlyList<string>> listAddresses,
     TimeProvider time
 )
 {
     // Reports must not wait for an engine that hangs.
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(2);
 
-    private readonly InterfaceAddressCache _addresses = new(time);
     private volatile CachedNodeProperties? _known;
 
     /// <summary>
@@ -129,13 +130,11 @@ internal sealed class NodeStatusCollector(
         var lost = engine.Lost;
         if (_known is { } known && (known.Lost == lost || engine.Problem is not null))
             return WithAddresses(known);
-        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        if (_known is not null)
-            timeoutCts.CancelAfter(QueryTimeout);
+        var timeout = _known is null ? Timeout.InfiniteTimeSpan : QueryTimeout;
         try
         {
-            var version = await context.Engine.GetVersionAsync(timeoutCts.Token);
-            var info = await context.Engine.GetInfoAsync(timeoutCts.Token);
+            var version = await TimeoutRunner.RunAsync(timeout, time, context.Engine.GetVersionAsync, ct);
+            var info = await TimeoutRunner.RunAsync(timeout, time, context.Engine.GetInfoAsync, ct);
             var folder = Directory.Exists(info.DockerRootDir) ? info.DockerRootDir : "/";
             var properties = new ReportedNodeProperties(
                 info.OsType ?? "linux",
@@ -154,8 +153,7 @@ internal sealed class NodeStatusCollector(
             };
             return WithAddresses(new CachedNodeProperties(properties, folder, lost));
         }
-        catch (Exception ex)
-            when (ex is EngineException || (ex is OperationCanceledException && !ct.IsCancellationRequested))
+        catch (Exception ex) when (ex is EngineException or TimeoutException)
         {
             return _known?.Facts ?? ReportedNodeProperties.Unknown;
         }
@@ -166,7 +164,7 @@ internal sealed class NodeStatusCollector(
     {
         try
         {
-            var addresses = _addresses.Read();
+            var addresses = listAddresses();
             if (!addresses.SequenceEqual(known.Facts.Addresses))
                 known = known with { Facts = known.Facts with { Addresses = addresses } };
         }
@@ -188,17 +186,11 @@ internal sealed class NodeStatusCollector(
     {
         if (engine.Problem is not null)
             return null;
-        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        timeoutCts.CancelAfter(QueryTimeout);
         try
         {
-            return await ask(timeoutCts.Token);
+            return await TimeoutRunner.RunAsync(QueryTimeout, time, ask, ct);
         }
-        catch (Exception ex) when (ex is EngineException or NetworkingException)
-        {
-            return null;
-        }
-        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        catch (Exception ex) when (ex is EngineException or NetworkingException or TimeoutException)
         {
             return null;
         }

@@ -1,6 +1,6 @@
+using Gantry.Hosting;
 using System.CommandLine;
 using Gantry.Cli.Commands;
-using Gantry.Roles;
 
 namespace Gantry.Commands;
 

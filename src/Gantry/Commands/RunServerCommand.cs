@@ -1,9 +1,8 @@
 using System.CommandLine;
 using Gantry.Cli.Commands;
 using Gantry.Cli.Output;
+using Gantry.Hosting;
 using Gantry.Model.Nodes;
-using Gantry.Replication;
-using Gantry.Roles;
 
 namespace Gantry.Commands;
 
@@ -38,18 +37,17 @@ internal static class RunServerCommand
         command
             .With(noWorker, restore, recoveryKey)
             .SetAction(
-                (parseResult, ct) =>
+                async (parseResult, ct) =>
                 {
                     var configuration = options.ReadConfiguration(parseResult, environment);
-                    var settings = options.Read(configuration) with
+                    var settings = options.Read(configuration) with { HasWorker = !parseResult.GetValue(noWorker) };
+                    using var process = new NodeProcess(settings, environment)
                     {
-                        HasWorker = !parseResult.GetValue(noWorker),
-
                         // Flags only: a setting that was left in a file must not restore an old backup months later.
                         RestoreFrom = parseResult.GetValue(restore),
                         RecoveryKeyFile = parseResult.GetValue(recoveryKey),
                     };
-                    return new NodeRunner(NodeRole.Manager, settings, environment).RunAsync(ct);
+                    return await process.RunAsync(NodeRole.Manager, ct);
                 }
             );
         return command;

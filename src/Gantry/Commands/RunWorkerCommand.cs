@@ -1,7 +1,7 @@
 using System.CommandLine;
 using Gantry.Cli.Output;
+using Gantry.Hosting;
 using Gantry.Model.Nodes;
-using Gantry.Roles;
 
 namespace Gantry.Commands;
 
@@ -19,12 +19,12 @@ internal static class RunWorkerCommand
         };
         options.AddTo(command);
         command.SetAction(
-            (parseResult, ct) =>
-                new NodeRunner(
-                    NodeRole.Worker,
-                    options.Read(options.ReadConfiguration(parseResult, environment)),
-                    environment
-                ).RunAsync(ct)
+            async (parseResult, ct) =>
+            {
+                var settings = options.Read(options.ReadConfiguration(parseResult, environment));
+                using var process = new NodeProcess(settings, environment);
+                return await process.RunAsync(NodeRole.Worker, ct);
+            }
         );
         return command;
     }

@@ -1,9 +1,12 @@
+using Gantry.Nodes.Workers;
+using Gantry.Nodes.Storage;
 using System.CommandLine;
 using Gantry.Cli.Commands;
 using Gantry.Cli.Output;
+using Gantry.Hosting;
 using Gantry.Manager.State.Etcd;
 using Gantry.Model.Ids;
-using Gantry.Roles;
+using Gantry.Nodes;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Networking;
@@ -51,12 +54,7 @@ internal static class WorkerUninstallCommand
                         $"{folder} is not the data directory of a worker.",
                         "Specify the data directory with --data-dir."
                     );
-                using var lease = await WorkerSingleInstanceLock.AcquireAsync(
-                    folder,
-                    TimeSpan.Zero,
-                    TimeProvider.System,
-                    ct
-                );
+                using var lease = await LockAsync(folder, ct);
                 if (EtcdStoreMarker.Read(folder) is { IsReplicated: true })
                     throw new CliException(
                         ExitCode.Conflict,
@@ -104,6 +102,18 @@ internal static class WorkerUninstallCommand
             }
         );
         return command;
+    }
+
+    private static async Task<IDisposable> LockAsync(string folder, CancellationToken ct)
+    {
+        try
+        {
+            return await WorkerSingleInstanceLock.AcquireAsync(folder, TimeSpan.Zero, TimeProvider.System, ct);
+        }
+        catch (NodeException ex)
+        {
+            throw NodeProcess.ToCliException(ex);
+        }
     }
 
     private static async Task<(int Containers, int Networks)> RemoveAsync(

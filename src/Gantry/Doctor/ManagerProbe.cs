@@ -3,7 +3,7 @@ using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using Gantry.Cli.Client;
+using Gantry.Model.Threading;
 using Gantry.Worker.Session.Https;
 
 namespace Gantry.Doctor;
@@ -78,7 +78,7 @@ internal sealed class ManagerProbe(Uri manager, X509Certificate2Collection? know
         // sent.
         var options = known is null
             ? new SslClientAuthenticationOptions()
-            : ManagerCertificateValidator.CreateOptions(known, own: null);
+            : ManagerCertificateValidator.CreateOptions(known, own: null, time);
         var validate = options.RemoteCertificateValidationCallback;
         options.RemoteCertificateValidationCallback = (sender, certificate, chain, errors) =>
         {

@@ -177,7 +177,9 @@ public sealed class MembershipTests
         async Task<HttpStatusCode> GetAsync(string url, X509Certificate2? certificate, bool isForwarded)
         {
             using var http = new HttpClient(
-                ManagerConnection.CreateHandler(ManagerCertificateValidator.CreateOptions(trusted, certificate))
+                new ManagerDialer(TimeProvider.System).CreateHandler(
+                    ManagerCertificateValidator.CreateOptions(trusted, certificate, TimeProvider.System)
+                )
             );
             if (isForwarded)
                 http.DefaultRequestHeaders.Add(ManagerLinkProtocol.ForwardedForHeader, "local");

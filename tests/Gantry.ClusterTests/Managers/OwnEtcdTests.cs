@@ -1,12 +1,13 @@
 using System.Net;
 using Gantry.ClusterTests.Testing;
+using Gantry.Hosting;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
 using Gantry.Manager.State.Memory;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
-using Gantry.Replication;
+using Gantry.Nodes.Replication;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.ClusterTests.Managers;
@@ -82,11 +83,8 @@ public sealed class OwnEtcdTests : IAsyncLifetime
         var folder = new ManagerFolder(_folder.FullName);
         folder.Create(membership);
         _etcd = new EtcdSupervisor(
-            new EtcdLaunch(folder, membership, settings, EtcdCluster.Program)
-            {
-                IsFounder = true,
-                Launcher = GantryBinary.Path,
-            },
+            new EtcdProcess(RunEtcdCommand.GetLauncher(GantryBinary.Path), Time),
+            new EtcdLaunch(folder, membership, settings, EtcdCluster.Program) { IsFounder = true },
             Time,
             NullLogger.Instance
         );

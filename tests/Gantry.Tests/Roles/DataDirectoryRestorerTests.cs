@@ -1,11 +1,12 @@
+using Gantry.Nodes.Storage;
 using System.Security.Cryptography;
 using System.Text;
 using Gantry.Backup.Archive;
-using Gantry.Cli.Output;
+using Gantry.Cli.Client;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Sqlite;
-using Gantry.Roles;
+using Gantry.Nodes;
 using Gantry.Tests.Manager.Transport;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -90,7 +91,7 @@ public sealed class DataDirectoryRestorerTests : IAsyncLifetime
         async Task AssertRefusedAsync(string reason, ClusterArchive archive, RecoveryKey? key) =>
             Assert.Contains(
                 reason,
-                (await Assert.ThrowsAsync<CliException>(() => RestoreAsync(archive, key))).Message,
+                (await Assert.ThrowsAsync<NodeException>(() => RestoreAsync(archive, key))).Message,
                 StringComparison.Ordinal
             );
 
@@ -120,11 +121,12 @@ public sealed class DataDirectoryRestorerTests : IAsyncLifetime
         );
 
     private Task RestoreAsync(ClusterArchive archive, RecoveryKey? key) =>
-        new DataDirectoryRestorer(_folder.FullName, TimeProvider.System, NullLogger.Instance).RestoreAsync(
-            archive,
-            key,
-            Ct
-        );
+        new DataDirectoryRestorer(
+            _folder.FullName,
+            ProductVersion.Text,
+            TimeProvider.System,
+            NullLogger.Instance
+        ).RestoreAsync(archive, key, Ct);
 
     private Task<StateStore> OpenAsync(string folder = "") =>
         StateStore.OpenAsync(

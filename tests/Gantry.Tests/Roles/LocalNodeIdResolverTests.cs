@@ -1,6 +1,6 @@
-using Gantry.Cli.Output;
+using Gantry.Nodes.Storage;
 using Gantry.Manager.State;
-using Gantry.Roles;
+using Gantry.Nodes;
 using Gantry.Tests.Manager.State;
 using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
@@ -61,7 +61,7 @@ public sealed class LocalNodeIdResolverTests : IDisposable
     {
         File.WriteAllText(Path, "nonsense");
 
-        var rejected = Assert.Throws<CliException>(() => LocalNodeIdResolver.Resolve(_folder.Path, Snapshot.Empty));
+        var rejected = Assert.Throws<NodeException>(() => LocalNodeIdResolver.Resolve(_folder.Path, Snapshot.Empty));
 
         Assert.Contains(Path, rejected.Message, StringComparison.Ordinal);
         Assert.NotNull(rejected.Hint);

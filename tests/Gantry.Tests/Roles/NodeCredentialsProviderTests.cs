@@ -1,6 +1,7 @@
-using Gantry.Cli.Output;
+using Gantry.Nodes.Settings;
+using Gantry.Nodes.Workers;
 using Gantry.Model.Nodes;
-using Gantry.Roles;
+using Gantry.Nodes;
 using Gantry.Tests.WorkerLink;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Session.Https;
@@ -44,7 +45,7 @@ public sealed class NodeCredentialsProviderTests
         var node = await rig.JoinClusterAsync(folder: folder);
 
         var token = await other.CreateTokenAsync();
-        var rejected = await Assert.ThrowsAsync<CliException>(() =>
+        var rejected = await Assert.ThrowsAsync<NodeException>(() =>
             Entry(other, folder, token).GetCredentialsAsync(folder, Ct)
         );
 
@@ -78,6 +79,7 @@ public sealed class NodeCredentialsProviderTests
             ),
             rig.Manager,
             token,
+            LinkRig.Dialer,
             TimeProvider.System,
             NullLogger<NodeCredentialsProvider>.Instance
         );

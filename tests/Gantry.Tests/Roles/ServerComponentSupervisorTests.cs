@@ -1,4 +1,4 @@
-using Gantry.Roles;
+using Gantry.Nodes.Components;
 using Gantry.Tests.Cli;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -1,6 +1,6 @@
+using Gantry.Hosting;
 using System.Net;
 using System.Text;
-using Gantry.Roles;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Tests.Roles;

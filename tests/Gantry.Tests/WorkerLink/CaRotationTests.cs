@@ -160,9 +160,9 @@ public sealed class CaRotationTests
         Assert.False(folder.HasKnown(token.Authority));
         Assert.Equal(
             before.ClusterId,
-            await new ClusterJoinClient(folder, TimeProvider.System).FetchClusterIdAsync(rig.Manager, token, Ct)
+            await new ClusterJoinClient(folder, LinkRig.Dialer).FetchClusterIdAsync(rig.Manager, token, Ct)
         );
-        var after = await new ClusterJoinClient(folder, TimeProvider.System).JoinAsync(
+        var after = await new ClusterJoinClient(folder, LinkRig.Dialer).JoinAsync(
             rig.Manager,
             token,
             "web",
@@ -183,14 +183,14 @@ public sealed class CaRotationTests
         await rig.RotateAsync();
         var meanwhile = await rig.CreateTokenAsync();
 
-        var joined = await new ClusterJoinClient(rig.NewFolder(), TimeProvider.System).JoinAsync(
+        var joined = await new ClusterJoinClient(rig.NewFolder(), LinkRig.Dialer).JoinAsync(
             rig.Manager,
             one,
             "one",
             "192.0.2.1",
             Ct
         );
-        await new ClusterJoinClient(rig.NewFolder(), TimeProvider.System).JoinAsync(
+        await new ClusterJoinClient(rig.NewFolder(), LinkRig.Dialer).JoinAsync(
             rig.Manager,
             meanwhile,
             "two",

@@ -134,11 +134,7 @@ public sealed class HeartbeatStreamTests
     public async Task Heartbeats_continue_and_tolerate_late_replies_while_other_manager_traffic_arrives()
     {
         var time = new ManualTime();
-        using var connection = new ManagerConnection(
-            new Uri("https://manager"),
-            new SslClientAuthenticationOptions(),
-            time
-        );
+        using var connection = new ManagerConnection(new Uri("https://manager"), new SocketsHttpHandler(), time);
         var (near, far) = Line();
         using var heartbeats = new HeartbeatStream(connection, near, time);
         using var manager = new StreamReader(far);
@@ -160,11 +156,7 @@ public sealed class HeartbeatStreamTests
     public async Task The_stream_times_out_after_five_seconds_without_manager_contact()
     {
         var time = new ManualTime();
-        using var connection = new ManagerConnection(
-            new Uri("https://manager"),
-            new SslClientAuthenticationOptions(),
-            time
-        );
+        using var connection = new ManagerConnection(new Uri("https://manager"), new SocketsHttpHandler(), time);
         var (near, far) = Line();
         await using var manager = far;
         using var heartbeats = new HeartbeatStream(connection, near, time);

@@ -1,3 +1,4 @@
+using System.Security.Authentication;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
@@ -31,7 +32,7 @@ public sealed class JoinTests
     {
         await using var rig = await LinkRig.StartAsync();
         var token = await rig.CreateTokenAsync();
-        await new ClusterJoinClient(rig.NewFolder(), TimeProvider.System).JoinAsync(
+        await new ClusterJoinClient(rig.NewFolder(), LinkRig.Dialer).JoinAsync(
             rig.Manager,
             token,
             "one",
@@ -56,14 +57,14 @@ public sealed class JoinTests
         await using var rig = await LinkRig.StartAsync();
         var (token, folder) = (await rig.CreateTokenAsync(), rig.NewFolder());
 
-        var first = await new ClusterJoinClient(folder, TimeProvider.System).JoinAsync(
+        var first = await new ClusterJoinClient(folder, LinkRig.Dialer).JoinAsync(
             rig.Manager,
             token,
             "web",
             "192.0.2.1",
             Ct
         );
-        var second = await new ClusterJoinClient(folder, TimeProvider.System).JoinAsync(
+        var second = await new ClusterJoinClient(folder, LinkRig.Dialer).JoinAsync(
             rig.Manager,
             token,
             "web",
@@ -232,6 +233,23 @@ public sealed class JoinTests
         await rig.CreateClient(credentials).RegisterAsync(Hello(credentials), Ct);
 
         Assert.Equal(NodeState.Ready, Assert.Single(rig.Store.Current.Nodes).State);
+    }
+
+    [Theory]
+    [InlineData(-30)]
+    [InlineData(800)]
+    public async Task A_node_refuses_a_manager_whose_certificate_is_not_valid_by_the_clock_of_the_node(int days)
+    {
+        await using var rig = await LinkRig.StartAsync();
+        var credentials = await rig.JoinClusterAsync();
+        var clock = new ManualTime(TimeProvider.System.GetUtcNow().AddDays(days));
+        using var connection = new ManagerDialer(clock).Connect($"{rig.Manager}", credentials);
+
+        var refused = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
+            connection.ListenAsync("/v1/link/authority", Ct)
+        );
+
+        Assert.IsType<AuthenticationException>(refused.GetBaseException());
     }
 
     internal static WorkerHello Hello(NodeCredentials credentials, int minVersion = 1, int maxVersion = 1) =>

@@ -54,6 +54,8 @@ internal sealed class LinkRig : IAsyncDisposable
         _rotation = _app.Services.GetServices<LeaderLoop>().OfType<CaRotationLoop>().Single().RunAsync(_stopCts.Token);
     }
 
+    public static ManagerDialer Dialer { get; } = new(TimeProvider.System);
+
     public StateStore Store => _options.Store;
 
     public NodeResourceUsageCache Usages => _app.Services.GetRequiredService<NodeResourceUsageCache>();
@@ -127,7 +129,7 @@ internal sealed class LinkRig : IAsyncDisposable
     public NodeCredentialsStore NewFolder() => new(_folder.CreateSubdirectory($"node{_folders++}").FullName);
 
     public async Task<NodeCredentials> JoinClusterAsync(string hostname = "web", NodeCredentialsStore? folder = null) =>
-        await new ClusterJoinClient(folder ?? NewFolder(), TimeProvider.System).JoinAsync(
+        await new ClusterJoinClient(folder ?? NewFolder(), Dialer).JoinAsync(
             Manager,
             await CreateTokenAsync(),
             hostname,
@@ -138,7 +140,7 @@ internal sealed class LinkRig : IAsyncDisposable
     public async Task<WorkerConnectionException> AssertRejectedAsync(EncodedJoinToken token, string hostname = "web")
     {
         var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
-            new ClusterJoinClient(NewFolder(), TimeProvider.System).JoinAsync(Manager, token, hostname, "192.0.2.7", Ct)
+            new ClusterJoinClient(NewFolder(), Dialer).JoinAsync(Manager, token, hostname, "192.0.2.7", Ct)
         );
         Assert.True(rejected.IsRefused, rejected.Message);
         return rejected;
@@ -150,7 +152,7 @@ internal sealed class LinkRig : IAsyncDisposable
     /// <param name="folder">The node's data folder, if the client should save the updates that it receives.</param>
     public HttpsManagerClient CreateClient(NodeCredentials credentials, NodeCredentialsStore? folder = null)
     {
-        var managerClient = new HttpsManagerClient(folder ?? NewFolder(), credentials, TimeProvider.System);
+        var managerClient = new HttpsManagerClient(folder ?? NewFolder(), credentials, Dialer, TimeProvider.System);
         _owned.Add(managerClient);
         return managerClient;
     }
@@ -179,11 +181,7 @@ internal sealed class LinkRig : IAsyncDisposable
     {
         var authorities = new X509Certificate2Collection();
         authorities.ImportFromPem(trusted);
-        var connection = new ManagerConnection(
-            Manager,
-            ManagerCertificateValidator.CreateOptions(authorities, certificate),
-            TimeProvider.System
-        );
+        var connection = Dialer.Connect(Manager, authorities, certificate);
         _owned.Add(connection);
         return connection;
     }

@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
+using Gantry.Model.Threading;
 using Gantry.Model.Wire;
 
 namespace Gantry.Cli.Commands.Cluster;

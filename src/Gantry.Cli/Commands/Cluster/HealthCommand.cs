@@ -2,6 +2,7 @@ using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
+using Gantry.Model.Threading;
 
 namespace Gantry.Cli.Commands.Cluster;
 
@@ -49,7 +50,7 @@ internal static class HealthCommand
     private static ApiClient? FindWorker(CommandContext context) =>
         context.Target.Addresses is [ApiAddress.UnixSocketAddress { Path: var control }]
         && !File.Exists(control)
-        && ApiAddress.GetWorkerSocketPath(control) is var path
+        && WorkerSocket.GetPath(control) is var path
         && File.Exists(path)
             ? new ApiClient(new([new ApiAddress.UnixSocketAddress(path)]), context.Time)
             : null;

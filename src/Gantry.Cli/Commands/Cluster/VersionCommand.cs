@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Model.Threading;
 
 namespace Gantry.Cli.Commands.Cluster;
 

@@ -78,9 +78,9 @@ internal sealed partial class IngressCertificateRenewalLoop(
     /// </summary>
     private async Task WaitForChangeAsync(Snapshot state, Task acmeOrder, CancellationToken ct)
     {
-        using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        timeoutCts.CancelAfter(MaxInterval);
-        var changed = store.WaitForChangeAsync(state.Revision, timeoutCts.Token);
+        using var timeoutCts = new CancellationTokenSource(MaxInterval, Time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
+        var changed = store.WaitForChangeAsync(state.Revision, linkedCts.Token);
         await (acmeOrder.IsCompleted ? changed : Task.WhenAny(changed, acmeOrder)).ConfigureAwait(
             ConfigureAwaitOptions.SuppressThrowing
         );

@@ -11,7 +11,7 @@ internal sealed class EtcdAdminClient(EtcdConnection connection)
     /// <summary>Needs no quorum.</summary>
     public Task<StatusResponse> GetStatusAsync(CancellationToken ct) =>
         connection.CallAsync(
-            (channel, options) => new MaintenanceClient(channel).StatusAsync(new StatusRequest(), options),
+            (invoker, options) => new MaintenanceClient(invoker).StatusAsync(new StatusRequest(), options),
             ct
         );
 
@@ -19,7 +19,7 @@ internal sealed class EtcdAdminClient(EtcdConnection connection)
     {
         var request = new MemberListRequest { Linearizable = true };
         var list = await connection.CallAsync(
-            (channel, options) => new ClusterClient(channel).MemberListAsync(request, options),
+            (invoker, options) => new ClusterClient(invoker).MemberListAsync(request, options),
             ct
         );
         return [.. list.Members.Select(m => new EtcdPeer(m.ID, m.Name, m.PeerURLs[0], m.IsLearner))];
@@ -30,7 +30,7 @@ internal sealed class EtcdAdminClient(EtcdConnection connection)
     {
         var request = new MemberAddRequest { PeerURLs = { peerUrl }, IsLearner = true };
         return connection.CallAsync(
-            (channel, options) => new ClusterClient(channel).MemberAddAsync(request, options),
+            (invoker, options) => new ClusterClient(invoker).MemberAddAsync(request, options),
             ct
         );
     }
@@ -38,20 +38,20 @@ internal sealed class EtcdAdminClient(EtcdConnection connection)
     /// <summary>Gives a learner its vote. etcd refuses until it has caught up.</summary>
     public Task PromoteAsync(ulong id, CancellationToken ct) =>
         connection.CallAsync(
-            (channel, options) => new ClusterClient(channel).MemberPromoteAsync(new() { ID = id }, options),
+            (invoker, options) => new ClusterClient(invoker).MemberPromoteAsync(new() { ID = id }, options),
             ct
         );
 
     public Task RemoveAsync(ulong id, CancellationToken ct) =>
         connection.CallAsync(
-            (channel, options) => new ClusterClient(channel).MemberRemoveAsync(new() { ID = id }, options),
+            (invoker, options) => new ClusterClient(invoker).MemberRemoveAsync(new() { ID = id }, options),
             ct
         );
 
     /// <summary>Hands over etcd's leadership. Only the member that has it accepts this.</summary>
     public Task MoveLeaderAsync(ulong id, CancellationToken ct) =>
         connection.CallAsync(
-            (channel, options) => new MaintenanceClient(channel).MoveLeaderAsync(new() { TargetID = id }, options),
+            (invoker, options) => new MaintenanceClient(invoker).MoveLeaderAsync(new() { TargetID = id }, options),
             ct
         );
 
@@ -62,7 +62,7 @@ internal sealed class EtcdAdminClient(EtcdConnection connection)
         {
             var request = new CompactionRequest { Revision = revision, Physical = true };
             await connection.CallAsync(
-                (channel, _) => new KV.KVClient(channel).CompactAsync(request, cancellationToken: ct),
+                (invoker, _) => new KV.KVClient(invoker).CompactAsync(request, cancellationToken: ct),
                 ct
             );
         }
@@ -72,7 +72,7 @@ internal sealed class EtcdAdminClient(EtcdConnection connection)
         }
 
         await connection.CallAsync(
-            (channel, _) => new MaintenanceClient(channel).DefragmentAsync(new(), cancellationToken: ct),
+            (invoker, _) => new MaintenanceClient(invoker).DefragmentAsync(new(), cancellationToken: ct),
             ct
         );
     }
@@ -91,6 +91,6 @@ internal sealed class EtcdAdminClient(EtcdConnection connection)
             );
 
         Task<AlarmResponse> SendAsync(AlarmRequest request) =>
-            connection.CallAsync((channel, options) => new MaintenanceClient(channel).AlarmAsync(request, options), ct);
+            connection.CallAsync((invoker, options) => new MaintenanceClient(invoker).AlarmAsync(request, options), ct);
     }
 }

@@ -156,7 +156,7 @@ internal sealed class EtcdBackend : IStateBackend
         var range = Layout.SelectEvents(after: 0, until);
         var request = new DeleteRangeRequest { Key = range.Key, RangeEnd = range.RangeEnd };
         return _connection.CallAsync(
-            (channel, options) => new KV.KVClient(channel).DeleteRangeAsync(request, options),
+            (invoker, options) => new KV.KVClient(invoker).DeleteRangeAsync(request, options),
             ct
         );
     }

@@ -26,7 +26,7 @@ internal sealed class EtcdConnection(EtcdSettings settings, TimeProvider time) :
 
     /// <summary>Sends a request, which must be safe to repeat, also out of order.</summary>
     /// <exception cref="EtcdRequestException">etcd has refused it, or no member has answered in time.</exception>
-    public async Task<T> CallAsync<T>(Func<GrpcChannel, CallOptions, AsyncUnaryCall<T>> send, CancellationToken ct)
+    public async Task<T> CallAsync<T>(Func<CallInvoker, CallOptions, AsyncUnaryCall<T>> send, CancellationToken ct)
     {
         var start = time.GetTimestamp();
         for (var isRetry = false; ; isRetry = true)
@@ -36,7 +36,7 @@ internal sealed class EtcdConnection(EtcdSettings settings, TimeProvider time) :
             {
                 var deadline = time.GetUtcNow().UtcDateTime + (settings.Timeout / AttemptsPerTimeout);
                 using var call = send(
-                    channel = GetChannel(),
+                    settings.Invoker ?? (channel = GetChannel()).CreateCallInvoker(),
                     new CallOptions(deadline: deadline, cancellationToken: ct)
                 );
                 return await call;
@@ -70,13 +70,13 @@ internal sealed class EtcdConnection(EtcdSettings settings, TimeProvider time) :
 
     /// <inheritdoc cref="CallAsync"/>
     public Task<TxnResponse> SendAsync(TxnRequest request, CancellationToken ct) =>
-        CallAsync((channel, options) => new KV.KVClient(channel).TxnAsync(request, options), ct);
+        CallAsync((invoker, options) => new KV.KVClient(invoker).TxnAsync(request, options), ct);
 
     /// <inheritdoc cref="CallAsync"/>
     public Task<RangeResponse> SendAsync(RangeRequest request, CancellationToken ct)
     {
         request.Serializable = settings.IsReadOnly;
-        return CallAsync((channel, options) => new KV.KVClient(channel).RangeAsync(request, options), ct);
+        return CallAsync((invoker, options) => new KV.KVClient(invoker).RangeAsync(request, options), ct);
     }
 
     /// <summary>Returns the endpoints, beginning with the one that is in use.</summary>

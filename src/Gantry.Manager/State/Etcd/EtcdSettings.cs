@@ -1,4 +1,5 @@
 using System.Net.Security;
+using Grpc.Core;
 
 namespace Gantry.Manager.State.Etcd;
 
@@ -9,6 +10,9 @@ internal sealed record EtcdSettings(IReadOnlyList<Uri> Endpoints, string Prefix)
 {
     /// <summary>Called for each new connection, so that renewed certificates take effect.</summary>
     public Func<SslClientAuthenticationOptions> CreateTlsOptions { get; init; } = static () => new();
+
+    /// <summary>Carries the requests instead of a gRPC channel to the endpoints; null for such a channel.</summary>
+    public CallInvoker? Invoker { get; init; }
 
     /// <summary>How long a request is retried, on one member after the other.</summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(10);

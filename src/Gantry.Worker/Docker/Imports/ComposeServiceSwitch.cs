@@ -5,7 +5,7 @@ using Gantry.Model.Json;
 namespace Gantry.Worker.Docker.Imports;
 
 /// <summary>Suspends a Compose service by stopping its containers, and switching off their restart policy.</summary>
-internal sealed class ComposeServiceSwitch(IEngine engine, DockerJsonApi json) : IServiceSwitch
+internal sealed class ComposeServiceSwitch(IEngine engine, IEngineJsonApi json) : IServiceSwitch
 {
     private const int DefaultGraceSeconds = 10;
 

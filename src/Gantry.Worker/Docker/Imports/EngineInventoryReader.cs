@@ -8,7 +8,7 @@ using Gantry.Worker.Docker.Wire;
 namespace Gantry.Worker.Docker.Imports;
 
 /// <summary>Reads what Swarm or Compose runs on this node. It changes nothing.</summary>
-internal sealed class EngineInventoryReader(IEngine engine, DockerJsonApi json)
+internal sealed class EngineInventoryReader(IEngine engine, IEngineJsonApi json)
 {
     /// <summary>Swarm's limit for a secret is 500 kB.</summary>
     private const int MaxFileBytes = 1 << 20;

@@ -8,7 +8,7 @@ namespace Gantry.Worker.Docker.Imports;
 /// <summary>Runs the commands of an import and of its undo.</summary>
 internal sealed class ImportCommandHandler(
     IEngine engine,
-    DockerJsonApi json,
+    IEngineJsonApi json,
     NodeVolumeProvisioner volumes,
     TimeProvider time
 )

@@ -6,7 +6,7 @@ using Gantry.Model.NodeOperations;
 namespace Gantry.Worker.Docker.Imports;
 
 /// <summary>Suspends a Swarm service by taking away its tasks and its published ports. Runs on a Swarm manager.</summary>
-internal sealed class SwarmServiceSwitch(DockerJsonApi engine) : IServiceSwitch
+internal sealed class SwarmServiceSwitch(IEngineJsonApi engine) : IServiceSwitch
 {
     /// <summary>A global service cannot be scaled. No node meets this constraint.</summary>
     private const string SuspendConstraint = "node.id==imported-by-gantry";

@@ -14,7 +14,7 @@ namespace Gantry.Worker.Docker.Imports;
 /// Hands the unnamed volumes of imported containers over to Gantry's tasks, and back. It deletes no volume and replaces
 /// no file.
 /// </summary>
-internal sealed class UnnamedVolumeMover(DockerJsonApi json, NodeVolumeProvisioner volumes)
+internal sealed class UnnamedVolumeMover(IEngineJsonApi json, NodeVolumeProvisioner volumes)
 {
     /// <summary>Swarm deletes an unnamed volume with its task, unless another container refers to it.</summary>
     public async Task HoldAsync(IReadOnlyList<string> containers, CancellationToken ct)

@@ -6,7 +6,7 @@ using Gantry.Model.Provisioning;
 namespace Gantry.Worker.Docker.Swarm;
 
 /// <summary>Makes this node's engine create, join or leave a Swarm. It never touches a Swarm that Gantry did not create.</summary>
-internal sealed class SwarmProvisioner(DockerJsonApi engine)
+internal sealed class SwarmProvisioner(IEngineJsonApi engine)
 {
     public const int ControlPort = 2377;
     public const int GossipPort = 7946;

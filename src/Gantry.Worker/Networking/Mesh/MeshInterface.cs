@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using Gantry.Model.Networks;
 using Gantry.Model.Wire;
 
 namespace Gantry.Worker.Networking.Mesh;
@@ -11,11 +12,9 @@ namespace Gantry.Worker.Networking.Mesh;
 /// </summary>
 /// <param name="name">Unique on the machine, at most 15 characters.</param>
 /// <param name="key">Null if WireGuard is not installed.</param>
-internal sealed class MeshInterface(string name, WireGuardKey? key)
+internal sealed class MeshInterface(string name, WireGuardKey? key) : IMeshInterface
 {
     private const string Ip = "ip";
-
-    public string Name => name;
 
     /// <summary>
     /// A folder for each interface. Unlike those in /sys, it always shows the process's own network namespace.
@@ -44,14 +43,9 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
     private IPAddress[] _addresses = [];
     private int? _mtu;
 
-    /// <summary>Name of the interface that leads to the other nodes.</summary>
-    /// <exception cref="NetworkingException">The address of a node does not resolve.</exception>
     public async Task<string> ResolveNameAsync(MeshConfig config, CancellationToken ct) =>
         config.IsEncrypted ? name : (await FindRouteAsync(config.Others[0], ct)).Device;
 
-    /// <summary>Makes the kernel agree with the plan. Changes nothing if it already does.</summary>
-    /// <returns>Whether anything had to be changed.</returns>
-    /// <exception cref="NetworkingException">A tool is missing or was refused; the message says what to do.</exception>
     public async Task<bool> ApplyAsync(MeshConfig config, CancellationToken ct)
     {
         if (!config.IsEncrypted)
@@ -68,13 +62,29 @@ internal sealed class MeshInterface(string name, WireGuardKey? key)
         return await ApplyRoutesAsync(config, name, ct) || isChanged;
     }
 
-    /// <summary>Ends the connections to other nodes. Routes go with the node's own address.</summary>
     public async Task RemoveAsync(CancellationToken ct)
     {
         await RemoveLinkAsync(ct);
         if (_mayHaveLoopbackAddress)
             await RemoveLoopbackAddressAsync(ct);
     }
+
+    public async Task<IReadOnlyList<string>> ShareSubnetsAsync(IReadOnlySet<string?> shared, CancellationToken ct)
+    {
+        List<string> foreign = [];
+        foreach (var connected in LocalSubnet.ReadAll().Where(c => c.Interface != name))
+        {
+            if (shared.Contains($"{connected.Range}"))
+                await LocalBridges.EnableProxyArpAsync(connected.Interface, ct);
+            else
+                foreign.Add($"{connected.Range}");
+        }
+
+        return foreign;
+    }
+
+    public Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(AppliedMeshConfig mesh, CancellationToken ct) =>
+        MeshPeerReader.ReadAsync(mesh, ct);
 
     private async Task RemoveLinkAsync(CancellationToken ct)
     {

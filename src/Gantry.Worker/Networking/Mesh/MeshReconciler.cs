@@ -1,4 +1,5 @@
 using Gantry.Model.Ids;
+using Gantry.Model.Networks;
 using Gantry.Model.Threading;
 using Gantry.Model.Wire;
 using Microsoft.Extensions.Hosting;
@@ -15,7 +16,7 @@ namespace Gantry.Worker.Networking.Mesh;
 /// <param name="onJoined">Called when the plan is in the kernel, and with null when it no longer is.</param>
 internal sealed partial class MeshReconciler(
     NodeId self,
-    MeshInterface link,
+    IMeshInterface link,
     Func<IReadOnlyList<AssignedNetwork>> networks,
     Func<Task> created,
     Action<AppliedMeshConfig?> onJoined,
@@ -71,6 +72,10 @@ internal sealed partial class MeshReconciler(
         _changed.Raise();
         await Task.WhenAny(settled, Task.Delay(MaxWait, time, ct));
     }
+
+    /// <inheritdoc cref="IMeshInterface.ReadPeersAsync"/>
+    public async Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(CancellationToken ct) =>
+        _appliedMesh is { } mesh ? await link.ReadPeersAsync(mesh, ct) : [];
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -133,16 +138,7 @@ internal sealed partial class MeshReconciler(
         if (mesh.Nodes.All(n => n.Blocks.Count == 0))
             return [];
         var shared = networks().Where(n => n.Spec.HasOneSubnet).Select(n => n.Subnet).ToHashSet();
-        List<string> foreign = [];
-        foreach (var connected in LocalSubnet.ReadAll().Where(c => c.Interface != link.Name))
-        {
-            if (shared.Contains($"{connected.Range}"))
-                await LocalBridges.EnableProxyArpAsync(connected.Interface, ct);
-            else
-                foreign.Add($"{connected.Range}");
-        }
-
-        return foreign;
+        return await link.ShareSubnetsAsync(shared, ct);
     }
 
     [LoggerMessage(LogLevel.Warning, "Restored the mesh network configuration that another program had changed")]

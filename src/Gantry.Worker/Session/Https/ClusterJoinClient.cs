@@ -9,7 +9,7 @@ namespace Gantry.Worker.Session.Https;
 /// <summary>
 /// Joins this machine to a cluster. It verifies the manager by the join token before it sends any secret.
 /// </summary>
-internal sealed class ClusterJoinClient(NodeCredentialsStore folder, TimeProvider time)
+internal sealed class ClusterJoinClient(NodeCredentialsStore folder, ManagerDialer dialer)
 {
     private const int MaxCaBundleBytes = 64 * 1024;
     private const string AuthorityPath = "/v1/link/authority";
@@ -29,11 +29,7 @@ internal sealed class ClusterJoinClient(NodeCredentialsStore folder, TimeProvide
     )
     {
         var authority = await FetchAuthorityAsync(manager, token.Authority, ct);
-        using var connection = new ManagerConnection(
-            manager,
-            ManagerCertificateValidator.CreateOptions([authority], own: null),
-            time
-        );
+        using var connection = dialer.Connect(manager, [authority], own: null);
         var request = new JoinRequest(token.Id, token.Secret, Role, folder.CreateSigningRequest(), hostname, address);
         var response = await connection.CallAsync<JoinRequest, JoinResponse>(
             HttpMethod.Post,
@@ -52,11 +48,7 @@ internal sealed class ClusterJoinClient(NodeCredentialsStore folder, TimeProvide
     public async Task<string?> FetchClusterIdAsync(Uri manager, EncodedJoinToken token, CancellationToken ct)
     {
         var authority = await FetchAuthorityAsync(manager, token.Authority, ct);
-        using var connection = new ManagerConnection(
-            manager,
-            ManagerCertificateValidator.CreateOptions([authority], own: null),
-            time
-        );
+        using var connection = dialer.Connect(manager, [authority], own: null);
         return (await connection.ShowAsync(AuthorityPath, ClusterIdHeader.Cluster, MaxCaBundleBytes, ct)).Said;
     }
 
@@ -69,7 +61,7 @@ internal sealed class ClusterJoinClient(NodeCredentialsStore folder, TimeProvide
             RemoteCertificateValidationCallback = static (_, _, _, _) => true,
 #pragma warning restore CA5359
         };
-        using var connection = new ManagerConnection(manager, insecureTlsOptions, time);
+        using var connection = dialer.Connect(manager, insecureTlsOptions);
         var (text, _) = await connection.ShowAsync(AuthorityPath, ClusterIdHeader.Cluster, MaxCaBundleBytes, ct);
         var presented = new X509Certificate2Collection();
         try

@@ -13,9 +13,12 @@ namespace Gantry.Worker.Session.Https;
 /// The link to the manager over HTTPS: one connection for assignments, reports and heartbeats, and another for logs and
 /// commands, so that heavy output cannot delay the former. Each session connects anew, to the current leader.
 /// </summary>
-internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCredentials credentials, TimeProvider time)
-    : IManagerClient,
-        IDisposable
+internal sealed class HttpsManagerClient(
+    NodeCredentialsStore folder,
+    NodeCredentials credentials,
+    ManagerDialer dialer,
+    TimeProvider time
+) : IManagerClient, IDisposable
 {
     private const int MaxMessageLength = 64 << 20;
 
@@ -41,6 +44,8 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
     /// files keep the address of the first start.
     /// </summary>
     public Uri? FallbackAddress { get; init; }
+
+    public ManagerDialer Dialer => dialer;
 
     public NodeCredentials Credentials => Volatile.Read(ref _credentials);
 
@@ -301,13 +306,14 @@ internal sealed class HttpsManagerClient(NodeCredentialsStore folder, NodeCreden
         _address = addresses[(addresses.IndexOf(_address) + 1) % addresses.Count];
     }
 
-    private ManagerConnection Connect() => new(_address, Credentials, time);
+    private ManagerConnection Connect() => dialer.Connect(_address, Credentials);
 
     private async Task SelectLeaderAsync(CancellationToken ct)
     {
         var known = Credentials;
         if (known.Managers.Count > 1 || _hasMetFollower)
-            _address = await LeaderLocator.FindAsync(known.GetAddresses(FallbackAddress), known, time, ct) ?? _address;
+            _address = await LeaderLocator.FindAsync(known.GetAddresses(FallbackAddress), known, dialer, ct)
+                ?? _address;
     }
 
     // Managers and their CAs change: store the current ones for the time when the known ones are gone.

@@ -12,7 +12,7 @@ internal static class LeaderLocator
     public static async Task<string?> FindAsync(
         IEnumerable<string> addresses,
         NodeCredentials credentials,
-        TimeProvider time,
+        ManagerDialer dialer,
         CancellationToken ct
     )
     {
@@ -23,7 +23,7 @@ internal static class LeaderLocator
 
         async Task<string?> AskAsync(string address)
         {
-            using var connection = new ManagerConnection(address, credentials, time);
+            using var connection = dialer.Connect(address, credentials);
             try
             {
                 var (leader, _) = await connection.ShowAsync(

@@ -17,7 +17,8 @@ internal static class ManagerCertificateValidator
     /// <param name="own">The node's certificate; null if it has none yet.</param>
     public static SslClientAuthenticationOptions CreateOptions(
         X509Certificate2Collection authorities,
-        X509Certificate2? own
+        X509Certificate2? own,
+        TimeProvider time
     ) =>
         new()
         {
@@ -25,14 +26,22 @@ internal static class ManagerCertificateValidator
                 ? null
                 : SslStreamCertificateContext.Create(own, null, offline: true),
             CertificateChainPolicy = CreatePolicy(authorities),
-            RemoteCertificateValidationCallback = static (_, _, _, errors) =>
-                (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None,
+            RemoteCertificateValidationCallback = (_, _, chain, errors) =>
+                (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None
+                && IsValidAt(chain, time.GetUtcNow()),
         };
 
     private static X509ChainPolicy CreatePolicy(X509Certificate2Collection authorities)
     {
         var policy = ClusterCertificateValidator.CreatePolicy(authorities);
         policy.ApplicationPolicy.Add(ServerAuthOid);
+
+        // The options outlive the moment that a policy could name, so the dates are checked at each handshake.
+        policy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
         return policy;
     }
+
+    private static bool IsValidAt(X509Chain? chain, DateTimeOffset now) =>
+        chain is { ChainElements.Count: > 0 }
+        && chain.ChainElements.All(link => link.Certificate.NotBefore <= now && now <= link.Certificate.NotAfter);
 }

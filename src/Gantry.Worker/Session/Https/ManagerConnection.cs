@@ -16,43 +16,23 @@ internal sealed class ManagerConnection : IDisposable
     /// <summary>Timeout for a small request and its response.</summary>
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
 
-    private static readonly TimeSpan DialTimeout = TimeSpan.FromSeconds(5);
     private static readonly MediaTypeHeaderValue Json = new("application/json");
 
     private readonly HttpClient _client;
     private readonly TimeProvider _time;
 
-    public ManagerConnection(Uri manager, SslClientAuthenticationOptions tls, TimeProvider time)
+    public ManagerConnection(Uri manager, HttpMessageHandler handler, TimeProvider time)
     {
         Manager = manager;
         _time = time;
         Contact = new ManagerContactTracker(time);
-        _client = new HttpClient(CreateHandler(tls)) { BaseAddress = manager, Timeout = Timeout.InfiniteTimeSpan };
+        _client = new HttpClient(handler) { BaseAddress = manager, Timeout = Timeout.InfiniteTimeSpan };
     }
-
-    /// <summary>Connects as a node of the cluster.</summary>
-    public ManagerConnection(string address, NodeCredentials credentials, TimeProvider time)
-        : this(
-            new Uri(address),
-            ManagerCertificateValidator.CreateOptions(credentials.Authorities, credentials.Certificate),
-            time
-        ) { }
 
     public Uri Manager { get; }
 
     /// <summary>When data last arrived on this connection. Readers of endless streams must update it.</summary>
     public ManagerContactTracker Contact { get; }
-
-    public static SocketsHttpHandler CreateHandler(SslClientAuthenticationOptions tls) =>
-        new()
-        {
-            UseProxy = false,
-            UseCookies = false,
-            AllowAutoRedirect = false,
-            ActivityHeadersPropagator = null,
-            ConnectTimeout = DialTimeout,
-            SslOptions = tls,
-        };
 
     public async Task<TAnswer> CallAsync<TAsked, TAnswer>(
         HttpMethod method,

@@ -1,3 +1,4 @@
+using Gantry.Nodes.Workers;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.ImageStore;
@@ -7,7 +8,6 @@ using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
 using Gantry.Model.Wire;
-using Gantry.Roles;
 using Gantry.Tests.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,6 +1,7 @@
 using System.Net;
 using Gantry.Model.Networks;
 using Gantry.Model.Wire;
+using Gantry.Nodes.Platform;
 using Gantry.Tests.Testing;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Networking;
@@ -26,6 +27,7 @@ public sealed class ServiceDiscoveryReconcilerTests : IDisposable
         );
         _discovery = new ServiceDiscoveryReconciler(
             _dns,
+            new LinuxHostNetwork(_time, NullLoggerFactory.Instance),
             new PortRouteReconciler("test", NullLogger<PortRouteReconciler>.Instance),
             new PublishedBackendAddresses(),
             _ => { },

@@ -5,6 +5,7 @@ using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
+using Gantry.Nodes.Platform;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Imports;
@@ -39,7 +40,6 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     private readonly ImageGarbageCollector _images;
     private readonly TaskUsageSampler _usage;
     private readonly IngressProcessSupervisor _ingress;
-    private readonly DockerEngine _docker = new(new EngineAddress("/none"), TimeProvider.System);
     private readonly ProvisionedServices _provisioned;
     private readonly ManagerContactTracker _contact;
     private readonly WorkerSession _session;
@@ -62,6 +62,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         var ports = new PortRouteReconciler("test", NullLogger<PortRouteReconciler>.Instance);
         _discovery = new ServiceDiscoveryReconciler(
             _dns,
+            new LinuxHostNetwork(_worker.Time, NullLoggerFactory.Instance),
             ports,
             _worker.Node.Published,
             _ => { },
@@ -118,6 +119,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
                 new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance),
                 () => _busy,
                 () => [],
+                () => [],
                 _worker.Time
             ),
             new ManagerStreamRequestHandler(
@@ -132,8 +134,8 @@ public sealed class WorkerSessionTests : IAsyncDisposable
                 new NodeCommandRunner(
                     provisioning,
                     _provisioned,
-                    _docker.Json,
-                    new ImportCommandHandler(_docker, _docker.Json, _worker.Node.Volumes, _worker.Time)
+                    _worker.Engine.Json,
+                    new ImportCommandHandler(_worker.Engine, _worker.Engine.Json, _worker.Node.Volumes, _worker.Time)
                 ),
                 _worker.Time,
                 NullLogger<ManagerStreamRequestHandler>.Instance
@@ -427,7 +429,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         _discovery.Dispose();
         _mesh.Dispose();
         _dns.Dispose();
-        _docker.Dispose();
+
         _provisioned.Dispose();
         await _worker.DisposeAsync();
     }

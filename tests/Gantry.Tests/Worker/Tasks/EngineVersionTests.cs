@@ -68,6 +68,7 @@ public sealed class EngineVersionTests : IAsyncDisposable
             new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance),
             () => NodeResourceUsage.None,
             () => [],
+            () => [],
             _worker.Time
         );
         await _worker.Tasks.StartAsync(Ct);
@@ -103,6 +104,7 @@ public sealed class EngineVersionTests : IAsyncDisposable
             _watch,
             new NodeImageWatcher(_worker.Engine, _worker.Time, NullLogger<NodeImageWatcher>.Instance),
             () => NodeResourceUsage.None,
+            () => [],
             () => [],
             _worker.Time
         );

@@ -36,6 +36,9 @@ internal sealed class SimulatedContainer(
 
     public SimulatedImage Image => image;
 
+    /// <summary>That of the create request, with later updates.</summary>
+    public HostConfig HostConfig { get; set; } = body.HostConfig ?? new HostConfig();
+
     /// <summary><c>created</c>, <c>running</c> or <c>exited</c>.</summary>
     public string Status { get; private set; } = "created";
 
@@ -180,7 +183,7 @@ internal sealed class SimulatedContainer(
                     : null,
             },
             Config = body,
-            HostConfig = body.HostConfig ?? new HostConfig(),
+            HostConfig = HostConfig,
             NetworkSettings = Addresses(),
             Mounts =
             [

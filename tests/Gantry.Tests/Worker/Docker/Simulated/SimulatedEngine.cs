@@ -42,6 +42,7 @@ internal sealed class SimulatedEngine : IEngine
         Images = new SimulatedImageApi(_state);
         Networks = new SimulatedNetworkApi(_state);
         Volumes = new SimulatedVolumeApi(_state);
+        Json = new SimulatedJsonApi(this, _state);
         SimulatedNetworkApi.Add(_state, new CreateNetworkRequest("bridge"), IPNetwork.Parse("172.17.0.0/16"));
         SimulatedNetworkApi.Add(
             _state,
@@ -74,6 +75,8 @@ internal sealed class SimulatedEngine : IEngine
     public IEngineNetworkApi Networks { get; }
 
     public IEngineVolumeApi Volumes { get; }
+
+    public IEngineJsonApi Json { get; }
 
     /// <summary>Adds an image that is available without a pull.</summary>
     /// <param name="image">Null derives the behaviour from the reference.</param>

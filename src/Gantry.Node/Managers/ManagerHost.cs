@@ -1,0 +1,133 @@
+using System.Net;
+using System.Security.Cryptography;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Telemetry;
+using Gantry.Manager.ImageStore;
+using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.Wire;
+using Gantry.Nodes.Components;
+using Gantry.Nodes.Http;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Nodes.Managers;
+
+/// <summary>
+/// What a manager keeps across terms: its keys and its listeners. Clients stay connected while the leadership or the
+/// store's backend changes.
+/// </summary>
+internal sealed partial class ManagerHost(NodeContext node) : IAsyncDisposable
+{
+    private ServerListeners? _listeners;
+    private ComponentGroup? _apiClients;
+    private bool _isListening;
+
+    public EncryptionKeyStore Keys { get; } = EncryptionKeyStore.FromDataDirectory(node.DataDirectory);
+
+    /// <summary>The first use creates the CA if the key folder has none.</summary>
+    public ClusterCertificateAuthority Authority =>
+        field ??= ClusterCertificateAuthority.Open(Keys, node.Time.GetUtcNow());
+
+    public BlobStore Blobs { get; } = new(node.DataDirectory, node.Time);
+
+    public TelemetryExporter Telemetry { get; } =
+        new(node.Version, node.Settings.Name, node.Settings.OtlpEndpoint, node.Time);
+
+    public RequestRouter Router { get; } = new(node.Time);
+
+    public ServerListeners Listeners =>
+        _listeners ??= new ServerListeners(node.Settings, Router, Authority, node.Platform);
+
+    public DateTimeOffset StartedAt { get; } = node.Time.GetUtcNow();
+
+    /// <summary>Why the store could not be moved to etcd, until the next term has recorded it.</summary>
+    public string? MigrationFailure { get; set; }
+
+    /// <summary>Safe to repeat.</summary>
+    /// <exception cref="NodeException">An address is already in use.</exception>
+    public async Task ListenAsync(CancellationToken ct)
+    {
+        if (_isListening)
+            return;
+        ControlSocket.Prepare(node.Settings.SocketPath);
+        Blobs.DeleteDrafts();
+        await Listeners.StartAsync(ct);
+        _isListening = true;
+        node.Worker.ServeControl = Router.ServeControlAsync;
+        _apiClients = new ComponentGroup(node.Platform.Process.CreateApiClients(), [], node.Time, node.Logs);
+        LogReady(
+            node.Logs.CreateLogger<ManagerHost>(),
+            node.Settings.Name,
+            node.Settings.SocketPath,
+            node.Settings.ApiListen
+        );
+        await node.Platform.Process.NotifyReadyAsync();
+    }
+
+    /// <summary>Issues the certificate of this manager's own node. A manager has the CA, so it needs no leader for that.</summary>
+    public JoinResponse IssueCredentials(
+        NodeId id,
+        string name,
+        string clusterId,
+        IReadOnlyList<string> managers,
+        TimeSpan lifetime
+    )
+    {
+        var certificate = new NodeCertificateIssuer(Authority, () => lifetime, node.Time).Issue(
+            node.Worker.CredentialsStore.CreateSigningRequest(),
+            id
+        );
+        return new JoinResponse(id, name, clusterId, certificate, Authority.CertificatePem, managers)
+        {
+            IssuedAt = node.Time.GetUtcNow(),
+        };
+    }
+
+    /// <summary>Opens the data keys. Call it before the store is written to: with wrong keys, it must stay as it is.</summary>
+    /// <exception cref="StoreOpenException">The passphrase or the keys are wrong.</exception>
+    public DataKeyCipher OpenCipher(Snapshot state, bool isReadOnly)
+    {
+        try
+        {
+            var passphrase = isReadOnly ? null : node.Settings.SecretsPassphrase;
+            var cipher = Keys.HasPassphrase ? Keys.FindCipherByUnlockKey(Keys.UnlockKey) : Keys.FindCipher();
+            if (cipher is null && Keys.HasPassphrase)
+            {
+                if (passphrase is null)
+                    return DataKeyCipher.CreateLocked();
+                cipher = Keys.FindCipher(passphrase)
+                    ?? throw new CryptographicException("The passphrase in --secrets-passphrase-file is wrong.");
+            }
+
+            DecryptionCheck.ThrowIfWrongKeys(state, cipher, Keys);
+            cipher ??= Keys.CreateKeys();
+            if (passphrase is not null && !Keys.HasPassphrase)
+                Keys.SetPassphrase(cipher, passphrase);
+            return cipher;
+        }
+        catch (CryptographicException ex)
+        {
+            throw new StoreOpenException($"{ex.Message} Nothing was changed.", ex);
+        }
+    }
+
+    public async ValueTask DisposeAsync()
+    {
+        if (_apiClients is not null)
+            await _apiClients.DisposeAsync();
+        Router.Close();
+        if (_listeners is not null)
+        {
+            await _listeners.StopAsync();
+            await _listeners.DisposeAsync();
+        }
+
+        Telemetry.Dispose();
+    }
+
+    [LoggerMessage(
+        LogLevel.Information,
+        "Node {Node} started: control API on {Socket} and {Endpoint}; 'gantry ui' prints the address of the web UI, with the code for its first user"
+    )]
+    private static partial void LogReady(ILogger log, string node, string socket, IPEndPoint endpoint);
+}

@@ -1,0 +1,57 @@
+using Gantry.Manager.State;
+using Gantry.Nodes.Platform;
+using Gantry.Nodes.Replication;
+using Gantry.Nodes.Settings;
+using Gantry.Nodes.Storage;
+using Gantry.Nodes.Workers;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Nodes.Managers;
+
+/// <summary>What all roles of a node's process share.</summary>
+internal sealed record NodeContext(ServerSettings Settings, NodePlatform Platform, LocalWorker Worker)
+{
+    public TimeProvider Time => Platform.Time;
+
+    public ILoggerFactory Logs => Platform.Logs;
+
+    public string Version => Platform.Process.Version;
+
+    public string DataDirectory => Settings.DataDirectory;
+
+    public ManagerFolder ManagerFolder => new(DataDirectory);
+
+    public NodeRoleFile RoleFile => new(DataDirectory);
+
+    public StoreOpener StoreOpener => new(Settings, Time, Logs);
+
+    public DataDirectoryRestorer Restorer =>
+        new(DataDirectory, Version, Time, Logs.CreateLogger<DataDirectoryRestorer>());
+
+    /// <inheritdoc cref="EtcdBinary.Find"/>
+    public string? FindEtcd() => Platform.Etcd.FindBinary(Settings.Replication, DataDirectory);
+
+    /// <exception cref="StoreOpenException">This machine has no etcd, or the folder is damaged.</exception>
+    public EtcdSupervisor StartEtcd(ManagerFolder folder, bool isFounder = false, bool isIsolated = false)
+    {
+        var binary = FindEtcd() ?? throw new StoreOpenException(EtcdBinary.DescribeMissing(Settings.Replication));
+        var launch = new EtcdLaunch(folder, folder.ReadMembership(), Settings.Replication, binary)
+        {
+            IsFounder = isFounder,
+            IsIsolated = isIsolated,
+        };
+        return new EtcdSupervisor(Platform.Etcd, launch, Time, Logs.CreateLogger<EtcdSupervisor>());
+    }
+
+    /// <returns>Why this machine cannot start an etcd member; null if it can, or needs none.</returns>
+    public string? FindReplicationProblem()
+    {
+        // source: unix(7), with room for the copy of a recovery
+        const int MaxSocketPathLength = 96;
+        if (Settings.Etcd is not null)
+            return null;
+        if (ManagerFolder.GetPath(ManagerFolder.SocketName).Length > MaxSocketPathLength)
+            return $"The path {DataDirectory} is too long for the socket of etcd. Use a shorter --data-dir.";
+        return FindEtcd() is null ? EtcdBinary.DescribeMissing(Settings.Replication) : null;
+    }
+}

@@ -1,0 +1,32 @@
+using Gantry.Worker.Tasks;
+using Gantry.Worker.Upgrades;
+using Microsoft.AspNetCore.Http;
+using Microsoft.Extensions.Hosting;
+
+namespace Gantry.Nodes.Platform;
+
+/// <summary>The program that hosts a node.</summary>
+internal interface INodeProcess
+{
+    /// <summary>The version of Gantry, such as <c>0.1.0</c>.</summary>
+    string Version { get; }
+
+    /// <summary>Called when the node has begun to serve, and again after a change of its role.</summary>
+    Task NotifyReadyAsync();
+
+    /// <summary>Hands the administrator's token of a new cluster to the user. The cluster keeps only its hash.</summary>
+    /// <param name="authority">The cluster's CA, in PEM format.</param>
+    void SaveAdminToken(string token, string authority);
+
+    /// <summary>Serves a request for the web UI, and passes all others on.</summary>
+    Task ServeWebUiAsync(HttpContext http, RequestDelegate next);
+
+    /// <summary>Creates the clients of the control socket that run as long as the node is a manager.</summary>
+    IReadOnlyList<BackgroundService> CreateApiClients();
+
+    /// <param name="isHealthy">Whether all parts of the node run the current binary.</param>
+    NodeUpgrader CreateUpgrader(Func<CancellationToken, Task<bool>> isHealthy);
+
+    /// <inheritdoc cref="ContainerExitWatcher.Watch"/>
+    void WatchExit(int pid, Action onEnded);
+}

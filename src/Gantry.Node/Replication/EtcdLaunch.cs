@@ -1,0 +1,96 @@
+using System.Diagnostics;
+using System.Security.Cryptography.X509Certificates;
+using System.Text;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.State.Etcd;
+using Gantry.Model.Files;
+using Gantry.Model.Managers;
+using Gantry.Nodes.Settings;
+using Gantry.Nodes.Storage;
+
+namespace Gantry.Nodes.Replication;
+
+/// <summary>How one etcd member is started.</summary>
+internal sealed record EtcdLaunch(
+    ManagerFolder Folder,
+    ManagerMembership Membership,
+    ReplicationSettings Settings,
+    string Binary
+)
+{
+    /// <summary>
+    /// Whether the member founds a cluster. Only for the first start: later, a member whose data is gone would found an
+    /// empty one.
+    /// </summary>
+    public bool IsFounder { get; init; }
+
+    /// <summary>Makes the member forget all others, and keeps them out. Only for a copy of the data.</summary>
+    public bool IsIsolated { get; init; }
+
+    /// <summary>Writes the member's certificate, and returns its command.</summary>
+    public ProcessStartInfo Prepare(string[] launcher, DateTimeOffset now)
+    {
+        using var authority = X509Certificate2.CreateFromPem(Membership.Group.Authority, Membership.Group.Authority);
+        using var peer = new ClusterCaKeys(authority).IssuePeer(new Uri(Membership.PeerUrl).DnsSafeHost, now);
+        DurableFile.Write(Folder.GetPath("ca.pem"), Encoding.ASCII.GetBytes(authority.ExportCertificatePem()));
+        DurableFile.Write(Folder.GetPath("peer.pem"), Encoding.ASCII.GetBytes(ExportWithKey(peer)));
+
+        var start = new ProcessStartInfo(launcher[0], [.. launcher[1..], Binary, $"{Environment.ProcessId}"])
+        {
+            WorkingDirectory = Folder.FullPath,
+            RedirectStandardError = true,
+        };
+
+        // Such variables belong to another etcd, or would send the traffic between members through a proxy.
+        foreach (
+            var name in start
+                .Environment.Keys.Where(k =>
+                    k.StartsWith("ETCD_", StringComparison.Ordinal)
+                    || k.EndsWith("_PROXY", StringComparison.OrdinalIgnoreCase)
+                )
+                .ToList()
+        )
+            start.Environment.Remove(name);
+        foreach (var (name, value) in BuildOptions())
+            start.Environment[$"ETCD_{name}"] = $"{value}";
+        return start;
+    }
+
+    /// <returns>The certificate and its private key, PEM.</returns>
+    public static string ExportWithKey(X509Certificate2 certificate) =>
+        $"{certificate.ExportCertificatePem()}\n{ClusterCaFiles.ExportKey(certificate)}\n";
+
+    private Dictionary<string, object?> BuildOptions() =>
+        new()
+        {
+            ["NAME"] = Membership.MemberId,
+            ["DATA_DIR"] = ManagerFolder.EtcdDataName,
+            ["LOG_LEVEL"] = "error",
+            ["LISTEN_CLIENT_URLS"] = $"unix://{ManagerFolder.SocketName}",
+            ["ADVERTISE_CLIENT_URLS"] = $"unix://{ManagerFolder.SocketName}",
+            ["ENABLE_GRPC_GATEWAY"] = false,
+            ["LISTEN_PEER_URLS"] = IsIsolated ? "unix://peer:0" : $"https://{Settings.PeerListen}",
+            ["INITIAL_ADVERTISE_PEER_URLS"] = Membership.PeerUrl,
+            ["INITIAL_CLUSTER"] = Membership.InitialCluster,
+            ["INITIAL_CLUSTER_STATE"] = IsFounder ? "new" : "existing",
+            ["INITIAL_CLUSTER_TOKEN"] = Membership.MemberId,
+            ["FORCE_NEW_CLUSTER"] = IsIsolated,
+            ["PEER_CERT_FILE"] = "peer.pem",
+            ["PEER_KEY_FILE"] = "peer.pem",
+            ["PEER_TRUSTED_CA_FILE"] = "ca.pem",
+            ["PEER_CLIENT_CERT_AUTH"] = true,
+
+            // The CA identifies a member. On a machine with several addresses, connections may come from any of them.
+            ["EXPERIMENTAL_PEER_SKIP_CLIENT_SAN_VERIFICATION"] = true,
+            ["ELECTION_TIMEOUT"] = (long)Membership.Group.ElectionTimeout.TotalMilliseconds,
+            ["HEARTBEAT_INTERVAL"] = (long)Membership.Group.ElectionTimeout.TotalMilliseconds / 10,
+            ["MAX_TXN_OPS"] = 2 * EtcdBackend.OwnMemberLimits.Operations,
+            ["MAX_REQUEST_BYTES"] = 2 * EtcdBackend.OwnMemberLimits.Bytes,
+            ["QUOTA_BACKEND_BYTES"] = Settings.QuotaBytes,
+            ["AUTO_COMPACTION_MODE"] = "periodic",
+            ["AUTO_COMPACTION_RETENTION"] = "5m",
+
+            // etcd keeps this many writes in memory, 100,000 by default.
+            ["SNAPSHOT_COUNT"] = 2_000,
+        };
+}

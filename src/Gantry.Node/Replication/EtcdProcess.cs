@@ -1,0 +1,63 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Text.RegularExpressions;
+using Gantry.Manager.State.Etcd;
+using Gantry.Nodes.Settings;
+using Gantry.Nodes.Storage;
+
+namespace Gantry.Nodes.Replication;
+
+/// <summary>Runs etcd as a child process.</summary>
+/// <param name="launcher">
+/// A program and its first arguments. Given the path of etcd and the ID of this process, it turns into an etcd that
+/// the kernel kills together with this process.
+/// </param>
+internal sealed partial class EtcdProcess(string[] launcher, TimeProvider time) : IEtcdProgram
+{
+    public string? FindBinary(ReplicationSettings settings, string dataDirectory) =>
+        EtcdBinary.Find(settings, dataDirectory);
+
+    public EtcdSettings GetClientSettings(ManagerFolder folder, TimeSpan timeout) =>
+        EtcdSettings.FromSocket(folder.GetPath(ManagerFolder.SocketName), timeout);
+
+    // The kernel kills etcd when the thread that has started it ends, so that cannot be a thread of the pool.
+    public Task<string> RunAsync(EtcdLaunch launch, CancellationToken ct) =>
+        Task.Factory.StartNew(
+            () => Run(launch, ct),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default
+        );
+
+    private string Run(EtcdLaunch launch, CancellationToken ct)
+    {
+        try
+        {
+            using var process = new Process { StartInfo = launch.Prepare(launcher, time.GetUtcNow()) };
+            process.Start();
+
+            // etcd has saved whatever it has confirmed, and a graceful stop can wait for seconds for absent members.
+            using var kill = ct.Register(process.Kill);
+            string? reason = null;
+            while (process.StandardError.ReadLine() is { } line)
+            {
+                var fields = LogField().Matches(line);
+                reason = fields.Count > 0 ? string.Join(": ", fields.Select(f => f.Groups[1].Value)) : reason ?? line;
+            }
+
+            process.WaitForExit();
+            return reason ?? $"exit code {process.ExitCode}";
+        }
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or Win32Exception)
+        {
+            return ex.Message;
+        }
+    }
+
+    [GeneratedRegex(
+        """
+            "(?:msg|error)":"((?:[^"\\]|\\.)*)"
+            """
+    )]
+    private static partial Regex LogField();
+}

@@ -1,0 +1,19 @@
+using Gantry.Manager.State.Etcd;
+using Gantry.Nodes.Settings;
+using Gantry.Nodes.Storage;
+
+namespace Gantry.Nodes.Replication;
+
+/// <summary>Runs the etcd member of a manager: as a process, or as a simulation in tests.</summary>
+internal interface IEtcdProgram
+{
+    /// <inheritdoc cref="EtcdBinary.Find"/>
+    string? FindBinary(ReplicationSettings settings, string dataDirectory);
+
+    /// <summary>Returns how to reach the member in this folder, whether it runs or not.</summary>
+    EtcdSettings GetClientSettings(ManagerFolder folder, TimeSpan timeout);
+
+    /// <summary>Runs a member until it ends. Cancellation kills it.</summary>
+    /// <returns>Why it has ended.</returns>
+    Task<string> RunAsync(EtcdLaunch launch, CancellationToken ct);
+}

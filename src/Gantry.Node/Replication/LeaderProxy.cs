@@ -1,0 +1,142 @@
+using System.Net;
+using Gantry.Manager.Features.Users;
+using Gantry.Manager.Transport;
+using Gantry.Model.Managers;
+using Gantry.Worker.Session.Https;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
+using Yarp.ReverseProxy.Forwarder;
+
+namespace Gantry.Nodes.Replication;
+
+/// <summary>
+/// Forwards a request to the leader, which authenticates it itself. The follower vouches only for where it came from.
+/// </summary>
+internal sealed class LeaderProxy(IHttpForwarder forwarder, HttpsManagerClient node) : IDisposable
+{
+    /// <summary>A body up to this size is kept in memory, so that the request can be sent to the next leader.</summary>
+    private const int MaxBufferedBytes = 1 << 20;
+
+    /// <summary>How long a former leader may take to answer a request that cannot be repeated.</summary>
+    private static readonly TimeSpan ResponseGrace = TimeSpan.FromSeconds(1);
+
+    private static readonly ForwarderRequestConfig Config = new()
+    {
+        Version = HttpVersion.Version11,
+        ActivityTimeout = Timeout.InfiniteTimeSpan,
+    };
+
+    private readonly Lock _lock = new();
+    private (NodeCredentials, CancellationToken) _poolKey;
+    private HttpMessageInvoker? _pool;
+
+    /// <returns>False if the request is unanswered, and can safely be sent again.</returns>
+    public async Task<bool> TryForwardAsync(HttpContext http, LeaderContact leader)
+    {
+        var canResend = await TryBufferAsync(http);
+        var isRepeatable =
+            HttpMethods.IsGet(http.Request.Method) || http.Request.Headers.ContainsKey("Idempotency-Key");
+        var transformer = new Transformer();
+        using var abandon = new CancellationTokenSource();
+        await using var replaced = leader.Replaced.Register(() =>
+            abandon.CancelAfter(isRepeatable ? TimeSpan.Zero : ResponseGrace)
+        );
+        var error = await forwarder.SendAsync(
+            http,
+            leader.Address,
+            GetPool(leader),
+            Config,
+            transformer,
+            abandon.Token
+        );
+        if ((error == ForwarderError.None && !transformer.IsNotLeader) || http.Response.HasStarted)
+            return true;
+
+        http.Response.Clear();
+        if (http.Request.Body is MemoryStream body)
+            http.Request.Body = new MemoryStream(body.ToArray());
+        var wasNotSent =
+            http.GetForwarderErrorFeature()?.Exception is HttpRequestException
+            {
+                HttpRequestError: HttpRequestError.ConnectionError
+            };
+        if (canResend && (isRepeatable || wasNotSent || transformer.IsNotLeader))
+            return false;
+        await ProblemResponseMiddleware.WriteAsync(http, ApiProblemFactory.CreateLeaderChanged().Problem);
+        return true;
+    }
+
+    public void Dispose() => _pool?.Dispose();
+
+    private static async Task<bool> TryBufferAsync(HttpContext http)
+    {
+        // The leader applies the limit of the route.
+        if (http.Features.Get<IHttpMaxRequestBodySizeFeature>() is { IsReadOnly: false } limit)
+            limit.MaxRequestBodySize = null;
+        if (http.Request is { ContentLength: > 0 and <= MaxBufferedBytes, Body: not MemoryStream })
+        {
+            var body = new MemoryStream();
+            await http.Request.Body.CopyToAsync(body, http.RequestAborted);
+            body.Position = 0;
+            http.Request.Body = body;
+        }
+
+        return http.Request.Body is MemoryStream
+            || http.Features.Get<IHttpRequestBodyDetectionFeature>()?.CanHaveBody == false;
+    }
+
+    // Connections of an earlier term may be dead. Disposing their pool lets requests in progress finish.
+    private HttpMessageInvoker GetPool(LeaderContact leader)
+    {
+        lock (_lock)
+        {
+            var credentials = node.Credentials;
+            if (_pool is not null && _poolKey == (credentials, leader.Replaced))
+                return _pool;
+            _pool?.Dispose();
+            _poolKey = (credentials, leader.Replaced);
+            return _pool = new HttpMessageInvoker(node.Dialer.CreateHandler(credentials));
+        }
+    }
+
+    private sealed class Transformer : HttpTransformer
+    {
+        public bool IsNotLeader { get; private set; }
+
+        public override async ValueTask TransformRequestAsync(
+            HttpContext httpContext,
+            HttpRequestMessage proxyRequest,
+            string destinationPrefix,
+            CancellationToken cancellationToken
+        )
+        {
+            await base.TransformRequestAsync(httpContext, proxyRequest, destinationPrefix, cancellationToken);
+            proxyRequest.Headers.Add(
+                ManagerLinkProtocol.ForwardedForHeader,
+                RouteAccessCheck.GetClientAddress(httpContext)
+            );
+
+            // Access keys sign the path and the query as the client has sent them.
+            proxyRequest.RequestUri = new Uri(
+                $"{destinationPrefix}{httpContext.Request.Path.ToUriComponent()}{httpContext.Request.QueryString}",
+                new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }
+            );
+        }
+
+        public override async ValueTask<bool> TransformResponseAsync(
+            HttpContext httpContext,
+            HttpResponseMessage? proxyResponse,
+            CancellationToken cancellationToken
+        )
+        {
+            IsNotLeader = proxyResponse?.Headers.Contains(ManagerLinkProtocol.NotLeaderHeader) == true;
+            if (IsNotLeader || !await base.TransformResponseAsync(httpContext, proxyResponse, cancellationToken))
+                return false;
+
+            // A client waits for the headers of a stream, whose first data may take long.
+            if (proxyResponse is { IsSuccessStatusCode: true, Headers.TransferEncodingChunked: true })
+                await httpContext.Response.Body.FlushAsync(cancellationToken);
+            return true;
+        }
+    }
+}

@@ -1,0 +1,67 @@
+using System.Text;
+using Gantry.Manager.State;
+using Gantry.Model.Files;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+
+namespace Gantry.Nodes.Storage;
+
+/// <summary>
+/// Determines the node id of a server's own worker, from its data folder and never from its hostname. A new folder is a
+/// new node.
+/// </summary>
+internal static class LocalNodeIdResolver
+{
+    /// <exception cref="NodeException">The file is damaged.</exception>
+    public static NodeId Resolve(string dataDirectory, Snapshot state)
+    {
+        var text = Read(dataDirectory);
+        if (text is { Length: > 0 })
+            return Parse(text, GetPath(dataDirectory));
+
+        // A power loss could leave the file of earlier versions empty. The machine is still the same node: with another
+        // id, its volumes would seem to be on a node that is gone.
+        var registered = text is null ? null : FindManager(state);
+        var id = registered?.Id ?? IdGenerator.CreateSecure().CreateNodeId();
+        Save(dataDirectory, id);
+        return id;
+    }
+
+    /// <summary>
+    /// Returns the node of a restored manager. A machine that the backup does not know takes the place of the old
+    /// manager: it may be the same machine with a new disk, whose engine still has the containers and volumes.
+    /// </summary>
+    public static NodeId SelectForRestore(string dataDirectory, Snapshot backup)
+    {
+        var known = RandomId.TryParse(Read(dataDirectory) ?? "", out var id) ? backup.Find(new NodeId(id)) : null;
+        return (known ?? FindManager(backup))?.Id ?? IdGenerator.CreateSecure().CreateNodeId();
+    }
+
+    public static void Save(string dataDirectory, NodeId id) =>
+        DurableFile.Write(GetPath(dataDirectory), Encoding.ASCII.GetBytes(id.ToString()));
+
+    private static string GetPath(string dataDirectory) => Path.Combine(dataDirectory, "node.id");
+
+    private static string? Read(string dataDirectory) =>
+        File.Exists(GetPath(dataDirectory)) ? File.ReadAllText(GetPath(dataDirectory)).Trim('\0', '\n', ' ') : null;
+
+    private static Node? FindManager(Snapshot state) =>
+        state.Nodes.Where(n => n is { IsManager: true, KeyHash: null }).MinBy(n => n.CreatedAt);
+
+    private static NodeId Parse(string text, string path)
+    {
+        try
+        {
+            return NodeId.Parse(text);
+        }
+        catch (FormatException ex)
+        {
+            throw new NodeException(
+                NodeFailure.Other,
+                $"Cannot read the ID of this node in {path}: {ex.Message}",
+                $"Empty the file with 'truncate --size 0 {path}'. The server then restores the ID from its database.",
+                ex
+            );
+        }
+    }
+}

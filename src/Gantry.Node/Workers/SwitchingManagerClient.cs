@@ -1,0 +1,59 @@
+using Gantry.Model.Ids;
+using Gantry.Model.Secrets;
+using Gantry.Model.Stacks;
+using Gantry.Model.Wire;
+
+namespace Gantry.Nodes.Workers;
+
+/// <summary>
+/// The link of a node's worker: to the manager in its process while that is the only one, and otherwise over HTTPS. Each
+/// session stays on the link that it began on.
+/// </summary>
+internal sealed class SwitchingManagerClient : IManagerClient
+{
+    private volatile IManagerClient? _session;
+
+    /// <summary>The link for the next session; null while the node changes its role.</summary>
+    public IManagerClient? Target { get; set; }
+
+    /// <summary>Whether the manager has said, at the start of the last session, that the node was promoted.</summary>
+    public bool IsPromoted { get; private set; }
+
+    private IManagerClient Session =>
+        _session ?? throw new WorkerConnectionException("The manager on this node is starting.");
+
+    public async Task<WorkerHelloResponse> RegisterAsync(WorkerHello hello, CancellationToken ct)
+    {
+        _session = Target;
+        var response = await Session.RegisterAsync(hello, ct);
+        IsPromoted = response.IsPromoted;
+        return response;
+    }
+
+    public IAsyncEnumerable<ManagerToWorkerMessage> ReceiveAsync(NodeId node, CancellationToken ct) =>
+        Session.ReceiveAsync(node, ct);
+
+    public Task ReportAsync(TaskStatusReport report, CancellationToken ct) => Session.ReportAsync(report, ct);
+
+    public Task<HeartbeatResponse> SendHeartbeatAsync(NodeId node, Heartbeat heartbeat, CancellationToken ct) =>
+        Session.SendHeartbeatAsync(node, heartbeat, ct);
+
+    public Task ReportAsync(NodeReport report, CancellationToken ct) => Session.ReportAsync(report, ct);
+
+    public Task<RegistryLogin?> GetRegistryLoginAsync(NodeId node, string registryHost, CancellationToken ct) =>
+        Session.GetRegistryLoginAsync(node, registryHost, ct);
+
+    public Task<SecretValue?> GetSecretAsync(
+        NodeId node,
+        SecretKind kind,
+        string name,
+        int version,
+        CancellationToken ct
+    ) => Session.GetSecretAsync(node, kind, name, version, ct);
+
+    public Task<Stream> OpenStreamAsync(NodeId node, string streamId, CancellationToken ct) =>
+        Session.OpenStreamAsync(node, streamId, ct);
+
+    public Task<Stream> OpenImageStreamAsync(NodeId node, CancellationToken ct) =>
+        Session.OpenImageStreamAsync(node, ct);
+}

@@ -1,0 +1,271 @@
+using System.Net;
+using Gantry.Model.Ids;
+using Gantry.Model.Ingress;
+using Gantry.Model.Networks;
+using Gantry.Model.Wire;
+using Gantry.Nodes.Platform;
+using Gantry.Nodes.Settings;
+using Gantry.Worker.Dns;
+using Gantry.Worker.Docker;
+using Gantry.Worker.Docker.Imports;
+using Gantry.Worker.Docker.Usage;
+using Gantry.Worker.Ingress;
+using Gantry.Worker.Memory;
+using Gantry.Worker.Networking;
+using Gantry.Worker.Networking.Mesh;
+using Gantry.Worker.Probes;
+using Gantry.Worker.Provisioning;
+using Gantry.Worker.Session;
+using Gantry.Worker.Session.Https;
+using Gantry.Worker.Tasks;
+using Gantry.Worker.Volumes;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Nodes.Workers;
+
+/// <summary>Creates all parts of a worker, in the order in which they start.</summary>
+internal sealed class WorkerComponents : IDisposable
+{
+    // Six concurrent starts on two cores start sixty containers in 0.95 of the time that four take, because an engine
+    // often waits for disk and kernel.
+    private const int StartsPerCore = 3;
+
+    /// <summary>These folders also contain private keys.</summary>
+    private const string IngressFolders = "/run/gantry/ingress";
+
+    private readonly TaskRunnerContext _context;
+
+    /// <param name="meshKey">Null if WireGuard is not installed.</param>
+    public WorkerComponents(
+        WorkerSettings settings,
+        WorkerIdentity identity,
+        string clusterId,
+        IManagerClient managerClient,
+        WireGuardKey? meshKey,
+        NodePlatform platform
+    )
+    {
+        var (engine, network, time, logs) = (platform.Engine, platform.Network, platform.Time, platform.Logs);
+        var procFolder = platform.GetPath("/proc");
+        Identity = identity with
+        {
+            Process = IdGenerator.CreateSecure().CreateTaskId().ToString(),
+            Mesh = meshKey?.Identity,
+            Version = platform.Process.Version,
+        };
+
+        var stateFiles = new WorkerStateFiles(settings.DataDirectory, time, logs.CreateLogger<WorkerStateFiles>());
+        var dns = new DnsServer(
+            DnsSettings.Default with
+            {
+                Loopback = settings.DnsListen,
+            },
+            time,
+            new Random(),
+            logs.CreateLogger<DnsServer>()
+        );
+        var ports = network.CreatePortRules(clusterId[..RandomId.ShownLength]);
+        var published = new PublishedBackendAddresses();
+        Routes = new ServiceDiscoveryReconciler(
+            dns,
+            network,
+            ports,
+            published,
+            stateFiles.Save,
+            time,
+            logs.CreateLogger<ServiceDiscoveryReconciler>()
+        );
+        var state = stateFiles.LoadRoutes();
+        if (state is not null)
+            Routes.Restore(state);
+
+        var firstId = new NodeCredentialsStore(settings.DataDirectory).FindFirstId() ?? Identity.Id;
+        var meshName = GetMeshInterfaceName(firstId);
+        var networks = new NodeNetworkProvisioner(engine, clusterId, network.ListRanges, Routes.Follow)
+        {
+            Entries = () => [meshName, .. network.ListInterfaces()],
+        };
+        var mesh = new MeshReconciler(
+            Identity.Id,
+            network.CreateMeshInterface(meshName, meshKey),
+            () => Routes.Networks,
+            () => networks.NextMade,
+            Routes.Follow,
+            time,
+            logs.CreateLogger<MeshReconciler>()
+        );
+        mesh.Restore(state?.Mesh, firstId);
+        var pulled = new PulledImages(stateFiles.LoadImages(), stateFiles.Save);
+        var images = new NodeImagePuller(
+            engine,
+            GetRegistryLoginAsync,
+            new ImageTransferClient(
+                engine,
+                ct => managerClient.OpenImageStreamAsync(Identity.Id, ct),
+                settings.DataDirectory,
+                time
+            ),
+            pulled,
+            time,
+            logs.CreateLogger<NodeImagePuller>()
+        );
+        var imageCollector = new ImageGarbageCollector(
+            engine,
+            pulled,
+            HostDiskUsageReader.GetUsedShare,
+            time,
+            logs.CreateLogger<ImageGarbageCollector>()
+        );
+        var usageReader = new ContainerUsageReader(procFolder);
+        var volumes = new NodeVolumeProvisioner(engine, clusterId);
+        _context = new TaskRunnerContext(
+            engine,
+            clusterId,
+            images,
+            networks,
+            volumes,
+            new ProbeRunner(engine, time),
+            new TaskStatusOutbox(),
+            new ContainerStartLimiter(StartsPerCore * Environment.ProcessorCount),
+            Identity
+        )
+        {
+            Files = new TaskSecretFiles(
+                platform.GetPath(TaskSecretFiles.GetFolder(firstId)),
+                (kind, name, version, ct) => managerClient.GetSecretAsync(Identity.Id, kind, name, version, ct)
+            ),
+            VolumeContents = new VolumeArchiver(engine, volumes, settings.DataDirectory, time),
+            Published = published,
+            StartOnSeveralNetworks = dns.Starting.TrackAsync,
+            HasProcess = container => usageReader.IsRunning(container.Pid, container.Id),
+            WhenProcessEnds = platform.Process.WatchExit,
+            ConnectionsOf = network.CountConnections,
+            ForgetConnections = network.ForgetEndedConnections,
+        };
+        Tasks = new NodeTaskReconciler(_context, Routes.Follow, time, logs.CreateLogger<NodeTaskReconciler>());
+        Engine = new EngineWatcher(_context, Tasks, time, logs.CreateLogger<EngineWatcher>());
+        var host = new HostUsageSampler(
+            new HostUsageReader(procFolder),
+            new HostIoReader(procFolder, platform.GetPath("/sys")),
+            time
+        );
+        var usage = new TaskUsageSampler(() => Tasks.Current, usageReader, time);
+        var imageWatch = new NodeImageWatcher(engine, time, logs.CreateLogger<NodeImageWatcher>());
+        Status = new NodeStatusCollector(
+            _context,
+            Engine,
+            imageWatch,
+            () => host.NodeUsage,
+            usage.GetLoads,
+            network.ListAddresses,
+            time
+        );
+        Ingress = new IngressProcessSupervisor(
+            settings.Ingress,
+            new IngressRuntimeFolder(platform.GetPath($"{IngressFolders}/{firstId}")),
+            settings.DataDirectory,
+            new IngressSecretResolver(
+                (kind, name, version, ct) => managerClient.GetSecretAsync(Identity.Id, kind, name, version, ct)
+            ),
+            time,
+            logs.CreateLogger<IngressProcessSupervisor>()
+        );
+        var provisioned = new ProvisionedServices(
+            settings.Provisioning,
+            meshName,
+            () => mesh.Assigned?.Nodes.Select(n => $"{NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(n.Range))}"),
+            time,
+            logs.CreateLogger<ProvisionedServices>()
+        );
+        var streamHandler = new ManagerStreamRequestHandler(
+            managerClient,
+            Identity,
+            _context,
+            Tasks,
+            new NodeNetworkStatusReader(Routes, ports, mesh, dns, Ingress, Tasks),
+            usage,
+            imageCollector,
+            platform.Process.CreateUpgrader(Ingress.IsCurrentAsync),
+            new NodeCommandRunner(
+                settings.Provisioning,
+                provisioned,
+                engine.Json,
+                new ImportCommandHandler(engine, engine.Json, volumes, time)
+            ),
+            time,
+            logs.CreateLogger<ManagerStreamRequestHandler>()
+        );
+        Contact = new ManagerContactTracker(time);
+        Session = new WorkerSession(
+            managerClient,
+            Identity,
+            _context,
+            Tasks,
+            Routes,
+            mesh,
+            Ingress,
+            imageCollector,
+            Status,
+            streamHandler,
+            Contact,
+            time,
+            logs.CreateLogger<WorkerSession>()
+        );
+        Parts =
+        [
+            stateFiles,
+            Tasks,
+            Engine,
+            dns,
+            mesh,
+            Routes,
+            Ingress,
+            host,
+            usage,
+            imageCollector,
+            imageWatch,
+            provisioned,
+            new ManagerDisconnectMonitor(Contact, Tasks, time),
+            Session,
+        ];
+
+        async Task<EngineRegistryAuth?> GetRegistryLoginAsync(string host, CancellationToken ct)
+        {
+            return await managerClient.GetRegistryLoginAsync(Identity.Id, host, ct) is { } login
+                ? EngineRegistryAuth.FromLogin(login)
+                : null;
+        }
+    }
+
+    /// <summary>The interface that leads to other nodes.</summary>
+    // Several workers may share a machine, and wireguard-go has a socket of that name in one folder for all.
+    public static string GetMeshInterfaceName(NodeId node) => $"gantry{node.ToString()[..RandomId.ShownLength]}";
+
+    public WorkerIdentity Identity { get; }
+
+    public NodeTaskReconciler Tasks { get; }
+
+    public EngineWatcher Engine { get; }
+
+    public ServiceDiscoveryReconciler Routes { get; }
+
+    public IngressProcessSupervisor Ingress { get; }
+
+    public WorkerSession Session { get; }
+
+    public NodeStatusCollector Status { get; }
+
+    public ManagerContactTracker Contact { get; }
+
+    public IReadOnlyList<BackgroundService> Parts { get; }
+
+    public void Dispose()
+    {
+        foreach (var component in Parts)
+            component.Dispose();
+        _context.Networks.Dispose();
+        _context.Probes.Dispose();
+        _context.Turns.Dispose();
+    }
+}

@@ -1,0 +1,44 @@
+using System.Net;
+using Gantry.Model.Tasks;
+using Gantry.Worker.Dns;
+using Gantry.Worker.Networking.Mesh;
+
+namespace Gantry.Worker.Networking;
+
+/// <summary>The network stack of a node's machine: Linux, or a simulation in tests.</summary>
+/// <remarks>Members throw <see cref="NetworkingException"/> if a tool is missing or the kernel refuses.</remarks>
+internal interface IHostNetwork
+{
+    bool SupportsIpv6 { get; }
+
+    /// <param name="suffix">Distinguishes this cluster's rules from those of others on the machine.</param>
+    IPortRules CreatePortRules(string suffix);
+
+    /// <inheritdoc cref="WireGuardKey.LoadAsync"/>
+    Task<WireGuardKey?> LoadMeshKeyAsync(string folder, int port, CancellationToken ct);
+
+    IMeshInterface CreateMeshInterface(string name, WireGuardKey? key);
+
+    /// <summary>Lets the server answer the queries that are sent to exactly these addresses.</summary>
+    void ServeDns(DnsServer server, IReadOnlySet<IPEndPoint> addresses);
+
+    /// <inheritdoc cref="InterfaceAddressReader.Read"/>
+    IReadOnlyList<string> ListAddresses();
+
+    /// <inheritdoc cref="InterfaceAddressReader.ListInterfaces"/>
+    IReadOnlyList<string> ListInterfaces();
+
+    /// <summary>Returns the address ranges that the machine's interfaces use, in CIDR notation.</summary>
+    IReadOnlyList<string> ListRanges();
+
+    Task<ListeningPorts> ReadListeningPortsAsync(CancellationToken ct);
+
+    /// <summary>Counts the connections that others have open to the container of this process.</summary>
+    int CountConnections(int pid);
+
+    /// <inheritdoc cref="ConntrackTable.ForgetEnded"/>
+    bool ForgetEndedConnections(IEnumerable<TaskAddress> container);
+
+    /// <inheritdoc cref="ConntrackTable.IsAnyConnecting"/>
+    bool IsAnyConnecting(IReadOnlySet<IPAddress> containers);
+}

@@ -1,0 +1,26 @@
+using Gantry.Model.Networks;
+
+namespace Gantry.Worker.Networking.Mesh;
+
+/// <summary>A node's connections to the containers of other nodes. They outlive the process.</summary>
+internal interface IMeshInterface
+{
+    /// <summary>Name of the interface that leads to the other nodes.</summary>
+    /// <exception cref="NetworkingException">The address of a node does not resolve.</exception>
+    Task<string> ResolveNameAsync(MeshConfig config, CancellationToken ct);
+
+    /// <summary>Makes the kernel agree with the plan. Changes nothing if it already does.</summary>
+    /// <returns>Whether anything had to be changed.</returns>
+    /// <exception cref="NetworkingException">A tool is missing or was refused; the message says what to do.</exception>
+    Task<bool> ApplyAsync(MeshConfig config, CancellationToken ct);
+
+    /// <summary>Ends the connections to other nodes. Routes go with the node's own address.</summary>
+    Task RemoveAsync(CancellationToken ct);
+
+    /// <summary>Lets the bridges of these subnets answer for containers that run on other nodes.</summary>
+    /// <returns>The other ranges of this machine.</returns>
+    Task<IReadOnlyList<string>> ShareSubnetsAsync(IReadOnlySet<string?> shared, CancellationToken ct);
+
+    /// <summary>Measures the connection to each other node.</summary>
+    Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(AppliedMeshConfig mesh, CancellationToken ct);
+}
