@@ -17,7 +17,8 @@ internal sealed class CommitQueue(Snapshot durable)
     private Task _aheadSaved = Task.CompletedTask;
 
     /// <summary>The newest state including everything that was accepted, durable or not.</summary>
-    public Snapshot Ahead => Volatile.Read(ref _pendingState);
+    /// <remarks>Takes the lock, because a commit can be saved and seen before <see cref="Add"/> has returned.</remarks>
+    public Snapshot Ahead => GetAhead().State;
 
     /// <summary>
     /// Returns <see cref="Ahead"/>, and a task that completes when it is durable, or fails if it never will be.
@@ -47,7 +48,7 @@ internal sealed class CommitQueue(Snapshot durable)
                     nameof(StateStore),
                     "The store is closing; the change was not saved."
                 );
-            Volatile.Write(ref _pendingState, request.Ahead);
+            _pendingState = request.Ahead;
             if (request.Conflict is null)
                 _aheadSaved = request.Answer;
             return request;
@@ -78,7 +79,7 @@ internal sealed class CommitQueue(Snapshot durable)
     {
         lock (_lock)
         {
-            Volatile.Write(ref _pendingState, durable);
+            _pendingState = durable;
             _aheadSaved = Task.CompletedTask;
             group.Fail(reason);
             while (_requests.Reader.TryRead(out var behind))
