@@ -156,7 +156,7 @@ internal sealed partial class TaskRunner(
                 LogFailed(_desired.ContainerName, ex);
                 _isStale = true;
                 ReportProblem(ex.Message);
-                await _wake.WaitAsync(retry, time, ct);
+                await _wake.ConsumeAsync(retry, time, ct);
                 retry = retry * 2 < MaxRetryDelay ? retry * 2 : MaxRetryDelay;
             }
         }

@@ -16,18 +16,11 @@ internal sealed class WakeSignal
     /// <summary>Waits for a signal and consumes it, but not longer than <paramref name="max"/>.</summary>
     public async Task ConsumeAsync(TimeSpan max, TimeProvider time, CancellationToken ct)
     {
-        await WaitAsync(max, time, ct);
-        _wake.Reader.TryRead(out _);
-    }
-
-    /// <summary>Waits for a signal, without consuming it, until the timeout or the end of the process.</summary>
-    public async Task WaitAsync(TimeSpan max, TimeProvider time, CancellationToken ct)
-    {
         using var timeoutCts = new CancellationTokenSource(max, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
-            await _wake.Reader.WaitToReadAsync(linkedCts.Token);
+            await _wake.Reader.ReadAsync(linkedCts.Token);
         }
         catch (OperationCanceledException)
         {
