@@ -200,7 +200,9 @@ internal sealed partial class NodeTaskReconciler(
         foreach (var id in assignments.Gone)
             Forget(id);
         var continued = assignments.IsFull ? assignments.Tasks.Where(t => _runners.ContainsKey(t.Id)).ToList() : [];
-        foreach (var task in assignments.Tasks)
+
+        // Stops come first: a new task looks at once whether another on its volume is leaving.
+        foreach (var task in assignments.Tasks.OrderBy(t => t.Desired <= DesiredTaskState.Running))
             SetDesired(task, containers, ct);
         ResendReports(continued);
         _hasFullSet |= assignments.IsFull;
