@@ -264,6 +264,10 @@ internal sealed class WorkerSessions(
     /// <exception cref="WorkerConnectionException">The node has no worker connected, or it does not answer.</exception>
     public async Task<Stream> OpenAsync(NodeId node, WorkerStreamRequest request, CancellationToken ct)
     {
+        // The next heartbeat ends this session, and would cut the stream off.
+        if (HasOutdatedManagers(node))
+            ExpectReconnection(node);
+
         // Just after the manager has started, a node is listed as ready before its worker has connected again.
         if (store.Current.Find(node) is { State: NodeState.Ready } && _reconnected.TryGetValue(node, out var first))
             await first
@@ -294,21 +298,28 @@ internal sealed class WorkerSessions(
         }
     }
 
-    private string? FindPromotion(NodeId node) =>
-        store.Current.FindMember(node) is { Phase: ManagerPhase.Joining } member ? member.Id : null;
-
-    // Workers of every version learn the managers at the start of a session.
+    // Workers learn the managers at the start of a session.
     private void ThrowIfManagersChanged(NodeId node)
     {
-        if (
-            !_announced.TryGetValue(node, out var known)
-            || (known.Promotion == FindPromotion(node) && known.Managers.SequenceEqual(managers()))
-        )
+        if (!HasOutdatedManagers(node))
             return;
         heartbeats.RecordHeartbeat(node);
-        _reconnected[node] = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        ExpectReconnection(node);
         throw new WorkerConnectionException("The managers of the cluster have changed.");
     }
+
+    private bool HasOutdatedManagers(NodeId node) =>
+        _announced.TryGetValue(node, out var known)
+        && (known.Promotion != FindPromotion(node) || !known.Managers.SequenceEqual(managers()));
+
+    private void ExpectReconnection(NodeId node)
+    {
+        var next = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        _reconnected.AddOrUpdate(node, next, (_, awaited) => awaited.Task.IsCompleted ? next : awaited);
+    }
+
+    private string? FindPromotion(NodeId node) =>
+        store.Current.FindMember(node) is { Phase: ManagerPhase.Joining } member ? member.Id : null;
 
     /// <summary>
     /// Whether the worker that holds the node's connection still responds. A killed worker's connection is closed, but
