@@ -70,6 +70,13 @@ internal sealed class HttpsManagerClient(
         }
         catch (WorkerConnectionException ex)
         {
+            // A refused copy of a node must not speak for the original, for example to announce a stop.
+            if (ex.IsRefused)
+            {
+                lock (_lock)
+                    CloseConnections();
+            }
+
             _hasMetFollower = ex.IsNotLeader;
             SelectNextAddress();
             throw;
