@@ -44,23 +44,33 @@ internal sealed partial class NodeImageWatcher(IEngine engine, TimeProvider time
 
     private async Task ListenAsync(CancellationToken ct)
     {
+        using var listening = CancellationTokenSource.CreateLinkedTokenSource(ct);
         await using var events = engine
             .WatchEventsAsync(
                 EngineObjectFilter.None.With("type", "image"),
                 since: EngineTimestamp.From(time.GetUtcNow()),
                 ct
             )
-            .GetAsyncEnumerator(ct);
+            .GetAsyncEnumerator(listening.Token);
         var next = events.MoveNextAsync().AsTask();
-        while (true)
+        try
         {
-            await ListAsync(ct);
-            if (!await next)
-                return;
-            next = events.MoveNextAsync().AsTask();
-            await Task.Delay(DebounceDelay, time, ct);
-            while (next.IsCompletedSuccessfully && await next)
+            while (true)
+            {
+                await ListAsync(ct);
+                if (!await next)
+                    return;
                 next = events.MoveNextAsync().AsTask();
+                await Task.Delay(DebounceDelay, time, ct);
+                while (next.IsCompletedSuccessfully && await next)
+                    next = events.MoveNextAsync().AsTask();
+            }
+        }
+        finally
+        {
+            // An enumerator cannot be disposed while it is reading, and its connection would stay open.
+            await listening.CancelAsync();
+            await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
