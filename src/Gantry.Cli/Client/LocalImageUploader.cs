@@ -11,10 +11,8 @@ using Gantry.Model.Wire;
 namespace Gantry.Cli.Client;
 
 /// <summary>Finds images in the local Docker Engine and uploads them to the cluster.</summary>
-internal sealed class LocalImageUploader(ApiClient api)
+internal sealed class LocalImageUploader(ApiClient api, CliEnvironment environment)
 {
-    private const string Executable = "docker";
-
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(5);
 
     private readonly Dictionary<string, (string Image, long Bytes)> _unsent = [];
@@ -44,11 +42,12 @@ internal sealed class LocalImageUploader(ApiClient api)
     /// <param name="images">References or ids.</param>
     /// <returns>Empty if there is no docker, or it does not respond.</returns>
     public static async Task<IReadOnlyList<LocalImageDetails>> FindAsync(
+        CliEnvironment environment,
         IReadOnlyCollection<string> images,
         CancellationToken ct
     )
     {
-        if (images.Count == 0 || Start(["image", "inspect", .. images]) is not { } docker)
+        if (images.Count == 0 || Start(environment, ["image", "inspect", .. images]) is not { } docker)
             return [];
         using (docker)
         using (var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(ct))
@@ -87,7 +86,7 @@ internal sealed class LocalImageUploader(ApiClient api)
     )
     {
         var images = services.GroupBy(s => bundle.BuiltImages.GetValueOrDefault(s.Name) ?? s.Container.Image).ToList();
-        var found = await FindAsync([.. images.Select(i => i.Key)], ct);
+        var found = await FindAsync(environment, [.. images.Select(i => i.Key)], ct);
         if (found.Count == 0)
             return bundle;
         var listed = await api.GetAsync(
@@ -198,7 +197,7 @@ internal sealed class LocalImageUploader(ApiClient api)
 
         Task<Stream> Save(CancellationToken token)
         {
-            docker = Start(["save", image.Id]) ?? throw CreateNoDockerError();
+            docker = Start(environment, ["save", image.Id]) ?? throw CreateNoDockerError();
             docker.BeginErrorReadLine();
             return Task.FromResult(docker.StandardOutput.BaseStream);
         }
@@ -248,9 +247,14 @@ internal sealed class LocalImageUploader(ApiClient api)
 
     /// <summary>Runs the docker command, and copies its standard output.</summary>
     /// <exception cref="CliException">Docker is not installed, or the command failed.</exception>
-    public static async Task RunDockerAsync(IReadOnlyList<string> arguments, Stream output, CancellationToken ct)
+    public static async Task RunDockerAsync(
+        CliEnvironment environment,
+        IReadOnlyList<string> arguments,
+        Stream output,
+        CancellationToken ct
+    )
     {
-        using var docker = Start(arguments) ?? throw CreateNoDockerError();
+        using var docker = Start(environment, arguments) ?? throw CreateNoDockerError();
         try
         {
             var errors = docker.StandardError.ReadToEndAsync(ct);
@@ -272,12 +276,12 @@ internal sealed class LocalImageUploader(ApiClient api)
         new(ExitCode.Error, "Cannot run the docker command to read the image.");
 
     /// <returns>Null if docker is not installed.</returns>
-    private static Process? Start(IReadOnlyList<string> arguments)
+    private static Process? Start(CliEnvironment environment, IReadOnlyList<string> arguments)
     {
         try
         {
             return Process.Start(
-                new ProcessStartInfo(Executable, arguments)
+                new ProcessStartInfo(environment.DockerProgram, arguments)
                 {
                     RedirectStandardOutput = true,
                     RedirectStandardError = true,

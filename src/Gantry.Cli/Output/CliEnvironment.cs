@@ -19,6 +19,9 @@ internal sealed record CliEnvironment(
 {
     public string WorkingDirectory => CurrentDirectory();
 
+    /// <summary>The program that reads and pulls the images of this machine.</summary>
+    public string DockerProgram { get; init; } = "docker";
+
     public TextWriter Out { get; } = new StreamWriter(OutBytes, bufferSize: 4096) { AutoFlush = false };
 
     public TextWriter Error { get; } = new StreamWriter(ErrorBytes, bufferSize: 256) { AutoFlush = true };

@@ -56,5 +56,9 @@ internal sealed class CliRun
             IsTerminal,
             () => 80,
             Clock ?? Time
-        );
+        )
+        {
+            // The images of the machine that runs the tests must not take part.
+            DockerProgram = "/nowhere/docker",
+        };
 }

@@ -137,17 +137,17 @@ internal sealed class BundleCreateCommand(CommandContext context, string? archit
         if (local is null)
         {
             string[] platform = architecture is null ? [] : ["--platform", $"linux/{architecture}"];
-            await LocalImageUploader.RunDockerAsync(["pull", .. platform, name], Stream.Null, ct);
+            await LocalImageUploader.RunDockerAsync(context.Environment, ["pull", .. platform, name], Stream.Null, ct);
             local = await FindLocalAsync(name, ct)
                 ?? throw new CliException(ExitCode.Error, $"Image {name} is not available for {architecture}.");
         }
 
         // A name without a tag would mean all tags of its repository.
-        await LocalImageUploader.RunDockerAsync(["save", local.Id], archive, ct);
+        await LocalImageUploader.RunDockerAsync(context.Environment, ["save", local.Id], archive, ct);
     }
 
     private async Task<LocalImageDetails?> FindLocalAsync(string name, CancellationToken ct) =>
-        (await LocalImageUploader.FindAsync([name], ct)).FirstOrDefault(image =>
+        (await LocalImageUploader.FindAsync(context.Environment, [name], ct)).FirstOrDefault(image =>
             architecture is null || image.Architecture == architecture
         );
 }

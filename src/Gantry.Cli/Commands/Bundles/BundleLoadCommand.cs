@@ -86,7 +86,7 @@ internal sealed class BundleLoadCommand(CommandContext context, BundleFileReader
     {
         // Only the archive has the ID. No engine has an image with this one, so the archive is always sent.
         var offer = new ImageOffer($"sha256:{new string('0', 64)}", Bytes: 0, []) { Tags = movesTag ? [name] : [] };
-        var result = await new LocalImageUploader(context.Api).PushAsync(
+        var result = await new LocalImageUploader(context.Api, context.Environment).PushAsync(
             offer,
             name,
             node: null,

@@ -104,13 +104,13 @@ internal static class ImageCommands
                     context.Get(images),
                     async name =>
                     {
-                        if (await LocalImageUploader.FindAsync([name], ct) is not [var image, ..])
+                        if (await LocalImageUploader.FindAsync(context.Environment, [name], ct) is not [var image, ..])
                             throw new CliException(
                                 ExitCode.NotFound,
                                 $"Image '{name}' not found in Docker on this machine.",
                                 "List the local images with 'docker image ls'."
                             );
-                        var result = await new LocalImageUploader(context.Api).PushAsync(
+                        var result = await new LocalImageUploader(context.Api, context.Environment).PushAsync(
                             image,
                             Model.Services.ImageReferenceParser.IsId(name) ? null : name,
                             context.Get(node),

@@ -112,7 +112,12 @@ internal sealed class ServiceFileDeployer
             RegistryLogins = await new DockerLoginReader(context.Environment).ReadLoginsAsync([host], ct),
         };
         return !context.Get(NoResolveImage) && LocalImageUploader.MayBeLocal(service)
-            ? await new LocalImageUploader(context.Api).AddToAsync(bundle, [service], context.IsDryRun, ct)
+            ? await new LocalImageUploader(context.Api, context.Environment).AddToAsync(
+                bundle,
+                [service],
+                context.IsDryRun,
+                ct
+            )
             : bundle;
     }
 }

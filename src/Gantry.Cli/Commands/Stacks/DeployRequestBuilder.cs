@@ -17,7 +17,7 @@ internal sealed class DeployRequestBuilder(
     bool builds = false
 )
 {
-    private LocalImageUploader Images => field ??= new(context.Api);
+    private LocalImageUploader Images => field ??= new(context.Api, context.Environment);
 
     /// <inheritdoc cref="DeployRequest.Labels"/>
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
