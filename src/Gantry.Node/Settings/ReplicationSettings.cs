@@ -1,5 +1,4 @@
 using System.Net;
-using Gantry.Nodes.Replication;
 
 namespace Gantry.Nodes.Settings;
 

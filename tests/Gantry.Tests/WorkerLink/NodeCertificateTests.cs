@@ -175,7 +175,17 @@ public sealed class NodeCertificateTests
         await rig.Store.UpdateAsync(
             tx =>
             {
-                tx.Put(new StoredSecretVersion(SecretKind.Secret, "key", 1, [7], "", DateTimeOffset.UnixEpoch, "ann"));
+                tx.Put(
+                    new StoredSecretVersion(
+                        SecretKind.Secret,
+                        "key",
+                        1,
+                        rig.Cipher.Seal([7]),
+                        "",
+                        DateTimeOffset.UnixEpoch,
+                        "ann"
+                    )
+                );
                 tx.Put(service);
                 tx.Put(
                     SampleObjects.Revision(service.Id, 1) with
