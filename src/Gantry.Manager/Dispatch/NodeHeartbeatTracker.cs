@@ -104,7 +104,7 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
             _missed[node] = true;
 
             // The heartbeat may have arrived just before the node was added to the missed ones.
-            if (_lastHeartbeats.TryGetValue(node, out var at) && at >= since)
+            if (_lastHeartbeats.TryGetValue(node, out var at) && at > since)
                 returned.TrySetResult();
         }
 

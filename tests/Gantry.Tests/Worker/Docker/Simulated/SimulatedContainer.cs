@@ -76,6 +76,7 @@ internal sealed class SimulatedContainer(
         foreach (var line in image.Output)
             Log.Add((EngineTimestamp.From(_startedAt), line + "\n"));
         Publish("start");
+        state.OnStartOrEnd?.Invoke(Details());
         PlanHealth();
         if (image.RunsFor is { } span)
             Plan(_startedAt + span, () => End(image.ExitCode, image.RunsOutOfMemory));
@@ -145,6 +146,7 @@ internal sealed class SimulatedContainer(
         if (isOutOfMemory)
             Publish("oom");
         Publish("die", ("exitCode", exitCode.ToString(CultureInfo.InvariantCulture)));
+        state.OnStartOrEnd?.Invoke(Details());
         _ended.TrySetResult();
     }
 
@@ -220,6 +222,7 @@ internal sealed class SimulatedContainer(
                     Type = "volume",
                     Name = v.Name,
                     Destination = v.Path,
+                    Writable = true,
                 }),
             ],
             NetworkSettings = Addresses(),

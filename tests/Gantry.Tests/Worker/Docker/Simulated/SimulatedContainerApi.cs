@@ -47,7 +47,15 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
                     "the simulated engine only supports the restart policy 'no'"
                 );
 
-            var container = new SimulatedContainer(state, state.NextId(), state.LastNumber, name, body, image, imageId);
+            var container = new SimulatedContainer(
+                state,
+                state.NextId(),
+                state.LastNumber,
+                name,
+                body,
+                image.SelectBehaviour(body),
+                imageId
+            );
             SimulatedHostResourceAllocator.Attach(state, container);
             state.Containers.Add(container);
             container.Publish("create");
@@ -201,7 +209,7 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
                 found.Signal("SIGKILL");
             state.Containers.Remove(found);
             foreach (var volume in found.Volumes.Where(v => volumes && v.IsAnonymous))
-                state.Volumes.Remove(volume.Name);
+                state.RemoveVolume(volume.Name);
             found.Publish("destroy");
         }
     }

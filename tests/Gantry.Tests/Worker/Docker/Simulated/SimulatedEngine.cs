@@ -66,6 +66,20 @@ internal sealed class SimulatedEngine : IEngine
     /// <summary>Passwords by user name; other logins are rejected. Null accepts every login.</summary>
     public IReadOnlyDictionary<string, string>? Logins { get; set; }
 
+    /// <inheritdoc cref="SimulatedEngineState.VolumesFolder"/>
+    public string? VolumesFolder
+    {
+        get => _state.VolumesFolder;
+        init => _state.VolumesFolder = value;
+    }
+
+    /// <inheritdoc cref="SimulatedEngineState.OnStartOrEnd"/>
+    public Action<ContainerDetails>? OnStartOrEnd
+    {
+        get => _state.OnStartOrEnd;
+        init => _state.OnStartOrEnd = value;
+    }
+
     public IEngineContainerApi Containers { get; }
 
     public IEngineExecApi Execs { get; }
@@ -125,6 +139,20 @@ internal sealed class SimulatedEngine : IEngine
     }
 
     public void ComeUp() => Gate.ComeUp();
+
+    /// <summary>Works even while the engine is down.</summary>
+    public List<ContainerDetails> ListContainers()
+    {
+        lock (_state.Lock)
+            return _state.Containers.ConvertAll(container => container.Details());
+    }
+
+    /// <summary>Lets the process of a container end by itself.</summary>
+    public void EndContainer(string id, int exitCode)
+    {
+        lock (_state.Lock)
+            _state.Containers.Single(container => container.Id == id).End(exitCode, isOutOfMemory: false);
+    }
 
     public async Task<EngineApiVersion> PingAsync(CancellationToken ct)
     {

@@ -35,6 +35,12 @@ internal sealed class SimulatedEngineState(
     /// <summary>The content of volumes as tar archives, by name. Those without any are empty.</summary>
     public Dictionary<string, byte[]> VolumeFiles { get; } = [];
 
+    /// <summary>Where each volume gets a real folder, for markers, moves and backups; null for none.</summary>
+    public string? VolumesFolder { get; set; }
+
+    /// <summary>Called under the lock when a container has started or ended.</summary>
+    public Action<ContainerDetails>? OnStartOrEnd { get; set; }
+
     /// <summary>Images on the engine, by reference.</summary>
     public SortedDictionary<string, SimulatedImage> LocalImages { get; } = new(StringComparer.Ordinal);
 
@@ -53,6 +59,13 @@ internal sealed class SimulatedEngineState(
         Containers.Find(c => c.Id == idOrName || c.Name == idOrName.TrimStart('/'))
         ?? (Containers.FindAll(c => c.Id.StartsWith(idOrName, StringComparison.Ordinal)) is [var only] ? only : null)
         ?? throw SimulatedErrorFactory.NoSuchContainer(call, idOrName);
+
+    public void RemoveVolume(string name)
+    {
+        VolumeFiles.Remove(name);
+        if (Volumes.Remove(name) && VolumesFolder is not null)
+            Directory.Delete(Path.Combine(VolumesFolder, name), recursive: true);
+    }
 
     public SimulatedNetwork? Network(string idOrName) =>
         Networks.Find(n => n.Id == idOrName) ?? Networks.Find(n => n.Body.Name == idOrName);

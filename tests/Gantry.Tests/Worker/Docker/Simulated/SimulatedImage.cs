@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Tests.Worker.Docker.Simulated;
 
@@ -45,6 +46,9 @@ internal sealed partial record SimulatedImage
     public Func<IReadOnlyList<string>, SimulatedCommandResult> Exec { get; init; } =
         _ => new SimulatedCommandResult(ExitCode: 0, Output: "");
 
+    /// <summary>Chooses the behaviour of each container from its environment variables; null gives all the same.</summary>
+    public Func<IReadOnlyDictionary<string, string>, SimulatedImage>? ByEnvironment { get; init; }
+
     /// <summary>Whether the image has a health check of its own.</summary>
     public bool HasHealthcheck => HealthyAfter is not null || UnhealthyAfter is not null;
 
@@ -59,6 +63,12 @@ internal sealed partial record SimulatedImage
         var parts = reference.Split('/')[^1].Split(':');
         return parts is ["sim", var tag] ? tag.Split('.').Aggregate(new SimulatedImage(), With) : null;
     }
+
+    public SimulatedImage SelectBehaviour(ContainerConfig container) =>
+        ByEnvironment?.Invoke(ParseEnvironment(container)) ?? this;
+
+    public static Dictionary<string, string> ParseEnvironment(ContainerConfig container) =>
+        (container.Env ?? []).Select(entry => entry.Split('=', 2)).ToDictionary(pair => pair[0], pair => pair[^1]);
 
     private static SimulatedImage With(SimulatedImage image, string word)
     {

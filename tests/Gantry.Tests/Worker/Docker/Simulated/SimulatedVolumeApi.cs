@@ -40,8 +40,7 @@ internal sealed class SimulatedVolumeApi(SimulatedEngineState state) : IEngineVo
             var found = Find(call, volume);
             if (state.Containers.Find(c => c.Volumes.Exists(v => v.Name == volume)) is { } user)
                 throw SimulatedErrorFactory.Conflict(call, $"remove {volume}: volume is in use - [{user.Id}]");
-            state.Volumes.Remove(found.Name);
-            state.VolumeFiles.Remove(found.Name);
+            state.RemoveVolume(found.Name);
             state.Events.Publish(
                 "volume",
                 "destroy",
@@ -78,12 +77,14 @@ internal sealed class SimulatedVolumeApi(SimulatedEngineState state) : IEngineVo
         {
             Name = body.Name,
             Driver = body.Driver ?? "local",
-            Mountpoint = $"/simulated/volumes/{body.Name}/_data",
+            Mountpoint = $"{state.VolumesFolder ?? "/simulated/volumes"}/{body.Name}/_data",
             CreatedAt = state.Time.GetUtcNow(),
             Scope = "local",
             Options = body.DriverOpts,
             Labels = body.Labels,
         };
+        if (state.VolumesFolder is not null)
+            Directory.CreateDirectory(created.Mountpoint);
         state.Volumes.Add(body.Name, created);
         state.Events.Publish(
             "volume",

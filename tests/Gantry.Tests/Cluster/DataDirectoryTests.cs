@@ -1,0 +1,124 @@
+using Gantry.Cli.Client;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Nodes;
+using Gantry.Tests.Cluster.Simulation;
+
+namespace Gantry.Tests.Cluster;
+
+/// <summary>Nodes whose data directory was copied, set back, restored from a backup, or locked.</summary>
+[Collection(nameof(InProcess))]
+public sealed class DataDirectoryTests
+{
+    private const string Web =
+        "services: {web: {image: 'sim:runs', environment: [V], deploy: {placement: {constraints: [node.name == two]}}}}";
+
+    [Fact]
+    public async Task A_cloned_machine_is_refused_with_instructions_and_can_then_join_as_a_new_node()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        var (original, clone) = (cluster["two"], cluster["three"]);
+
+        clone.ReplaceDataDirectory(original.CopyDataDirectory());
+        await clone.StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        Assert.Contains(
+            $"{original.Address} is connected, so {clone.Address} was rejected",
+            string.Concat(clone.Log),
+            StringComparison.Ordinal
+        );
+        Assert.DoesNotContain("Connection to the manager lost", string.Concat(original.Log), StringComparison.Ordinal);
+        await clone.StopAsync();
+        File.Delete(Path.Combine(clone.Settings.DataDirectory, "node.key"));
+        File.Delete(Path.Combine(clone.Settings.DataDirectory, "node.json"));
+        await cluster.JoinAsync(clone);
+        var ready = (await cluster.ListAsync<NodeItem>("node ls")).Where(node => node.State == NodeState.Ready);
+        Assert.Equal(["one", "three-2", "two"], ready.Select(node => node.Name).Order());
+    }
+
+    [Fact]
+    public async Task A_manager_that_was_set_back_replaces_a_task_that_has_ended_since_and_can_remove_its_stack()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.DeployAsync("shop", Web);
+        var copy = cluster["one"].CopyDataDirectory();
+        cluster.Client["V"] = "2";
+        await cluster.DeployAsync("shop", Web);
+        var seen = cluster.History.Select(container => container.Id).ToList();
+
+        cluster["one"].ReplaceDataDirectory(copy);
+        await cluster["one"].StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.DoesNotContain(Assert.Single(cluster.ListContainerIds()), seen);
+        Assert.Single(await cluster.ListAsync<TaskItem>("ps shop"), task => task.InService);
+        await cluster.RunAsync("stack rm shop --yes");
+        Assert.Empty(cluster.RunningContainers());
+    }
+
+    [Fact]
+    public async Task A_restored_manager_keeps_newer_containers_until_the_restore_is_confirmed()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.DeployAsync("shop", Web);
+        var path = (await cluster.RunAsync("cluster backup run")).Out.Trim();
+        var backup = await new BackupLocation(
+            path,
+            endpoint: null,
+            cluster.Client.CreateEnvironment(Stream.Null, Stream.Null)
+        ).ReadClusterArchiveAsync(TestContext.Current.CancellationToken);
+        await cluster.DeployAsync("newer", Web);
+        cluster.History.Clear();
+
+        await cluster["one"].StopAsync();
+        await cluster["one"].StartAsync(backup);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Empty(cluster.History);
+        await cluster.RunAsync("cluster confirm-restore --yes");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        Assert.Equal(["newer_web"], cluster.History.Select(ended => ended.Service));
+    }
+
+    [Fact]
+    public async Task Containers_keep_running_while_operations_that_need_secrets_wait_for_the_passphrase()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync(
+            "shop",
+            "services: {web: {image: 'sim:runs', configs: [conf]}}\nconfigs: {conf: {content: hello}}"
+        );
+        var (node, before) = (cluster["one"], cluster.ListContainerIds());
+        foreach (var passphrase in (string?[])["open sesame", null])
+        {
+            await node.StopAsync();
+            node.Settings = node.Settings with { SecretsPassphrase = passphrase };
+            await node.StartAsync();
+        }
+
+        foreach (var command in (string[])["config inspect shop_conf", "secret set key --generate 8"])
+            Assert.Contains(
+                "gantry unlock",
+                (await cluster.RunAsync(command, ExitCode.Error)).Error,
+                StringComparison.Ordinal
+            );
+        await cluster.RunAsync("service restart shop_web --detach");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        Assert.Contains(await cluster.ListAsync<TaskItem>("ps shop"), task =>
+            task.Observed.Message.Contains("gantry unlock", StringComparison.Ordinal)
+        );
+        Assert.Equal(before, cluster.ListContainerIds());
+        Assert.InRange(node.Log.Count(line => line.EndsWith("retrying", StringComparison.Ordinal)), 1, 20);
+
+        cluster.Client.Input = "open";
+        Assert.Contains(
+            "Wrong passphrase",
+            (await cluster.RunAsync("unlock --passphrase-stdin", ExitCode.Error)).Error,
+            StringComparison.Ordinal
+        );
+        cluster.Client.Input = "open sesame";
+        await cluster.RunAsync("unlock --passphrase-stdin");
+        await cluster.AdvanceUntilAsync(() => cluster.ListContainerIds() is [var only] && only != before[0]);
+    }
+}

@@ -1,0 +1,92 @@
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Tests.Cluster.Simulation;
+
+namespace Gantry.Tests.Cluster;
+
+/// <summary>Three managers: elections, the loss of the quorum, and the way back to one.</summary>
+[Collection(nameof(InProcess))]
+public sealed class FailoverTests
+{
+    private const string Shop = "services: {web: {image: 'sim:runs', deploy: {replicas: 3}}}";
+
+    [Fact]
+    public async Task Another_manager_takes_over_from_a_leader_that_is_powered_off()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
+        await cluster.DeployAsync("shop", Shop);
+
+        cluster["one"].PowerOff();
+        await cluster.RunAsync("service scale shop_web=4");
+
+        Assert.Equal(4, cluster.RunningContainers("shop_web").Count);
+        await cluster["one"].StartAsync();
+        Assert.Equal(4, (await cluster.GetAsync<ServiceItem>("service inspect shop_web", on: cluster["one"])).Wanted);
+    }
+
+    [Fact]
+    public async Task A_rolling_update_continues_under_the_next_leader()
+    {
+        const string Slow =
+            "services: {web: {image: 'sim:healthy-after-5s', environment: {V: '2'}, deploy: {replicas: 3}}}";
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
+        await cluster.DeployAsync("shop", Shop);
+        cluster.Stepped += () =>
+            Assert.InRange(cluster.RunningContainers().Count(container => container.IsHealthy), 2, 4);
+
+        await cluster.DeployAsync("shop", Slow, "--detach");
+        await cluster.RunAsync("cluster transfer-leader three");
+
+        await cluster.AdvanceUntilAsync(() =>
+            cluster.RunningContainers().ConvertAll(container => container.GetVariable("V")) is ["2", "2", "2"]
+        );
+    }
+
+    [Fact]
+    public async Task A_leader_that_is_cut_off_accepts_no_change_and_later_follows_the_majority()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
+        await cluster.DeployAsync("shop", Shop);
+
+        cluster["one"].Disconnect();
+        await cluster.RunAsync("service scale shop_web=9", ExitCode.Unreachable, on: cluster["one"]);
+        await cluster.RunAsync("service scale shop_web=2", on: cluster["two"]);
+        cluster["one"].Reconnect();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+
+        Assert.Equal(2, cluster.RunningContainers("shop_web").Count);
+    }
+
+    [Fact]
+    public async Task The_last_manager_recovers_the_cluster_and_a_returning_one_becomes_a_worker()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
+        await cluster.DeployAsync("shop", Shop);
+        cluster["two"].PowerOff();
+        cluster["three"].PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(12));
+
+        await cluster.RunAsync("cluster recover --yes");
+        await cluster["two"].StartAsync();
+
+        await cluster.RunAsync("cluster confirm-restore --force --yes");
+
+        await cluster.AdvanceUntilAsync(() => !cluster["two"].IsRunningManager);
+
+        await cluster.AdvanceUntilAsync(() => cluster.RunningContainers("shop_web").Count == 3);
+    }
+
+    // Each worker starts a new session when the managers have changed, and streams end with their session.
+    [Fact]
+    public async Task A_stream_that_is_opened_right_after_a_promotion_is_not_cut_off()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync("shop", Shop);
+
+        await cluster.RunAsync("node promote two three");
+        foreach (var node in cluster.Nodes)
+            node.Engine.Gate.Duration = _ => TimeSpan.FromSeconds(1);
+
+        await cluster.RunAsync("exec shop_web.1 true");
+    }
+}

@@ -1,0 +1,221 @@
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Nodes;
+using Gantry.Tests.Cluster.Simulation;
+
+namespace Gantry.Tests.Cluster;
+
+/// <summary>What happens to a service when a machine, its link, its engine or its worker fails.</summary>
+[Collection(nameof(InProcess))]
+public sealed class NodeFailureTests
+{
+    private const string Shop = "services: {web: {image: 'sim:runs', ports: ['8080:80'], deploy: {replicas: 3}}}";
+
+    [Fact]
+    public async Task The_tasks_of_a_machine_that_is_powered_off_run_elsewhere_and_get_its_traffic()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync("shop", Shop);
+
+        cluster["two"].PowerOff();
+        Assert.Contains(null, cluster["one"].GetBackends(8080));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(3, cluster.RunningContainers("shop_web").Count);
+        Assert.Equal([true, true, true], cluster["three"].GetBackends(8080).Select(backend => backend?.IsHealthy));
+        Assert.Equal(NodeState.Down, (await cluster.GetAsync<NodeItem>("node inspect two")).State);
+
+        await cluster["two"].StartAsync();
+        await cluster.AdvanceUntilAsync(() => cluster["two"].GetBackends(8080) is [not null, not null, not null]);
+        Assert.Equal(3, cluster.RunningContainers("shop_web").Count);
+    }
+
+    [Fact]
+    public async Task A_node_that_was_cut_off_from_the_manager_stops_its_replaced_task_when_it_returns()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync("shop", Shop);
+
+        cluster["two"].Disconnect(cluster["one"]);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        Assert.Equal(4, cluster.RunningContainers("shop_web").Count);
+        cluster["two"].Reconnect(cluster["one"]);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(3, cluster.RunningContainers("shop_web").Count);
+        Assert.DoesNotContain(cluster.RunningContainers(), container => container.Node.Name == "two");
+    }
+
+    [Theory]
+    [InlineData("one")]
+    [InlineData("two")]
+    public async Task Killing_and_starting_Gantry_replaces_no_container(string node)
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync("shop", Shop);
+        var before = cluster.ListContainerIds();
+        cluster.Stepped += () => Assert.Equal(before, cluster.ListContainerIds());
+
+        cluster[node].Kill();
+        await cluster[node].StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        await cluster.RunAsync("network check");
+    }
+
+    [Theory]
+    [InlineData(true, 3)]
+    [InlineData(false, 2)]
+    public async Task A_restart_of_an_engine_replaces_only_the_containers_that_it_has_stopped(
+        bool keepsContainers,
+        int kept
+    )
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync("shop", Shop);
+        var before = cluster.ListContainerIds();
+
+        await cluster["two"].RestartEngineAsync(keepsContainers);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(3, cluster.RunningContainers().Count);
+        Assert.Equal(kept, cluster.RunningContainers().Count(container => before.Contains(container.Id)));
+    }
+
+    [Theory]
+    [InlineData(-2)]
+    [InlineData(2)]
+    public async Task A_worker_whose_clock_is_hours_off_joins_and_keeps_its_task_for_a_day(int hours)
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        var skewed = cluster.AddMachine();
+        skewed.Clock.Skew = TimeSpan.FromHours(hours);
+        await cluster.JoinAsync(skewed);
+        await cluster.DeployAsync("shop", Shop);
+        var before = Assert.Single(cluster.RunningContainers(), container => container.Node == skewed);
+
+        await cluster.SkipAsync(TimeSpan.FromDays(1));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Contains(cluster["one"].GetBackends(8080), backend => backend?.Id == before.Id);
+    }
+
+    [Fact]
+    public async Task A_link_that_comes_and_goes_does_not_move_a_task_again_and_again()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync("shop", Shop);
+
+        foreach (var seconds in (int[])[2, 9, 5, 9])
+        {
+            cluster["two"].Disconnect();
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(seconds));
+            cluster["two"].Reconnect();
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(4));
+        }
+
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        Assert.Equal(["1", "2", "3"], cluster.RunningContainers().Select(container => container.Slot).Order());
+        Assert.InRange(cluster.History.Count(container => container.IsRunning), 3, 5);
+    }
+
+    // To the manager, all nodes seem to have died at once.
+    [Fact]
+    public async Task A_manager_that_is_cut_off_from_all_workers_stops_nothing_and_moves_nothing()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync("shop", Shop);
+        cluster.History.Clear();
+
+        cluster["one"].Disconnect();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(25));
+        cluster["one"].Reconnect();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Empty(cluster.History);
+        Assert.All(await cluster.ListAsync<NodeItem>("node ls"), node => Assert.Equal(NodeState.Ready, node.State));
+        Assert.All(cluster.Nodes, node => Assert.Equal(3, node.GetBackends(8080).OfType<TestContainer>().Count()));
+    }
+
+    [Fact]
+    public async Task A_node_that_is_cut_off_stops_only_the_tasks_with_stop_after_and_only_after_that_time()
+    {
+        const string Compose = """
+            services:
+              leaves: {image: 'sim:runs', deploy: {mode: global}, x-gantry: {node_loss: {stop_after: 5s}}}
+              stays: {image: 'sim:runs', deploy: {mode: global}}
+              waits: {image: 'sim:runs', deploy: {mode: global}, x-gantry: {node_loss: {stop_after: 1m}}}
+            """;
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.DeployAsync("cut", Compose);
+        cluster.History.Clear();
+
+        cluster["two"].Disconnect();
+
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        Assert.Equal([("two", "cut_leaves")], cluster.History.Select(ended => (ended.Node.Name, ended.Service)));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(60));
+        Assert.Equal(["cut_leaves", "cut_waits"], cluster.History.Select(ended => ended.Service));
+    }
+
+    [Fact]
+    public async Task A_job_whose_node_is_cut_off_before_its_start_runs_only_on_the_node_that_replaces_it()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.RunAsync("node cordon one");
+        await cluster.DeployAsync(
+            "cut",
+            "services: {main: {image: 'sim:pull-2s.exit-0-after-1s', deploy: {mode: replicated-job}}}",
+            "--detach"
+        );
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+        await cluster.RunAsync("node uncordon one");
+
+        cluster["two"].Disconnect();
+        await cluster.AdvanceUntilAsync(() => cluster["two"].Engine.ListContainers().Count > 0);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        cluster["two"].Reconnect();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(
+            ["one"],
+            cluster.History.Where(container => container.IsRunning).Select(container => container.Node.Name)
+        );
+    }
+
+    [Fact]
+    public async Task A_drained_node_stops_its_tasks_which_say_why_they_wait_until_it_is_active_again()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Shop);
+        var before = cluster.ListContainerIds();
+
+        await cluster.RunAsync("node update one --availability drain");
+        await cluster.AdvanceUntilAsync(() => cluster.RunningContainers() is []);
+
+        var tasks = await cluster.ListAsync<TaskItem>("ps shop");
+        Assert.Equal(
+            3,
+            tasks.Count(task =>
+                task.State == "pending" && task.Observed.Message.Contains("drained", StringComparison.Ordinal)
+            )
+        );
+        Assert.Equal(NodeAvailability.Drain, (await cluster.GetAsync<NodeItem>("node inspect one")).Availability);
+        await cluster.RunAsync("node update one --availability active");
+        await cluster.AdvanceUntilAsync(() => cluster["one"].GetBackends(8080) is [not null, not null, not null]);
+        Assert.Equal(["1", "2", "3"], cluster.RunningContainers().Select(container => container.Slot).Order());
+        Assert.Empty(before.Intersect(cluster.ListContainerIds()));
+    }
+
+    [Fact]
+    public async Task A_node_or_an_availability_that_does_not_exist_is_refused_by_name()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+
+        var node = await cluster.RunAsync("node update nowhere --availability drain", ExitCode.NotFound);
+        var availability = await cluster.RunAsync("node update one --availability drained", ExitCode.Usage);
+
+        Assert.Contains("nowhere", node.Error, StringComparison.Ordinal);
+        Assert.Contains("active, pause or drain", availability.Error, StringComparison.Ordinal);
+    }
+}

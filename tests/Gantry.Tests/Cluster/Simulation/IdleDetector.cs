@@ -1,0 +1,96 @@
+using Microsoft.Win32.SafeHandles;
+
+namespace Gantry.Tests.Cluster.Simulation;
+
+/// <summary>
+/// Waits until all other threads of this process sleep. It asks the kernel, so it also sees work that no scheduler of
+/// ours would: in Kestrel, in TLS, on SQLite's threads, and on its way through a unix socket. It does not see child
+/// processes, or timers of the real clock.
+/// </summary>
+internal sealed class IdleDetector : IDisposable
+{
+    private const string ThreadsFolder = "/proc/self/task";
+    private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(1);
+
+    private static readonly TimeSpan LongestBackoff = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>The threads of the pool that were blocked when the process was last idle.</summary>
+    private static int _blockedWorkers;
+
+    private readonly string _self = Path.GetFileName(new FileInfo("/proc/thread-self").LinkTarget) ?? "";
+    private readonly Dictionary<string, SafeFileHandle> _states = [];
+
+    /// <summary>Blocks. Call it on the thread that has created this object, which must not be one of the pool.</summary>
+    /// <exception cref="TimeoutException">Some code runs without end.</exception>
+    public void WaitUntilIdle()
+    {
+        var start = TimeProvider.System.GetTimestamp();
+        var busyAt = start;
+        while (true)
+        {
+            // A thread that sleeps in the middle of a work item may only be backing off from a lock.
+            if (!IsIdle())
+                busyAt = TimeProvider.System.GetTimestamp();
+            else if (
+                CountBusyWorkers() <= _blockedWorkers
+                || TimeProvider.System.GetElapsedTime(busyAt) > LongestBackoff
+            )
+                break;
+
+            if (TimeProvider.System.GetElapsedTime(start) > Deadline)
+                throw new TimeoutException(
+                    "The cluster never became idle. A loop may be waiting for the clock without a timer."
+                );
+            Thread.Yield();
+        }
+
+        _blockedWorkers = CountBusyWorkers();
+    }
+
+    public void Dispose()
+    {
+        foreach (var state in _states.Values)
+            state.Dispose();
+    }
+
+    private static int CountBusyWorkers()
+    {
+        ThreadPool.GetMaxThreads(out var max, out _);
+        ThreadPool.GetAvailableThreads(out var available, out _);
+        return max - available;
+    }
+
+    // One pass is not enough: a thread can wake one that was already looked at, and then fall asleep itself.
+    private bool IsIdle()
+    {
+        var completed = ThreadPool.CompletedWorkItemCount;
+        return IsEveryThreadAsleep() && IsEveryThreadAsleep() && ThreadPool.CompletedWorkItemCount == completed;
+    }
+
+    private bool IsEveryThreadAsleep() =>
+        ThreadPool.PendingWorkItemCount == 0
+        && Directory
+            .EnumerateDirectories(ThreadsFolder)
+            .All(thread => Path.GetFileName(thread) == _self || IsAsleep(thread));
+
+    // source: proc_pid_stat(5), "PID (NAME) STATE …"
+    private bool IsAsleep(string thread)
+    {
+        try
+        {
+            if (!_states.TryGetValue(thread, out var state))
+                _states[thread] = state = File.OpenHandle($"{thread}/stat");
+            Span<byte> line = stackalloc byte[48];
+            RandomAccess.Read(state, line, fileOffset: 0);
+
+            return line[line.LastIndexOf((byte)')') + 2] == 'S';
+        }
+        catch (IOException)
+        {
+            // The thread has just ended.
+            _states.Remove(thread, out var ended);
+            ended?.Dispose();
+            return false;
+        }
+    }
+}

@@ -1,0 +1,68 @@
+using Gantry.Manager.State.Etcd;
+using Gantry.Nodes.Replication;
+using Gantry.Nodes.Settings;
+using Gantry.Nodes.Storage;
+using Grpc.Core;
+
+namespace Gantry.Tests.Cluster.Simulation;
+
+/// <summary>Gives one node's process its member of the <see cref="SimulatedEtcd"/>.</summary>
+internal sealed class SimulatedEtcdProgram(SimulatedEtcd etcd, SimulatedTransport host) : IEtcdProgram
+{
+    public string? FindBinary(ReplicationSettings settings, string dataDirectory) => "etcd";
+
+    public EtcdSettings GetClientSettings(ManagerFolder folder, TimeSpan timeout) =>
+        EtcdSettings.FromSocket(folder.GetPath(ManagerFolder.SocketName), timeout) with
+        {
+            Invoker = new Invoker(request => etcd.Serve(folder, request)),
+        };
+
+    public async Task<string> RunAsync(EtcdLaunch launch, CancellationToken ct)
+    {
+        await etcd.RunAsync(launch, host, ct);
+        return "killed";
+    }
+
+    private sealed class Invoker(Func<object, object> serve) : CallInvoker
+    {
+        public override AsyncUnaryCall<TResponse> AsyncUnaryCall<TRequest, TResponse>(
+            Method<TRequest, TResponse> method,
+            string? host,
+            CallOptions options,
+            TRequest request
+        ) =>
+            new(
+                Task.Run(() => (TResponse)serve(request)),
+                Task.FromResult(Metadata.Empty),
+                () => Status.DefaultSuccess,
+                () => Metadata.Empty,
+                () => { }
+            );
+
+        public override TResponse BlockingUnaryCall<TRequest, TResponse>(
+            Method<TRequest, TResponse> method,
+            string? host,
+            CallOptions options,
+            TRequest request
+        ) => throw new NotSupportedException();
+
+        public override AsyncServerStreamingCall<TResponse> AsyncServerStreamingCall<TRequest, TResponse>(
+            Method<TRequest, TResponse> method,
+            string? host,
+            CallOptions options,
+            TRequest request
+        ) => throw new NotSupportedException();
+
+        public override AsyncClientStreamingCall<TRequest, TResponse> AsyncClientStreamingCall<TRequest, TResponse>(
+            Method<TRequest, TResponse> method,
+            string? host,
+            CallOptions options
+        ) => throw new NotSupportedException();
+
+        public override AsyncDuplexStreamingCall<TRequest, TResponse> AsyncDuplexStreamingCall<TRequest, TResponse>(
+            Method<TRequest, TResponse> method,
+            string? host,
+            CallOptions options
+        ) => throw new NotSupportedException();
+    }
+}

@@ -1,0 +1,93 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Text;
+using Gantry.Model.Networks;
+using Gantry.Model.Nodes;
+using Gantry.Model.Tasks;
+using Gantry.Worker.Dns;
+using Gantry.Worker.Networking;
+using Gantry.Worker.Networking.Mesh;
+
+namespace Gantry.Tests.Cluster.Simulation;
+
+/// <summary>A kernel that accepts all rules and remembers them. No packets flow between containers.</summary>
+internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string address, string procFolder)
+    : IHostNetwork,
+        IPortRules,
+        IMeshInterface
+{
+    public DesiredNftablesRuleset Rules { get; private set; } = new([], []);
+
+    public bool SupportsIpv6 => false;
+
+    public string? Ipv6Problem => null;
+
+    public IPortRules CreatePortRules(string suffix) => this;
+
+    public Task<WireGuardKey?> LoadMeshKeyAsync(string folder, int port, CancellationToken ct)
+    {
+        var key = Convert.ToBase64String(SHA256.HashData(Encoding.UTF8.GetBytes(address)));
+        return Task.FromResult<WireGuardKey?>(new(key, new WireGuardIdentity(key, port)));
+    }
+
+    public IMeshInterface CreateMeshInterface(string name, WireGuardKey? key) => this;
+
+    public void ServeDns(DnsServer server, IReadOnlySet<IPEndPoint> addresses) { }
+
+    public IReadOnlyList<string> ListAddresses() => [address];
+
+    public IReadOnlyList<string> ListInterfaces() => ["eth0"];
+
+    public IReadOnlyList<string> ListRanges() => [$"{address}/32"];
+
+    public Task<ListeningPorts> ReadListeningPortsAsync(CancellationToken ct) =>
+        ListeningPorts.ReadAsync(procFolder, ct);
+
+    public int CountConnections(int pid) => 0;
+
+    public bool ForgetEndedConnections(IEnumerable<TaskAddress> container) => false;
+
+    public bool IsAnyConnecting(IReadOnlySet<IPAddress> containers) => false;
+
+    public Task<PortRouteApplyResult> ApplyAsync(DesiredNftablesRuleset assigned, CancellationToken ct)
+    {
+        Rules = assigned;
+        return Task.FromResult(PortRouteApplyResult.Applied);
+    }
+
+    public Task FollowAsync(DesiredNftablesRuleset assigned, CancellationToken ct) => ApplyAsync(assigned, ct);
+
+    public Task<IReadOnlySet<PublishedPortKey>> ReadRoutedPortsAsync(CancellationToken ct) =>
+        Task.FromResult<IReadOnlySet<PublishedPortKey>>(Rules.Routes.Select(route => route.Key).ToHashSet());
+
+    public Task<IReadOnlyDictionary<string, IReadOnlyList<string>>> ReadVirtualTargetsAsync(CancellationToken ct) =>
+        Task.FromResult<IReadOnlyDictionary<string, IReadOnlyList<string>>>(
+            Rules.Virtual.All.ToDictionary(
+                service => $"{service.Address}",
+                IReadOnlyList<string> (service) =>
+                    [.. service.Backends.Select(backend => $"{backend}").Order(StringComparer.Ordinal)]
+            )
+        );
+
+    public Task<string> ResolveNameAsync(MeshConfig config, CancellationToken ct) => Task.FromResult("gantry0");
+
+    public Task<bool> ApplyAsync(MeshConfig config, CancellationToken ct) => Task.FromResult(false);
+
+    public Task RemoveAsync(CancellationToken ct) => Task.CompletedTask;
+
+    public Task<IReadOnlyList<string>> ShareSubnetsAsync(IReadOnlySet<string?> shared, CancellationToken ct) =>
+        Task.FromResult(ListRanges());
+
+    public Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(AppliedMeshConfig mesh, CancellationToken ct) =>
+        Task.FromResult<IReadOnlyList<MeshPeer>>([
+            .. mesh.Plan.Others.Select(node => new MeshPeer(
+                node.Name,
+                node.Address,
+                LastHandshake: null,
+                ReceivedBytes: 0,
+                SentBytes: 0,
+                network.CanReach(address, node.Address) ? 1 : null,
+                Mtu: 1420
+            )),
+        ]);
+}
