@@ -8,6 +8,8 @@ using Gantry.Manager.State.Memory;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Nodes.Replication;
+using Gantry.Nodes.Settings;
+using Gantry.Nodes.Storage;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.ClusterTests.Managers;
