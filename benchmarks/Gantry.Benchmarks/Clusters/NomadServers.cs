@@ -10,7 +10,7 @@ namespace Gantry.Benchmarks.Clusters;
 /// <summary>A Nomad server on each lab machine, without clients.</summary>
 internal sealed class NomadServers : IAsyncDisposable
 {
-    public const string Program = "/usr/local/bin/nomad-1.11";
+    public static readonly string Program = SearchPath.Resolve("nomad-1.11");
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gb-nomad-");
     private readonly List<(LabMachine Machine, Process Process, HttpClient Http)> _servers;

@@ -6,7 +6,7 @@ namespace Gantry.ClusterTests.Testing;
 /// <summary>Real etcd members on loopback. They start when their settings are first needed; clients retry until then.</summary>
 public sealed class EtcdCluster : IDisposable
 {
-    internal const string Program = "/usr/local/bin/etcd-3.5";
+    internal static readonly string Program = SearchPath.Resolve("etcd-3.5");
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-etcd-");
     private readonly Dictionary<int, Process> _processes = [];
