@@ -101,6 +101,8 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
         var random = RandomNumberGenerator.GetBytes(3);
         var disk = Directory
             .GetDirectories("/sys/block")
+            // The container's access to the disk is throttled, so this skips the loop device that the tests run on.
+            .Where(d => !Directory.Exists($"{d}/loop"))
             .Select(d => $"/dev/{Path.GetFileName(d)}")
             .Order(StringComparer.Ordinal)
             .First(File.Exists);
