@@ -2,11 +2,13 @@ using System.Globalization;
 using System.Text.RegularExpressions;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
+using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>Requests whose client, ingress and services are on different machines.</summary>
 [Collection(nameof(SharedCluster))]
+[Trait(Tier.Name, Tier.Core)]
 public sealed class CrossNodeRequestTests(SharedCluster shared) : IAsyncDisposable
 {
     private readonly string _stack = RandomStack.CreateName("cross");

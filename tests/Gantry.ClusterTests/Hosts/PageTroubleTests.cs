@@ -1,5 +1,6 @@
 using System.Globalization;
 using Gantry.ClusterTests.Testing;
+using Gantry.Tests.Testing;
 using Microsoft.Playwright;
 
 namespace Gantry.ClusterTests.Hosts;
@@ -219,6 +220,7 @@ public sealed class PageTroubleTests
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Core)]
     public async Task A_person_without_a_mouse_deploys_scales_uses_a_terminal_and_removes_a_stack()
     {
         await using var cluster = await LabCluster.StartAsync(workers: 0, Ct);

@@ -1,10 +1,12 @@
 using Gantry.ClusterTests.Testing;
+using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// Tests the basic operations on three machines. <c>./dev test-engines</c> runs it on newer engines, too.
+/// Tests the basic operations on three machines. <c>./dev test-long engines</c> runs it on newer engines, too.
 /// </summary>
+[Trait(Tier.Name, Tier.Core)]
 public sealed class ThreeMachinesTests
 {
     private const int Port = 8080;

@@ -1,6 +1,7 @@
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
 using Gantry.Model.Api;
+using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Images;
 
@@ -26,6 +27,7 @@ public sealed class ImageTransferTests(SharedCluster shared) : IAsyncDisposable
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Core)]
     public async Task An_image_that_one_node_has_runs_on_all_nodes()
     {
         var image = await CommitAsync(Cluster.Lab.Machines[1], "one");
@@ -59,6 +61,7 @@ public sealed class ImageTransferTests(SharedCluster shared) : IAsyncDisposable
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Core)]
     public async Task An_image_from_the_local_Docker_is_deployed_and_redeployed_after_a_rebuild()
     {
         var laptop = Cluster.Lab.Machines[3];

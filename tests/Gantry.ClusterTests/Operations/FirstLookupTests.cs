@@ -1,7 +1,9 @@
 using Gantry.ClusterTests.Testing;
+using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
+[Trait(Tier.Name, Tier.Core)]
 public sealed class FirstLookupTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     /// <summary>Like nginx, each replica resolves names once at startup and exits if one is unknown.</summary>

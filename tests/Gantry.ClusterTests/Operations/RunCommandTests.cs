@@ -1,5 +1,6 @@
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
+using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
@@ -37,6 +38,7 @@ public sealed class RunCommandTests(SharedServer shared) : IClassFixture<SharedS
     }
 
     [Fact]
+    [Trait(Tier.Name, Tier.Core)]
     public async Task A_command_inherits_the_service_configuration_and_returns_its_exit_code()
     {
         var ended = (
@@ -55,6 +57,7 @@ public sealed class RunCommandTests(SharedServer shared) : IClassFixture<SharedS
 
     /// <summary>compose#2972. More than the engine keeps in its log.</summary>
     [Fact]
+    [Trait(Tier.Name, Tier.Core)]
     public async Task Command_output_is_forwarded_byte_for_byte()
     {
         var file = Path.Combine(_home.FullName, "backup");

@@ -1,10 +1,12 @@
 using System.Runtime.CompilerServices;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
+using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests the instructions in the READMEs of the samples.</summary>
+[Trait(Tier.Name, Tier.Core)]
 public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("gt-sample-");

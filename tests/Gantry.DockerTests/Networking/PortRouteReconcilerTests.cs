@@ -1,11 +1,13 @@
 using System.Net;
 using System.Net.Sockets;
 using Gantry.DockerTests.Testing;
+using Gantry.Tests.Testing;
 using Gantry.Worker.Networking;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.DockerTests.Networking;
 
+[Trait(Tier.Name, Tier.System)]
 public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<WebReplicas>, IAsyncDisposable
 {
     private const int Replicas = WebReplicas.Count;

@@ -2,12 +2,14 @@ using System.Globalization;
 using System.Net;
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Wire;
+using Gantry.Tests.Testing;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;
 
 namespace Gantry.DockerTests.Networking;
 
 /// <summary>Replaces the rules of a node under traffic, in network namespaces of the test's own.</summary>
+[Trait(Tier.Name, Tier.System)]
 public sealed class RuleReplacementTests
 {
     // Each packet is dropped after it is counted, so the kernel treats the next one as a new connection.

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using Gantry.DockerTests.Testing;
+using Gantry.Tests.Testing;
 using Gantry.Worker.Tasks;
 
 namespace Gantry.DockerTests.Networking;
@@ -10,6 +11,7 @@ namespace Gantry.DockerTests.Networking;
 /// A server that has written its answer and closed is not done: the kernel holds the answer until the client has read
 /// it.
 /// </summary>
+[Trait(Tier.Name, Tier.System)]
 public sealed class UnreadAnswerTests(LocalEngine engine)
 {
     private const int Length = 16_000;

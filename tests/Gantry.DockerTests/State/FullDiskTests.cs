@@ -2,11 +2,13 @@ using Gantry.DockerTests.Testing;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Sqlite;
 using Gantry.Model.Registries;
+using Gantry.Tests.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.DockerTests.State;
 
 /// <summary>Tests a full disk on a small tmpfs. It is in this tier because mounting requires root.</summary>
+[Trait(Tier.Name, Tier.System)]
 public sealed class FullDiskTests : IAsyncLifetime
 {
     private readonly string _mount = Directory.CreateTempSubdirectory("gantry-full-disk-").FullName;

@@ -4,12 +4,14 @@ using Gantry.Compose;
 using Gantry.Compose.LongForms;
 using Gantry.Compose.Merging;
 using Gantry.Compose.Reading;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Compose;
 
 public sealed class MergeTests
 {
     [Fact]
+    [Trait(Tier.Name, Tier.System)]
     public void Merges_as_compose_go_does()
     {
         var corpus = Corpus.Find();

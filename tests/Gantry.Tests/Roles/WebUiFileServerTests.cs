@@ -1,11 +1,13 @@
-using Gantry.Hosting;
 using System.Net;
 using System.Text;
+using Gantry.Hosting;
+using Gantry.Tests.Testing;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Tests.Roles;
 
 /// <summary>S42 and S43: tests the response headers of the web UI.</summary>
+[Trait(Needs.Name, Needs.WebUi)]
 public sealed class WebUiFileServerTests
 {
     [Theory]

@@ -1,9 +1,11 @@
 using Gantry.Compose;
 using Gantry.Compose.Reading;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Compose.Conformance;
 
 /// <summary>Compares Gantry's model of each file, key by key, with the output of docker and docker-compose.</summary>
+[Trait(Tier.Name, Tier.System)]
 public sealed class ConfigComparisonTests(ITestOutputHelper output)
 {
     // What is allowed to differ is in differences.txt.

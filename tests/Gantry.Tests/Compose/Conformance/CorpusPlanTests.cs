@@ -4,10 +4,12 @@ using System.Text.RegularExpressions;
 using Gantry.Compose;
 using Gantry.Model.Api;
 using Gantry.Tests.Manager.Transport;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Compose.Conformance;
 
 /// <summary>Tests that third-party compose files can be deployed as well as parsed.</summary>
+[Trait(Tier.Name, Tier.System)]
 public sealed partial class CorpusPlanTests(ITestOutputHelper output)
 {
     // This count must not decrease. The test lists why other files are not planned; one more has a constraint with an

@@ -1,8 +1,10 @@
 using Gantry.Compose;
 using Gantry.Model.Stacks;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Compose.Conformance;
 
+[Trait(Tier.Name, Tier.System)]
 public sealed class CorpusTests(ITestOutputHelper output)
 {
     // Scores that must not fall: files accepted of all, and of those that an oracle accepts.

@@ -3,10 +3,12 @@ using System.Text.Json.Nodes;
 using Gantry.Compose;
 using Gantry.Compose.Reading;
 using Gantry.Model.Stacks;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Compose.Conformance;
 
 /// <summary>Runs compose-go's loader test cases. Templates, dotenv files and short forms have separate tests.</summary>
+[Trait(Tier.Name, Tier.System)]
 public sealed class UpstreamTests(ITestOutputHelper output)
 {
     private const int MinExpectations = 293;

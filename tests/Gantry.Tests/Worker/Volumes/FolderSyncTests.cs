@@ -1,4 +1,5 @@
 using System.IO.MemoryMappedFiles;
+using Gantry.Tests.Testing;
 using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Tests.Worker.Volumes;
@@ -35,6 +36,7 @@ public sealed class FolderSyncTests : IDisposable
     [InlineData(
         "setfattr -x user.binary hard && setfacl -b large && chown 5:5 empty && chmod 0 sub/a && echo more >>run"
     )]
+    [Trait(Needs.Name, Needs.Root)]
     public void The_copy_equals_the_volume_whatever_changes_before_the_final_pass(string change)
     {
         _source.Run(SampleFolder.Everything);

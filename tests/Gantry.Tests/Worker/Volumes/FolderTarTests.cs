@@ -1,4 +1,5 @@
 using System.Formats.Tar;
+using Gantry.Tests.Testing;
 using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Tests.Worker.Volumes;
@@ -17,6 +18,7 @@ public sealed class FolderTarTests : IDisposable
     private string Archive => Path.Combine(_archives.Path, "backup.tar");
 
     [Fact]
+    [Trait(Needs.Name, Needs.Root)]
     public void Owners_modes_links_attributes_and_holes_survive_a_backup_and_a_restore()
     {
         _source.Run(SampleFolder.Everything);
@@ -29,6 +31,7 @@ public sealed class FolderTarTests : IDisposable
     }
 
     [Fact]
+    [Trait(Needs.Name, Needs.Root)]
     public void GNU_tar_extracts_a_backup()
     {
         _source.Run(SampleFolder.Everything);
@@ -40,6 +43,7 @@ public sealed class FolderTarTests : IDisposable
     }
 
     [Fact]
+    [Trait(Needs.Name, Needs.Root)]
     public void An_archive_by_GNU_tar_is_restored()
     {
         _source.Run(SampleFolder.Everything);
@@ -54,6 +58,7 @@ public sealed class FolderTarTests : IDisposable
     [InlineData("volume/../note")]
     [InlineData("other/note")]
     [InlineData("volume/link/note")]
+    [Trait(Needs.Name, Needs.Root)]
     public void An_entry_outside_of_the_volume_is_refused(string name)
     {
         using (var writer = new TarWriter(File.Create(Archive)))

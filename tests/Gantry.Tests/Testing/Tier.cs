@@ -1,0 +1,15 @@
+namespace Gantry.Tests.Testing;
+
+/// <summary>
+/// The trait that assigns a test to <c>./dev test</c> or to <c>./dev test-system</c>. Without it, a cluster test is a
+/// system test, and any other test is a core test.
+/// </summary>
+internal static class Tier
+{
+    public const string Name = nameof(Tier);
+
+    /// <summary>A main path that needs no native binary, no corpus and none of the system tests' tools.</summary>
+    public const string Core = nameof(Core);
+
+    public const string System = nameof(System);
+}
