@@ -1,0 +1,60 @@
+using Gantry.ClusterTests.Hosts;
+using Gantry.ClusterTests.Shop;
+using Gantry.ClusterTests.Testing;
+using Gantry.Tests.Testing;
+
+namespace Gantry.ClusterTests.MainPaths;
+
+[Collection(nameof(SharedCluster))]
+[Trait(Tier.Name, Tier.Core)]
+public sealed class DatabaseMoveTests(SharedCluster shared) : IAsyncDisposable
+{
+    private const string Compose = $$$"""
+        services:
+          db:
+            image: {{{ShopImages.Postgres}}}
+            environment: {POSTGRES_PASSWORD: secret}
+            volumes: [data:/var/lib/postgresql/data]
+            healthcheck: {test: [CMD, pg_isready, -h, 127.0.0.1, -U, postgres], interval: 2s, start_period: 2m}
+            deploy: {placement: {constraints: [node.role == worker]}}
+        volumes:
+          data:
+        """;
+
+    private readonly string _stack = RandomStack.CreateName("move");
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    private LabCluster Cluster => shared.Cluster;
+
+    public ValueTask DisposeAsync() => shared.RemoveStackAsync(_stack);
+
+    [Fact]
+    public async Task PostgreSQL_keeps_its_rows_when_its_volume_moves_to_another_node()
+    {
+        var workers = Cluster.Workers.Select(worker => worker.Machine).ToList();
+        await ShopImages.LoadAsync([ShopImages.Postgres], workers, Ct);
+        await Cluster.Server.DeployAndWaitAsync(_stack, Compose, Ct);
+        await QueryAsync("create table orders as select generate_series(1, 1000) as id");
+        var target = workers.Single(machine => !HasDatabase(machine));
+
+        (await Cluster.RunGantryAsync(Ct, "volume", "move", $"{_stack}_data", "--to", target.Name)).Expect(0);
+
+        await Eventually.HoldsAsync(
+            async ct => HasDatabase(target) && await Cluster.Server.IsInServiceAsync(_stack, ct),
+            Eventually.WaitTimeout,
+            () => Cluster.FormatDiagnosticsAsync($"the database is ready on {target.Name}"),
+            Ct
+        );
+        Assert.Single(workers, HasDatabase);
+        Assert.Equal("1000|500500", await QueryAsync("select count(*), sum(id) from orders"));
+    }
+
+    private bool HasDatabase(LabMachine machine) => machine.Engine.Running().Any(c => c.Stack == _stack);
+
+    private async Task<string> QueryAsync(string sql)
+    {
+        var outcome = await Cluster.RunGantryAsync(Ct, "exec", $"{_stack}_db", "psql", "-U", "postgres", "-Atc", sql);
+        return outcome.Expect(0).Output.Trim();
+    }
+}
