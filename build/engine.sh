@@ -73,11 +73,15 @@ make_image() {
   docker image inspect busybox:1.36 >/dev/null 2>&1 && return 0
   timeout 30 docker pull -q busybox:1.36 >/dev/null 2>&1 && return 0
   say "no registry answers: making busybox:1.36 from busybox-static"
+  import_busybox
+}
+
+import_busybox() {
   local root applet
   root="$(mktemp -d)"
   mkdir "$root/bin" "$root/etc" "$root/tmp" "$root/root"
   chmod 1777 "$root/tmp"
-  cp "$(dpkg -L busybox-static | grep -m1 '/busybox$')" "$root/bin/busybox"
+  cp /bin/busybox "$root/bin/busybox"
   for applet in $("$root/bin/busybox" --list); do
     [ "$applet" = busybox ] || ln -s busybox "$root/bin/$applet"
   done

@@ -10,8 +10,6 @@ test_engines() {
   [ "$(id -u)" = 0 ] || die "Other engines need root."
   [ $# -gt 0 ] || set -- "${engines[@]}"
   install mmdebstrap
-  # Build with the same settings as `./dev test`, so that its build is reused.
-  export RunAnalyzers=true
   for project in Gantry.DockerTests Gantry.ClusterTests; do dotnet build "tests/$project" -c Release -v quiet; done
   install "${publish_packages[@]}"
   publish_binary "$packages" "$own_arch"

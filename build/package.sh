@@ -3,10 +3,22 @@
 own_arch="$(dpkg --print-architecture 2>/dev/null || true)"
 
 publish() {
-  local folder="${1:-$packages}" arch="${2:-$own_arch}" version
+  local folder="${1:-$packages}" arch="${2:-$own_arch}"
   install "${publish_packages[@]}"
+  # The image needs an engine. Without one, fail now instead of after the compiler.
+  if [ "$arch" = "$own_arch" ]; then
+    install "${run_packages[@]}"
+    start_engine
+  fi
   publish_binary "$folder" "$arch"
-  publish_etcd "$folder" "$arch"
+  fetch_etcd "$arch"
+  pack "$folder" "$arch"
+}
+
+# pack FOLDER amd64|arm64: makes the package and the image from the binary in FOLDER. Needs no network.
+pack() {
+  local folder="$1" arch="$2" version
+  check_etcd "$arch"
   version="$(build/version.sh)"
   rm -f "$folder"/gantry_*_"$arch".deb
   # Debian sorts 0.2.0~dev before 0.2.0, but 0.2.0-dev after it.
@@ -36,11 +48,9 @@ publish_binary() {
   command install -D -m 755 "artifacts/publish/Gantry/release_$runtime/gantry" "$folder/gantry"
 }
 
-# publish_etcd FOLDER amd64|arm64: the etcd that several managers run, with its licence.
-publish_etcd() {
-  local files="$1/etcd-$2"
-  [ -x "$files/usr/bin/etcd" ] || unpack_etcd "$files" "$2"
-  [ -x "$files/usr/bin/etcd" ] && return 0
+# check_etcd amd64|arm64: the packages contain the etcd that several managers run, with its licence.
+check_etcd() {
+  [ -x "$cache/debian/etcd-$1/usr/bin/etcd" ] && return 0
   [ -z "${CI:-}" ] || die "etcd cannot be packaged: apt has no Debian mirror. Set GANTRY_DEBIAN_MIRROR."
   say "the package and the image lack etcd, because apt has no Debian mirror; set GANTRY_DEBIAN_MIRROR"
 }
@@ -57,7 +67,7 @@ make_package() {
   root="$(mktemp -d)"
   chmod 755 "$root"
   command install -D -m 755 "$folder/gantry" "$root/usr/bin/gantry"
-  copy_etcd "$folder/etcd-$arch" "$root"
+  copy_etcd "$cache/debian/etcd-$arch" "$root"
   for unit in gantry gantry-worker; do
     command install -D -m 644 "packaging/systemd/$unit.service" "$root/lib/systemd/system/$unit.service"
     sed -i 's|/usr/local/bin/gantry|/usr/bin/gantry|' "$root/lib/systemd/system/$unit.service"
@@ -84,7 +94,7 @@ make_gantry_image() {
   mkdir -p "$root"/{etc/ssl/certs,root,run,tmp,usr/bin,usr/sbin,usr/share,var/lib}
   chmod 1777 "$root/tmp"
   cp "$folder/gantry" "$root/usr/bin/gantry"
-  copy_etcd "$folder/etcd-$own_arch" "$root"
+  copy_etcd "$cache/debian/etcd-$own_arch" "$root"
   cp packaging/image/gantry-healthcheck "$root/usr/bin/"
   # dash and tr run the health check.
   for tool in iptables ip wg chown chroot dash tr; do cp -L "$(command -v $tool)" "$root/usr/sbin/$tool"; done

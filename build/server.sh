@@ -121,5 +121,5 @@ url_answers() { timeout 5 busybox wget -q -O /dev/null "$url" 2>/dev/null; }
 
 run() {
   [ -S "$socket" ] && export GANTRY_HOST="${GANTRY_HOST:-unix://$socket}"
-  dotnet run --project src/Gantry -- "$@"
+  dotnet run -c Release --project src/Gantry -- "$@"
 }

@@ -1,167 +1,168 @@
-# Sourced by ./dev: runs all CI checks and counts the results.
+# Sourced by ./dev: the test commands. The trait `Tier` puts each test into either test_core or test_system.
 
-results=artifacts/test-results
-passed=0 failed=0 skipped=0
+packages=artifacts/gantry
 
-test_all() {
-  rm -rf "$results"
-  mkdir -p "$results"
-  trap stop_background EXIT
-  # dockerd runs itself again for each container, and spends a third of that start in Go's garbage collector.
-  export GOGC=800
-  # The compilers run too briefly to profit from being profiled.
-  export DOTNET_TieredPGO=0
-  step "install" ./dev install test || true
-  step "workflow check" check_workflows || true
-  background "format check" csharpier check .
-  # One optimised build serves the analyzers, the tests and the native compiler.
-  export RunAnalyzers=true
-  if step "build" dotnet build Gantry.slnx -c Release -v quiet; then
-    # A timeout far above the budget turns a hang into a reported failure. The first tier is CPU-bound and the second
-    # mostly waits for the engine, so they run in parallel. The compiler runs at low priority, because some tests have
-    # deadlines.
-    background "publish" nice ./dev publish "$packages"
-    background Gantry.Tests test_project Gantry.Tests 25m
-    run_tier Gantry.DockerTests 20m
-    finish_tier Gantry.Tests
-    if finish "publish"; then
-      use_packages
-      run_tier Gantry.ClusterTests 68m
-    fi
+test_core() {
+  local tools=core filter=() remark='' is_ready=true
+  if [ "$(id -u)" != 0 ]; then
+    tools=fast filter=(--filter-not-trait Needs=Root)
+    remark="Left out, because they need root: Gantry.DockerTests, Gantry.ClusterTests, and the tests with the trait Needs=Root."
   fi
+  begin_run core
+  install_for $tools
+  start tools fetch_tools $tools
+  start build build_project Gantry.slnx
+  start "format check" csharpier check .
   finish "format check" || true
+  finish tools || is_ready=false
+  finish build || is_ready=false
+  $is_ready || end_run
 
-  echo "== slowest tests"
-  slowest
-  local code=0
-  [ "$failed" = 0 ] || code=1
-  if [ -n "${CI:-}" ] && [ "$skipped" != 0 ]; then
-    echo "Tests were skipped, and CI does not accept that."
-    code=1
-  fi
-  echo "$passed passed, $failed failed, $skipped skipped"
-  exit $code
+  # The first project is bound by CPU and the second mostly waits for the engine, so they run side by side.
+  start_tests Gantry.Tests disk 25m --filter-not-trait Tier=System "${filter[@]}"
+  [ $tools = fast ] || start_tests Gantry.DockerTests engine 20m --filter-not-trait Tier=System
+  finish_tests Gantry.Tests
+  [ $tools = core ] || end_run "$remark"
+  start_tests Gantry.ClusterTests core 25m --filter-trait Tier=Core
+  finish_tests Gantry.DockerTests
+  finish_tests Gantry.ClusterTests
+  end_run
 }
 
+test_system() {
+  [ "$(id -u)" = 0 ] || die "The system tests need root. Run ./dev test-system as root."
+  begin_run system
+  install_for system
+  start tools fetch_tools system
+  start build build_project Gantry.slnx
+  finish build || end_run
+  start "native binary" publish_binary_in_background
+  finish tools || end_run
+
+  start "workflow check" check_workflows
+  start_tests Gantry.Tests disk 15m --filter-trait Tier=System
+  start_tests Gantry.DockerTests engine 15m --filter-trait Tier=System
+  finish "workflow check" || true
+  command -v actionlint >/dev/null || skipped=$((skipped + 1))
+  finish_tests Gantry.Tests
+  finish_tests Gantry.DockerTests
+  finish "native binary" || end_run
+  start packages pack_for_tests
+  finish packages || end_run
+
+  use_packages
+  start_tests Gantry.ClusterTests system 62m --filter-not-trait Tier=Core
+  finish_tests Gantry.ClusterTests
+  end_run
+}
+
+# test_long [RUN [ARGUMENT...]]: without a name, every run but `earlier`, even if one fails.
 test_long() {
+  local run failures=()
+  case "${1:-}" in
+    faults)  test_faults "${@:2}" ;;
+    fuzz)    GANTRY_FUZZ=200000 test_fast --filter-class '*FuzzTests' "${@:2}" ;;
+    engines) test_engines "${@:2}" ;;
+    vm)      test_vm ;;
+    fresh)   exec tests/fresh-machine.sh "${@:2}" ;;
+    earlier)
+      publish_baseline
+      GANTRY_WORKER_BINARY="$GANTRY_BASELINE" test_native --filter-class '*ThreeMachinesTests' "${@:2}"
+      ;;
+    '')
+      for run in fuzz faults engines vm fresh; do ./dev test-long $run || failures+=("$run"); done
+      [ ${#failures[@]} = 0 ] || die "These long runs failed: ${failures[*]}"
+      ;;
+    *) die "There is no long run '$1'. See ./dev help." ;;
+  esac
+}
+
+test_faults() {
   export GANTRY_LONG=1
-  tier Gantry.Tests --filter-class '*StackChangePlannerTests' '*PlacerPropertyTests'
-  tier Gantry.ClusterTests --filter-class '*KillLoopTests' '*JobKillTests' '*FaultTests' '*MovingTasksTests' '*ShopTests' \
+  test_fast --filter-class '*StackChangePlannerTests' '*PlacerPropertyTests'
+  test_native --filter-class '*KillLoopTests' '*JobKillTests' '*FaultTests' '*MovingTasksTests' '*ShopTests' \
     '*WellKnownStacksTests' "$@"
 }
-
-csharpier() { dotnet tool restore >/dev/null && dotnet csharpier "$@"; }
 
 # Formats the files that differ from the last commit, then builds and runs the fast tier.
 check() {
   local files
   mapfile -t files < <(git diff --name-only --diff-filter=d HEAD -- '*.cs'; git ls-files --others --exclude-standard -- '*.cs')
   [ ${#files[@]} = 0 ] || csharpier format "${files[@]}"
-  dotnet test --project tests/Gantry.Tests --no-progress "$@"
+  test_fast "$@"
 }
+
+test_fast() {
+  local filter=(--filter-not-trait Needs=WebUi)
+  [ "$(id -u)" = 0 ] || filter+=(--filter-not-trait Needs=Root)
+  # With arguments, the caller chooses the tests.
+  [ $# != 0 ] || filter+=(--filter-not-trait Tier=System)
+  prepare_tests fast
+  build_project tests/Gantry.Tests -p:BuildWebUi=false
+  run_tests Gantry.Tests disk "${filter[@]}" "$@"
+}
+
+test_docker() {
+  prepare_tests core
+  build_project tests/Gantry.DockerTests -p:BuildWebUi=false
+  run_tests Gantry.DockerTests engine "$@"
+}
+
+test_cluster() {
+  prepare_tests system
+  build_project tests/Gantry.ClusterTests
+  run_tests Gantry.ClusterTests system "$@"
+}
+
+test_native() {
+  prepare_tests system
+  publish_binary "$packages" "$own_arch"
+  pack_for_tests
+  use_packages
+  test_cluster "$@"
+}
+
+# prepare_tests fast|core|system
+prepare_tests() {
+  [ "$1" = fast ] || [ "$(id -u)" = 0 ] || die "These tests need root. Without it, run ./dev check or ./dev test."
+  install_for "$1"
+  fetch_tools "$1"
+}
+
+# Every command builds this one configuration, so that each reuses the work of the others. The compilers run too briefly
+# to profit from being profiled.
+build_project() { DOTNET_TieredPGO=0 dotnet build -c Release -v quiet "$@"; }
+
+csharpier() { dotnet tool restore >/dev/null && dotnet csharpier "$@"; }
 
 check_workflows() {
   if command -v actionlint >/dev/null; then
     actionlint .github/workflows/*.yml
   else
-    echo "SKIPPED: the workflow check needs actionlint, or micromamba to install it"
-    skipped=$((skipped + 1))
+    echo "SKIPPED: the workflow check needs actionlint, or micromamba to download it"
   fi
 }
 
-# The cluster tests run the published packages instead of the development build.
-packages=artifacts/gantry
+# At low priority, because tests with deadlines run beside it.
+publish_binary_in_background() {
+  renice -n 10 $BASHPID >/dev/null
+  DOTNET_TieredPGO=0 publish_binary "$packages" "$own_arch"
+}
+
+# On a private engine, so that this machine's gantry:latest stays. No test depends on the size of the package.
+pack_for_tests() { DPKG_DEB_COMPRESSOR_LEVEL=0 build/sandbox.sh engine ./dev pack; }
+
+# Makes the cluster tests run the published packages instead of the development build.
 use_packages() { export GANTRY_BINARY="$PWD/$packages/gantry" GANTRY_PACKAGES="$PWD/$packages"; }
 
-step() {
-  local name="$1"
-  shift
-  echo "== $name"
-  if "$@"; then return 0; fi
-  echo "FAILED: $name"
-  failed=$((failed + 1))
-  return 1
+# start_tests PROJECT SANDBOX TIMEOUT OPTION...: a timeout far above the usual time turns a hang into a reported failure.
+start_tests() {
+  start "$1" run_tests "$1" "$2" --timeout "$3" --no-ansi --progress off --output detailed --results-directory "$results" \
+    --report-xunit-xml --report-xunit-xml-filename "$1.xml" "${@:4}"
 }
 
-# background NAME COMMAND...: runs beside the steps after it. `finish NAME` waits for it, shows its output and, as for any
-# step, counts a failure.
-declare -A background_pids=()
-background() {
-  local name="$1"
-  shift
-  # A process group of its own: it can be stopped as a whole, and does not ignore SIGINT as other background jobs do.
-  set -m
-  "$@" >"$results/$name.log" 2>&1 </dev/null &
-  background_pids[$name]=$!
-  set +m
-}
-
-finish() { step "$1" end_of "$1"; }
-
-end_of() {
-  local code=0
-  wait "${background_pids[$1]}" || code=$?
-  unset "background_pids[$1]"
-  cat "$results/$1.log"
-  return $code
-}
-
-# Stops the background jobs when a run is interrupted.
-stop_background() {
-  local pid
-  for pid in "${background_pids[@]}"; do kill -- "-$pid" 2>/dev/null || true; done
-}
-
-run_tier() {
-  local code=0
-  echo "== $1"
-  test_project "$@" || code=$?
-  count_tier "$1" $code
-}
-
-# finish_tier PROJECT: like run_tier, for a tier that was started in the background
-finish_tier() {
-  local code=0
-  echo "== $1"
-  end_of "$1" || code=$?
-  count_tier "$1" $code
-}
-
-test_project() {
-  dotnet test --project "tests/$1" -c Release --no-build --no-progress --results-directory "$results" --timeout "$2" \
-    --report-xunit-xml --report-xunit-xml-filename "$1.xml"
-}
-
-count_tier() {
-  local project="$1" code="$2" p f s
-  read -r p f s < <(counts "$results/$project.xml") || true
-  if [ -z "${s:-}" ]; then
-    echo "FAILED: $project left no report (exit code $code)"
-    failed=$((failed + 1))
-    return 0
-  fi
-  passed=$((passed + p)) failed=$((failed + f)) skipped=$((skipped + s))
-  if [ $((p + f)) = 0 ]; then
-    echo "FAILED: $project ran no test"
-    failed=$((failed + 1))
-  elif [ "$code" != 0 ] && [ "$f" = 0 ]; then
-    echo "FAILED: $project ended with exit code $code though no test failed"
-    failed=$((failed + 1))
-  fi
-}
-
-# The ten tests that took longest over all tiers, in seconds.
-slowest() {
-  cat "$results"/*.xml 2>/dev/null | grep -o '<test [^>]*>' |
-    sed -E 's/.* name="([^"]*)".* time="([0-9.]*)".*/\2 \1/; s/&quot;/"/g; s/&lt;/</g; s/&gt;/>/g; s/&amp;/\&/g' |
-    sort -rn | awk 'NR <= 10 { seconds = $1; sub(/^[^ ]* /, ""); printf "%6.1f s  %s\n", seconds, $0 }' || true
-}
-
-# counts FILE: passed, failed (with errors outside a test), skipped (with explicit tests that did not run)
-counts() {
-  [ -s "$1" ] || return 1
-  grep -o '<assembly [^>]*>' "$1" | awk '
-    function number(name) { return match($0, " " name "=\"[0-9]+\"") ? substr($0, RSTART + length(name) + 3) + 0 : 0 }
-    { p += number("passed"); f += number("failed") + number("errors"); s += number("skipped") + number("not-run") }
-    END { if (NR) print p, f, s }'
+# run_tests PROJECT SANDBOX OPTION...: SANDBOX is a kind of build/sandbox.sh.
+run_tests() {
+  # dockerd runs itself again for each container, and spends a third of that start in Go's garbage collector.
+  GOGC=800 DOTNET_TieredPGO=0 build/sandbox.sh "$2" dotnet "artifacts/bin/$1/release/$1.dll" "${@:3}"
 }

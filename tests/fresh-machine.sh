@@ -95,8 +95,10 @@ while IFS= read -r line; do settings+=("$line"); done < <(env | grep -iE '^(http
     find /var/lib/gantry-dev -mindepth 1 ! -name "dockerd.*"
   } >/tmp/left
   if [ -s /tmp/left ]; then echo "fresh-machine: ./dev down left this behind:"; cat /tmp/left; exit 1; fi
+  ./dev down
   ./dev test
-  ./dev down'
+  ./dev clean
+  if ss -Hlntu | grep .; then echo "fresh-machine: the sockets above still listen"; exit 1; fi'
 
 # The kernel ends every process in there when the first one ends; the mounts go with their namespace. In the background,
 # because bash answers a signal only between commands or in `wait`.

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# What a user does on two machines of their own. Run by `./dev test-vm`, in a network namespace that has nothing else.
+# What a user does on two machines of their own. Run by `./dev test-long vm`, in a network namespace that has nothing else.
 # $1: the folder with the system's disk, its root and its SSH key   $2: the folder with the published packages
 set -euo pipefail
 system="$1" packages="$2"

@@ -45,7 +45,6 @@ jobs:
       - name: Build the binary, the package and the image
         run: |
           export GANTRY_VERSION="${GITHUB_REF_NAME#v}"
-          ./dev install
           ./dev publish
           docker run --rm gantry:latest --help
           mkdir dist

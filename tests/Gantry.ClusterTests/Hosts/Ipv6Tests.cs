@@ -3,8 +3,8 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// Networks with <c>enable_ipv6</c> span machines as others do. <c>./dev test-engines</c> runs it on newer engines,
-/// too.
+/// Networks with <c>enable_ipv6</c> span machines as others do. <c>./dev test-long engines</c> runs it on newer
+/// engines, too.
 /// </summary>
 public sealed class Ipv6Tests
 {

@@ -7,8 +7,8 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// Containers on three machines find and reach each other, as if they were on one. <c>./dev test-engines</c> runs it on
-/// newer engines, too.
+/// Containers on three machines find and reach each other, as if they were on one. <c>./dev test-long engines</c> runs
+/// it on newer engines, too.
 /// </summary>
 public sealed class MeshTests
 {

@@ -5,8 +5,8 @@ namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
 /// Clients on one machine send requests by name, by published port and through the ingress, while tasks on all machines
-/// come and go. <c>./dev test-engines</c> runs it on newer engines, too. <c>./dev bench routing-recovery</c> measures
-/// how soon routing recovers.
+/// come and go. <c>./dev test-long engines</c> runs it on newer engines, too. <c>./dev bench routing-recovery</c>
+/// measures how soon routing recovers.
 /// </summary>
 [Collection(nameof(Alone))]
 public sealed class MovingTasksTests

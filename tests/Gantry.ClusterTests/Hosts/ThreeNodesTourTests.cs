@@ -6,8 +6,8 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// Follows docs/cluster.md and the sample on three machines, and serves a website on them. <c>./dev test-engines</c>
-/// runs it on newer engines, too.
+/// Follows docs/cluster.md and the sample on three machines, and serves a website on them.
+/// <c>./dev test-long engines</c> runs it on newer engines, too.
 /// </summary>
 public sealed class ThreeNodesTourTests
 {

@@ -12,7 +12,7 @@ public sealed class ComposeFuzzTests
     // Work is counted in allocated bytes, which are the same on every machine.
     private const long MaxAllocatedBytes = 100 << 20;
 
-    // ./dev test-fuzz sets it to 200,000.
+    // ./dev test-long fuzz sets it to 200,000.
     private static readonly int Count = int.Parse(
         Environment.GetEnvironmentVariable("GANTRY_FUZZ") ?? "2000",
         CultureInfo.InvariantCulture

@@ -4,8 +4,8 @@ using System.Runtime.CompilerServices;
 namespace Gantry.Tests.Development;
 
 /// <summary>
-/// <c>./dev test</c> with a stand-in for dotnet: what the last line says and the exit code, for every way in which
-/// tests go wrong.
+/// <c>./dev test</c>, <c>./dev test-system</c> and <c>.ci/run</c> with a stand-in for dotnet: what the last line says
+/// and the exit code, for every way in which tests go wrong.
 /// </summary>
 public sealed class TestCountingTests : IDisposable
 {
@@ -15,11 +15,11 @@ public sealed class TestCountingTests : IDisposable
         #!/usr/bin/env bash
         case "$1" in
           tool) exit 0 ;;
-          csharpier | build) exit "$(cat "plan/$1" 2>/dev/null || echo 0)" ;;
+          csharpier | build | publish) exit "$(cat "plan/$1" 2>/dev/null || echo 0)" ;;
         esac
         while [ $# -gt 0 ]; do
           case "$1" in
-            --project) project="${2#tests/}" ;;
+            *.dll) project="$(basename "$1" .dll)" ;;
             --results-directory) results="$2" ;;
             --report-xunit-xml-filename) report="$2" ;;
           esac
@@ -29,6 +29,23 @@ public sealed class TestCountingTests : IDisposable
         exit "$(head -n 1 "plan/$project")"
         """;
 
+    // The real test commands, without what they would install and download.
+    private const string Dev = """
+        #!/usr/bin/env bash
+        set -euo pipefail
+        own_arch=amd64
+        die() { exit 1; }
+        install_for() { true; }
+        fetch_tools() { [ ! -e plan/tools ]; echo "Only set -e stops a step before this line."; }
+        publish_binary() { dotnet publish; }
+        . "$REPOSITORY/build/steps.sh"
+        . "$REPOSITORY/build/tests.sh"
+        case "$1" in
+          test) test_core ;;
+          test-system) test_system ;;
+        esac
+        """;
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-counting-");
 
     private string[] _lines = [];
@@ -36,10 +53,12 @@ public sealed class TestCountingTests : IDisposable
     public TestCountingTests()
     {
         Directory.CreateDirectory(GetPath("plan"));
-        Directory.CreateDirectory(GetPath("bin"));
         Script("bin/dotnet", Dotnet);
         Script("bin/actionlint", "#!/usr/bin/env bash\n[ ! -e plan/actionlint ]\n");
-        Script("dev", "#!/usr/bin/env bash\nexit 0\n");
+        Script("bin/id", "#!/usr/bin/env bash\necho 0\n");
+        Script("build/sandbox.sh", "#!/usr/bin/env bash\nexec \"${@:2}\"\n");
+        Script("dev", Dev);
+        Script(".ci/run", File.ReadAllText(Path.Combine(GetRepository(), ".ci/run")));
         Plan("Gantry.Tests", 0, passed: 5);
         Plan("Gantry.DockerTests", 0, passed: 3);
         Plan("Gantry.ClusterTests", 0, passed: 2);
@@ -131,32 +150,61 @@ public sealed class TestCountingTests : IDisposable
     }
 
     [Theory]
-    [InlineData("csharpier", "10 passed, 1 failed, 0 skipped")]
-    [InlineData("actionlint", "10 passed, 1 failed, 0 skipped")]
-    [InlineData("build", "0 passed, 1 failed, 0 skipped")]
-    public async Task A_failing_step_counts_as_one_failure(string step, string last)
+    [InlineData("./dev test", "csharpier", "10 passed, 1 failed, 0 skipped")]
+    [InlineData("./dev test", "tools", "0 passed, 1 failed, 0 skipped")]
+    [InlineData("./dev test", "build", "0 passed, 1 failed, 0 skipped")]
+    [InlineData("./dev test-system", "actionlint", "10 passed, 1 failed, 0 skipped")]
+    [InlineData("./dev test-system", "publish", "8 passed, 1 failed, 0 skipped")]
+    [InlineData(".ci/run", "csharpier", "20 passed, 1 failed, 0 skipped")]
+    [InlineData(".ci/run", "actionlint", "20 passed, 1 failed, 0 skipped")]
+    public async Task A_failing_step_counts_as_one_failure(string command, string step, string last)
     {
         await File.WriteAllTextAsync(GetPath($"plan/{step}"), "1\n", TestContext.Current.CancellationToken);
 
-        Assert.Equal((last, 1), await RunAsync());
+        Assert.Equal((last, 1), await RunAsync(command: command));
     }
 
     [Fact]
-    public async Task The_ten_slowest_tests_are_listed_before_the_last_line()
+    public async Task CI_adds_up_both_commands()
     {
-        var tests = Enumerable
-            .Range(1, 12)
-            .Select(n => $"""<test id="1" name="T(x: &quot;{n}&quot;)" result="Pass" time="{n}.25" time-rtf="0" /> """);
+        Assert.Equal(("20 passed, 0 failed, 0 skipped", 0), await RunAsync(command: ".ci/run"));
+    }
+
+    [Theory]
+    [InlineData("./dev test", "", "5 passed, 0 failed, 0 skipped", 0)]
+    [InlineData("./dev test", "true", "5 passed, 0 failed, 0 skipped", 1)]
+    [InlineData(".ci/run", "", "5 passed, 1 failed, 0 skipped", 1)]
+    public async Task Without_root_only_the_fast_tests_run_which_CI_does_not_accept(
+        string command,
+        string ci,
+        string last,
+        int exitCode
+    )
+    {
+        Script("bin/id", "#!/usr/bin/env bash\necho 1000\n");
+
+        Assert.Equal((last, exitCode), await RunAsync(ci, command));
+        Assert.Single(_lines, line => line.Contains("Gantry.ClusterTests", StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task The_ten_slowest_classes_are_listed_before_the_last_line()
+    {
+        var tests = string.Concat(
+            Enumerable
+                .Range(1, 12)
+                .Select(n => $"""<test id="1" name="T" result="Pass" time="{n}.5" time-rtf="0" type="C{n}" /> """)
+        );
         await File.WriteAllTextAsync(
             GetPath("plan/Gantry.DockerTests"),
-            $"0\n{Assembly(12, 0, 0, 0)}{string.Concat(tests)}",
+            $"0\n{Assembly(24, 0, 0, 0)}{tests}{tests}",
             TestContext.Current.CancellationToken
         );
 
         await RunAsync();
 
         Assert.Equal(
-            Enumerable.Range(3, 10).Reverse().Select(n => $"{n}.2 s  T(x: \"{n}\")"),
+            Enumerable.Range(3, 10).Reverse().Select(n => $"{(2 * n) + 1} s  C{n}"),
             _lines[^11..^1].Select(l => l.Trim())
         );
     }
@@ -187,8 +235,8 @@ public sealed class TestCountingTests : IDisposable
         $"""<assembly name="x" total="{passed + failed + skipped}" passed="{passed}" failed="{failed}" skipped="{skipped}" not-run="{notRun}" errors="{errors}">"""
         + "\n</assembly>\n";
 
-    private static string Counting([CallerFilePath] string here = "") =>
-        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "../../../build/tests.sh"));
+    private static string GetRepository([CallerFilePath] string here = "") =>
+        Path.GetFullPath(Path.Combine(Path.GetDirectoryName(here)!, "../../.."));
 
     private string GetPath(string path) => Path.Combine(_folder.FullName, path);
 
@@ -200,13 +248,14 @@ public sealed class TestCountingTests : IDisposable
 
     private void Script(string path, string text)
     {
+        Directory.CreateDirectory(Path.GetDirectoryName(GetPath(path))!);
         File.WriteAllText(GetPath(path), text);
         File.SetUnixFileMode(GetPath(path), UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
     }
 
-    private async Task<(string LastLine, int ExitCode)> RunAsync(string ci = "")
+    private async Task<(string LastLine, int ExitCode)> RunAsync(string ci = "", string command = "./dev test")
     {
-        var start = new ProcessStartInfo("bash", ["-euo", "pipefail", "-c", ". \"$1\"; test_all", "dev", Counting()])
+        var start = new ProcessStartInfo("bash", ["-c", command])
         {
             WorkingDirectory = _folder.FullName,
             RedirectStandardOutput = true,
@@ -214,6 +263,7 @@ public sealed class TestCountingTests : IDisposable
         };
         start.Environment["PATH"] = $"{GetPath("bin")}:{Environment.GetEnvironmentVariable("PATH")}";
         start.Environment["CI"] = ci;
+        start.Environment["REPOSITORY"] = GetRepository();
         using var run = Process.Start(start) ?? throw new InvalidOperationException("bash does not start.");
         var error = run.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
         var output = await run.StandardOutput.ReadToEndAsync(TestContext.Current.CancellationToken);

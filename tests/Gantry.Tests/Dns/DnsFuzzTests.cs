@@ -9,7 +9,7 @@ namespace Gantry.Tests.Dns;
 /// <summary>Tests that randomly corrupted packets get a valid reply or none, and never crash the server.</summary>
 public sealed class DnsFuzzTests
 {
-    // ./dev test-fuzz sets it to 200,000, for the compose files too.
+    // ./dev test-long fuzz sets it to 200,000, for the compose files too.
     private static readonly int Count =
         5 * int.Parse(Environment.GetEnvironmentVariable("GANTRY_FUZZ") ?? "2000", CultureInfo.InvariantCulture);
 
