@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using Gantry.ClusterTests.Hosts;
-using Gantry.ClusterTests.Testing;
 using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Shop;
@@ -10,8 +9,6 @@ namespace Gantry.ClusterTests.Shop;
 /// <c>samples/shop</c> on three hosts. <c>./dev test-long</c> takes 100 random steps: <c>GANTRY_SEED</c> repeats those
 /// of an earlier run, and <c>GANTRY_STEPS</c> is another number of steps or a list of their names, separated by commas.
 /// </summary>
-/// <remarks>Runs alone, because loading its images into three engines stalls the disk for other tests.</remarks>
-[Collection(nameof(Alone))]
 public sealed class ShopTests(ITestOutputHelper output)
 {
     private static readonly ShopStep[] ShortRun =

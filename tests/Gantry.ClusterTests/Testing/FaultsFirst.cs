@@ -29,6 +29,7 @@ public sealed class FaultsFirst : XunitTestFramework
         /// <summary>These classes take minutes. Starting them last would leave a core idle.</summary>
         private static readonly Type[] Longest =
         [
+            typeof(Shop.ShopTests),
             typeof(Transcripts.TranscriptTests),
             typeof(Corpus.WellKnownStacksTests),
             typeof(Hosts.PageTests),
@@ -62,7 +63,9 @@ public sealed class FaultsFirst : XunitTestFramework
                             t.TestClass.Class.IsAssignableTo(typeof(IClassFixture<Hosts.FaultCluster>))
                         )
                     )
-                    .OrderBy(c =>
+                    // The classes of the shared cluster run one after another, which also takes minutes.
+                    .OrderByDescending(c => c.Collection.CollectionDefinition == typeof(Hosts.SharedCluster))
+                    .ThenBy(c =>
                         Array.IndexOf(Longest, c.TestCases[0].TestClass.Class) is >= 0 and var position
                             ? position
                             : Longest.Length
