@@ -40,7 +40,7 @@ internal sealed class Client(ServerProcess server, string home)
         var start = new ProcessStartInfo(program, arguments) { WorkingDirectory = home };
         foreach (var name in start.Environment.Keys.Where(IsOfGantryOrTaste).ToList())
             start.Environment.Remove(name);
-        start.Environment["PATH"] = $"{AppContext.BaseDirectory}:{start.Environment["PATH"]}";
+        start.Environment["PATH"] = $"{Path.GetDirectoryName(GantryBinary.Path)}:{start.Environment["PATH"]}";
         start.Environment["HOME"] = home;
         start.Environment["TERM"] = "xterm-256color";
         start.Environment["GANTRY_HOST"] = $"unix://{server.SocketPath}";
