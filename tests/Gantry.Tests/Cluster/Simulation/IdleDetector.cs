@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Tests.Cluster.Simulation;
@@ -10,6 +11,7 @@ namespace Gantry.Tests.Cluster.Simulation;
 internal sealed class IdleDetector : IDisposable
 {
     private const string ThreadsFolder = "/proc/self/task";
+    private const int MaxPauseMicroseconds = 5_000;
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan LongestBackoff = TimeSpan.FromMilliseconds(50);
@@ -41,7 +43,11 @@ internal sealed class IdleDetector : IDisposable
                 throw new TimeoutException(
                     "The cluster never became idle. A loop may be waiting for the clock without a timer."
                 );
-            Thread.Yield();
+
+            // Polling must not take the processor from the threads that it waits for.
+            _ = Sleep(
+                (uint)Math.Min(TimeProvider.System.GetElapsedTime(start).TotalMicroseconds / 4, MaxPauseMicroseconds)
+            );
         }
 
         _blockedWorkers = CountBusyWorkers();
@@ -52,6 +58,9 @@ internal sealed class IdleDetector : IDisposable
         foreach (var state in _states.Values)
             state.Dispose();
     }
+
+    [DllImport("libc", EntryPoint = "usleep")]
+    private static extern int Sleep(uint microseconds);
 
     private static int CountBusyWorkers()
     {
