@@ -2,7 +2,7 @@ using Gantry.ClusterTests.Hosts;
 
 namespace Gantry.ClusterTests.Faults;
 
-/// <summary>Tests a cluster whose workers or server crash, or whose server loses contact with all nodes.</summary>
+/// <summary>Tests a cluster whose workers or server crash.</summary>
 public sealed class ProcessFaultTests(FaultCluster cluster) : IClassFixture<FaultCluster>
 {
     [Fact]
@@ -41,20 +41,6 @@ public sealed class ProcessFaultTests(FaultCluster cluster) : IClassFixture<Faul
                 await FaultRun.PassAsync(run.Between(1, 15), ct);
 
                 await run.Cluster.Server.StartAgainAsync(ct);
-                await run.SettleAsync(ct);
-            }
-        );
-
-    // To the server, all nodes seem to have died at once. It must not act on that.
-    [Fact]
-    public Task A_server_that_is_cut_off_from_all_others_stops_nothing_and_moves_nothing() =>
-        cluster.RunForEachSeedAsync(
-            async (run, ct) =>
-            {
-                await run.BreakQuietlyAsync(() => run.Cluster.ServerMachine.CutAsync(ct), ct);
-                await FaultRun.PassAsync(run.Between(20, 25), ct);
-
-                await run.Cluster.ServerMachine.HealAsync(ct);
                 await run.SettleAsync(ct);
             }
         );

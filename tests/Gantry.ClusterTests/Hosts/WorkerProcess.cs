@@ -56,9 +56,6 @@ internal sealed class WorkerProcess : IAsyncDisposable
         _failpoint = "";
     }
 
-    /// <summary>Like <see cref="StartAgain"/>, but passes the original join token, as a unit file would.</summary>
-    public void StartAgainAsAtFirst() => Launch(_first);
-
     /// <summary>Starts the worker with its original arguments and a different token.</summary>
     public void StartWith(string token) => Launch([.. _first[..^1], token]);
 

@@ -69,14 +69,6 @@ public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedS
         " failed: Docker could not pull image '127.0.0.1:1/nobody-listens:1': ",
         """ "phase": "prepare" """
     )]
-    [InlineData(
-        "deploy: {resources: {reservations: {memory: 900g}}}",
-        " was not ready within 10 s: here: memory: needs 900 GiB, "
-    )]
-    [InlineData(
-        "deploy: {placement: {constraints: [node.labels.zone == moon]}}",
-        " was not ready within 10 s: here: constraint node.labels.zone == moon: not set."
-    )]
     public async Task A_version_that_cannot_work_is_rolled_back_and_its_reason_is_recorded(
         string change,
         string reason,

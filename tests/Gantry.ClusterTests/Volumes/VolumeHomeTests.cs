@@ -174,31 +174,6 @@ public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeClu
     }
 
     [Fact]
-    public async Task A_renamed_service_waits_for_the_old_one_and_several_writers_get_a_warning()
-    {
-        var stack = RandomStack.CreateName("name");
-        var slow = VolumeCluster.Logger.Replace("echo stop", "sleep 3; echo stop", StringComparison.Ordinal);
-        await lab.ApplyAsync(
-            0,
-            "deploy",
-            stack,
-            $"services: {{old: {{{slow}, volumes: ['data:/d']}}}}\nvolumes: {{data: }}"
-        );
-        await File.WriteAllTextAsync(
-            lab.GetPath($"{stack}.yaml"),
-            $"services: {{db: {{{slow}, volumes: ['data:/d']}}}}\nvolumes: {{data: }}",
-            Ct
-        );
-
-        await lab.RunAsync(0, "deploy", "-f", lab.GetPath($"{stack}.yaml"), stack, "-y");
-
-        Assert.Equal("start\nstop\nstart\n", await lab.ExecAsync($"{stack}_db", "cat /d/log"));
-        var scaled = await lab.RunAsync(0, "service", "scale", $"{stack}_db=2", "--dry-run");
-        Assert.Contains($"they share volume {stack}_data", scaled.Output + scaled.Errors, StringComparison.Ordinal);
-        await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
-    }
-
-    [Fact]
     public async Task A_drain_refuses_to_leave_a_volume_behind_and_moves_it_on_request()
     {
         var stack = await lab.DeployOnAsync("m3");

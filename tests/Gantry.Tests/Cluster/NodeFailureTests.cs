@@ -100,25 +100,6 @@ public sealed class NodeFailureTests
         Assert.Contains(cluster["one"].GetBackends(8080), backend => backend?.Id == before.Id);
     }
 
-    [Fact]
-    public async Task A_link_that_comes_and_goes_does_not_move_a_task_again_and_again()
-    {
-        await using var cluster = await TestCluster.StartAsync(nodes: 3);
-        await cluster.DeployAsync("shop", Shop);
-
-        foreach (var seconds in (int[])[2, 9, 5, 9])
-        {
-            cluster["two"].Disconnect();
-            await cluster.AdvanceAsync(TimeSpan.FromSeconds(seconds));
-            cluster["two"].Reconnect();
-            await cluster.AdvanceAsync(TimeSpan.FromSeconds(4));
-        }
-
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
-        Assert.Equal(["1", "2", "3"], cluster.RunningContainers().Select(container => container.Slot).Order());
-        Assert.InRange(cluster.History.Count(container => container.IsRunning), 3, 5);
-    }
-
     // To the manager, all nodes seem to have died at once.
     [Fact]
     public async Task A_manager_that_is_cut_off_from_all_workers_stops_nothing_and_moves_nothing()

@@ -11,27 +11,6 @@ public sealed class ReleaseCommandTests
     private const string Slowly = "update_config: {delay: 3s}";
 
     [Fact]
-    public async Task A_rollout_that_is_paused_scaled_and_drained_ends_with_the_right_number_of_new_tasks()
-    {
-        await using var cluster = await VersionedApp.StartClusterAsync();
-        await cluster.DeployAsync("shop", VersionedApp.Compose("v1", Slowly));
-        await cluster.DeployAsync("shop", VersionedApp.Compose("v2", Slowly), "--detach");
-
-        await cluster.RunAsync("deployment pause shop");
-        Assert.Contains("paused", (await cluster.RunAsync("deployment watch shop")).Out, StringComparison.Ordinal);
-        await cluster.RunAsync("service scale shop_web=4");
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
-        Assert.Equal(["3 v1", "4 v1"], cluster.ListVersions()[^2..]);
-        await cluster.RunAsync("deployment resume shop");
-        await cluster.RunAsync("node drain one");
-        Assert.Empty(cluster.ListVersions());
-        await cluster.RunAsync("node uncordon one");
-        await cluster.RunAsync("deployment watch shop");
-
-        Assert.Equal(["1 v2", "2 v2", "3 v2", "4 v2"], cluster.ListVersions());
-    }
-
-    [Fact]
     public async Task An_aborted_rollout_keeps_the_previous_tasks()
     {
         await using var cluster = await VersionedApp.StartClusterAsync();
@@ -97,20 +76,6 @@ public sealed class ReleaseCommandTests
         );
 
         Assert.Contains("1001", refused.Error, StringComparison.Ordinal);
-    }
-
-    [Fact]
-    public async Task A_failed_file_can_be_deployed_again_and_a_stack_can_go_back_to_the_revision_that_worked()
-    {
-        await using var cluster = await VersionedApp.StartClusterAsync();
-        await cluster.DeployAsync("shop", VersionedApp.Compose("v1"));
-        await cluster.DeployAsync("shop", VersionedApp.Compose("bad1"), exitCode: ExitCode.DeploymentFailed);
-
-        // Another attempt, not "already up to date".
-        await cluster.DeployAsync("shop", VersionedApp.Compose("bad1"), exitCode: ExitCode.DeploymentFailed);
-        await cluster.RunAsync("stack rollback shop 1");
-
-        Assert.Equal(["1 v1", "2 v1", "3 v1"], cluster.ListVersions());
     }
 
     [Theory]

@@ -1,5 +1,4 @@
 using Gantry.Cli.Output;
-using Gantry.Model.Nodes;
 using Gantry.Tests.Cluster.Simulation;
 
 namespace Gantry.Tests.Cluster;

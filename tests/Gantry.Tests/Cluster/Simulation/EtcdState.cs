@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Etcdserverpb;
-using Gantry.Model.Ids;
 using Google.Protobuf;
 using Mvccpb;
 

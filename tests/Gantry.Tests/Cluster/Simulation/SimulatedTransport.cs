@@ -3,7 +3,6 @@ using System.IO.Pipelines;
 using System.Net;
 using System.Net.Sockets;
 using System.Threading.Channels;
-using Gantry.Ingress.Hosting;
 using Gantry.Nodes.Platform;
 using Gantry.Worker.Session.Https;
 using Microsoft.AspNetCore.Connections;
