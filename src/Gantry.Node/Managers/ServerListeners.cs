@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Sockets;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Hosting;

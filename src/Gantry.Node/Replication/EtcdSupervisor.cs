@@ -1,6 +1,3 @@
-using System.ComponentModel;
-using System.Diagnostics;
-using System.Text.RegularExpressions;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
 using Gantry.Model.Api;

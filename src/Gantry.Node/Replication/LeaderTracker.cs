@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Gantry.Manager.Crypto;
 using Gantry.Model.Managers;
-using Gantry.Model.Notifications;
 using Gantry.Model.Wire;
 using Gantry.Worker.Session.Https;
 

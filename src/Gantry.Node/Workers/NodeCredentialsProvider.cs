@@ -1,5 +1,4 @@
 using Gantry.Model.Nodes;
-using Gantry.Model.Users;
 using Gantry.Model.Wire;
 using Gantry.Nodes.Settings;
 using Gantry.Worker.Session.Https;

@@ -1,8 +1,4 @@
-using System.Globalization;
 using System.Net;
-using System.Net.NetworkInformation;
-using System.Text.Json;
-using System.Text.RegularExpressions;
 using Gantry.Model.Networks;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Docker.Mapping;

@@ -1,7 +1,6 @@
 using Gantry.Backup.Archive;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
-using Gantry.Manager.Features.Backups;
 using Gantry.Model.Nodes;
 using Gantry.Nodes;
 using Gantry.Nodes.Components;

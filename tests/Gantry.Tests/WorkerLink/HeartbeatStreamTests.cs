@@ -1,5 +1,4 @@
 using System.IO.Pipelines;
-using System.Net.Security;
 using System.Text;
 using Gantry.Model.Settings;
 using Gantry.Model.Wire;
