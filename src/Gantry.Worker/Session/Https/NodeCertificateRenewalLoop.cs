@@ -31,7 +31,9 @@ internal sealed partial class NodeCertificateRenewalLoop(
             var behind = managerClient.WaitForCaChangeAsync();
             var due = managerClient.Credentials.RenewAt - time.GetUtcNow();
             var remaining = due > minWait ? due : minWait;
-            if (remaining <= TimeSpan.Zero || behind.IsCompleted)
+
+            // Task.Delay does not wait for less than a millisecond.
+            if (remaining < TimeSpan.FromMilliseconds(1) || behind.IsCompleted)
             {
                 // If this clock is ahead of the manager's by more than a short certificate's lifetime, every
                 // certificate looks expired.
