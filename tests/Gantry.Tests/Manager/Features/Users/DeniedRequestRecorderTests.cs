@@ -75,7 +75,8 @@ public sealed class DeniedRequestRecorderTests
     /// <summary>Lets time pass. When a pause has ended, the next one begins after its event is written.</summary>
     private async Task AdvanceAsync(TimeSpan by)
     {
-        _time.Advance(by);
+        // With Advance, a pause that begins meanwhile could end too, and then none follows.
+        _time.Pause(by);
         while (_time.Waiting == 0)
         {
             Ct.ThrowIfCancellationRequested();
