@@ -89,6 +89,8 @@ mount_folders() {
     mkdir -p "${kept[$index]}"
     mount --no-canonicalize --no-mtab --move "kept/$index" "${kept[$index]}"
   done
+  # The machines of a lab have their own mount namespaces, and must see the small disks that tests mount here.
+  mount --make-shared /tmp
   cd "$OLDPWD"
 }
 

@@ -1,8 +1,6 @@
 using System.Globalization;
 using Gantry.ClusterTests.Testing;
-using Gantry.DockerTests.Testing;
 using Gantry.Model.Nodes;
-using Gantry.Worker.Tasks;
 
 namespace Gantry.ClusterTests.Hosts;
 
@@ -16,8 +14,7 @@ internal sealed class LabCluster : IAsyncDisposable
     // Allows for three clusters starting in parallel, when twelve debug builds JIT-compile at once.
     private static readonly TimeSpan JoinedTimeout = TimeSpan.FromSeconds(60);
 
-    private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("gc-home-");
-    private readonly List<string> _secretFolders = [];
+    private readonly DirectoryInfo _home = HostNamespace.CreateClientFolder();
     private readonly List<WorkerProcess> _workers = [];
     private readonly int _nodes;
     private ServerProcess? _server;
@@ -31,6 +28,9 @@ internal sealed class LabCluster : IAsyncDisposable
     public LabMachine ServerMachine => Lab.Machines[0];
 
     public IReadOnlyList<WorkerProcess> Workers => _workers;
+
+    /// <summary>The working directory of <see cref="RunGantryAsync"/>, which no machine sees.</summary>
+    public string ClientFolder => _home.FullName;
 
     /// <param name="spares">
     /// The number of extra machines, listed last, that have an engine but do not join the cluster.
@@ -50,7 +50,7 @@ internal sealed class LabCluster : IAsyncDisposable
         {
             foreach (var machine in hasOwnBinaries ? cluster.Lab.Machines : [])
                 machine.Network.Binary = await GantryBinary.CopyAsync(
-                    cluster._home.CreateSubdirectory(machine.Name).FullName,
+                    Directory.CreateDirectory(Path.Combine(machine.Network.Folder, "bin")).FullName,
                     ct
                 );
             await cluster.StartServerAsync(variables ?? new Dictionary<string, string>(), ct);
@@ -142,7 +142,7 @@ internal sealed class LabCluster : IAsyncDisposable
 
     /// <summary>Runs a command as an administrator of the cluster.</summary>
     public Task<CommandOutcome> RunGantryAsync(CancellationToken ct, params string[] args) =>
-        new GantryCommand(_home.FullName).RunAsync(ct, ["--host", $"unix://{Server.SocketPath}", .. args]);
+        new GantryCommand(ClientFolder).RunAsync(ct, ["--host", $"unix://{Server.SocketPath}", .. args]);
 
     /// <summary>A new token that lets machines join.</summary>
     public async Task<string> CreateTokenAsync(int uses, CancellationToken ct)
@@ -159,32 +159,11 @@ internal sealed class LabCluster : IAsyncDisposable
         return created.Expect(0).Output.Trim();
     }
 
-    // The engines of a lab have mount namespaces of their own. Where /run is not a shared mount, they see the file
-    // system for a worker's secrets only if it was mounted before they started.
-    public async Task MountSecretFoldersAsync(CancellationToken ct)
-    {
-        foreach (var node in (await Server.Api.GetNodesAsync(ct)).Items)
-        {
-            var folder = Directory.CreateDirectory(TaskSecretFiles.GetFolder(node.Id)).FullName;
-            _secretFolders.Add(folder);
-            await HostTool.RunAsync(ct, "mount", "-t", "ramfs", "-o", "mode=0700", "gantry-files", folder);
-        }
-
-        await Task.WhenAll(
-            Lab.Machines.Select(async machine =>
-            {
-                await machine.KillEngineAsync(ct);
-                await machine.BootEngineAsync(ct);
-            })
-        );
-        await WaitUntilReadyAsync(3 * Eventually.WaitTimeout, ct);
-    }
-
     public async ValueTask DisposeAsync()
     {
         // Dispose the machines first, so that none of their processes holds a file open.
         await Lab.DisposeAsync();
-        _secretFolders.ForEach(TaskSecretFiles.RemoveFolder);
+
         foreach (var worker in _workers)
             await worker.DisposeAsync();
         if (_server is not null)

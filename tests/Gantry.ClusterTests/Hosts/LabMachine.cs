@@ -3,7 +3,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
-/// A lab machine with its own engine and its own network namespace, connected to the switch. It shares the file system,
+/// A lab machine with its own engine and its own <see cref="HostNamespace"/>, connected to the switch. It shares the
 /// clock and host name of the test host.
 /// </summary>
 internal sealed class LabMachine : IAsyncDisposable

@@ -34,6 +34,24 @@ public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLi
     }
 
     [Fact]
+    public async Task Each_machine_and_the_client_have_their_own_files_which_survive_a_power_loss()
+    {
+        var ct = TestContext.Current.CancellationToken;
+        var folder = HostNamespace.CreateClientFolder();
+        await File.WriteAllTextAsync(Path.Combine(folder.FullName, "client"), "", ct);
+        await One.Network.RunAsync(ct, "mkdir", "-p", Path.Combine(folder.FullName, "one"));
+
+        await One.PowerOffAsync(ct);
+        await One.PowerOnAsync(ct);
+
+        string[] list = ["run", "--rm", "-v", $"{folder.FullName}:/files", LocalEngine.Busybox, "ls", "/files"];
+        Assert.Equal("one", await One.Engine.RunDockerAsync(ct, list));
+        Assert.Empty(await Two.Engine.RunDockerAsync(ct, list));
+        Assert.Equal("client", Assert.Single(folder.GetFileSystemInfos()).Name);
+        folder.Delete(recursive: true);
+    }
+
+    [Fact]
     public async Task An_unplugged_machine_reaches_no_other_until_it_is_reconnected()
     {
         var ct = TestContext.Current.CancellationToken;

@@ -27,7 +27,6 @@ public sealed class WorkerUninstallTests
         await cluster.Server.DeployAndWaitAsync(RandomStack.CreateName("web"), Web, ct);
         Assert.NotEqual(before, await StateAsync());
 
-        // Create the file manually, because lab engines do not see a worker's mounts.
         var files = TaskSecretFiles.GetFolder(
             (await cluster.Server.Api.GetNodesAsync(ct)).Items.Single(n => n.Name == machine.Name).Id
         );

@@ -9,7 +9,7 @@ namespace Gantry.ClusterTests.Images;
 [Collection(nameof(SharedCluster))]
 public sealed class ImageTransferTests(SharedCluster shared) : IAsyncDisposable
 {
-    private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("gc-images-");
+    private readonly DirectoryInfo _home = HostNamespace.CreateClientFolder();
     private readonly string _stack = RandomStack.CreateName("local");
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -121,7 +121,6 @@ public sealed class ShopImportTests
         var lab = await ProvisioningLab.StartAsync(workers);
         try
         {
-            await lab.Cluster.MountSecretFoldersAsync(Ct);
             await ShopImages.LoadAsync(ShopImages.All, lab.Machines, Ct);
             await lab.RunAsync(
                 $"""

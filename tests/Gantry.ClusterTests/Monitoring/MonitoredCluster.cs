@@ -50,7 +50,6 @@ internal sealed class MonitoredCluster : IAsyncDisposable
         try
         {
             await receiver.StartAsync(ct);
-            await cluster.MountSecretFoldersAsync(ct);
             await monitored.PrepareMachinesAsync();
             return monitored;
         }

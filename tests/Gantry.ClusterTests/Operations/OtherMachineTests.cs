@@ -9,7 +9,7 @@ namespace Gantry.ClusterTests.Operations;
 /// <summary>Tests commands for a task on a remote node, and the errors when that node is unreachable.</summary>
 public sealed class OtherMachineTests : IAsyncLifetime
 {
-    private readonly DirectoryInfo _home = Directory.CreateTempSubdirectory("gc-home-");
+    private readonly DirectoryInfo _home = HostNamespace.CreateClientFolder();
     private readonly string _stack = RandomStack.CreateName("across");
     private LabCluster _cluster = null!;
 

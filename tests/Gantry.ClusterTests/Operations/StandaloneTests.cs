@@ -197,7 +197,6 @@ public sealed class StandaloneTests
     public async Task The_options_of_docker_service_create_give_the_same_container_as_under_Swarm()
     {
         await using var cluster = await LabCluster.StartAsync(workers: 0, Ct);
-        await cluster.MountSecretFoldersAsync(Ct);
         var machine = cluster.Lab.Machines[0];
         var shell = new GantryCommand(cluster.Server.Folder)
         {

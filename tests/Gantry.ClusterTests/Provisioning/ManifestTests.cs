@@ -21,7 +21,6 @@ public sealed class ManifestTests
     {
         await ProvisioningLab.SkipUnlessInstalledAsync("minio", "/opt/kubernetes/bin/kubelet");
         await using var lab = await ProvisioningLab.StartAsync(workers: 2);
-        await lab.Cluster.MountSecretFoldersAsync(Ct);
         await ShopImages.LoadAsync(["localhost/lab/minio:1"], [lab.Machines[1]], Ct);
         lab.Write(
             "own.yaml",

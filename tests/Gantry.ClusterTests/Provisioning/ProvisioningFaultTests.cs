@@ -148,7 +148,6 @@ public sealed class ProvisioningFaultTests
     {
         await ProvisioningLab.SkipUnlessInstalledAsync("weed");
         await using var lab = await ProvisioningLab.StartAsync(workers: 0);
-        await lab.Cluster.MountSecretFoldersAsync(Ct);
         await ShopImages.LoadAsync(["localhost/lab/weed:1"], lab.Machines, Ct);
         const string Create =
             "gantry s3 create store --node m1 --type seaweedfs --image localhost/lab/weed:1; export $(gantry s3 credentials store)";

@@ -41,7 +41,6 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
     /// <summary>Deploys the sample as its README says, and starts a customer for the ingress of each worker.</summary>
     public async Task OpenAsync(CancellationToken ct)
     {
-        await cluster.MountSecretFoldersAsync(ct);
         await ShopImages.LoadAsync(ShopImages.All, cluster.Lab.Machines, ct);
         await RunAsync(ct, "secret", "set", "db-password", "--generate", "32");
         (await DeployAsync("1", ct)).Expect(0);

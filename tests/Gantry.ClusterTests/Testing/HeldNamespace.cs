@@ -16,6 +16,9 @@ internal sealed class HeldNamespace : IDisposable
     /// <summary>The namespace ID, as shown in <c>/proc/PID/ns</c>.</summary>
     public string Id { get; }
 
+    /// <summary>The file by which other processes enter the namespace.</summary>
+    public string Path => $"/proc/{Environment.ProcessId}/fd/{_file.DangerousGetHandle()}";
+
     /// <returns>Null if the process has exited or is still in the tests' namespace.</returns>
     public static HeldNamespace? FromMounts(int pid)
     {

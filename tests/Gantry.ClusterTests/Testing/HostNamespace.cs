@@ -7,11 +7,25 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Testing;
 
-/// <summary>A network namespace that simulates another machine, with isolated ports and packet rules.</summary>
+/// <summary>
+/// A network and a mount namespace that simulate another machine, with its own ports, packet rules, mounts and
+/// <see cref="LocalDisk"/>. Other files are shared with the tests, which read its logs and data.
+/// </summary>
 internal sealed class HostNamespace : IAsyncDisposable
 {
     /// <summary>The prefix of all names in this test run.</summary>
     public static readonly string Prefix = "gc" + RandomNumberGenerator.GetHexString(4, lowercase: true);
+
+    /// <summary>A folder that has the same path on every machine and for the tests, but different files.</summary>
+    public static readonly string LocalDisk = Directory
+        .CreateDirectory(Path.Combine(Path.GetTempPath(), "gantry-local"))
+        .FullName;
+
+    // Mounts are shared, as under systemd, so that the machine's engine sees those of its worker.
+    private const string MountAndWait = "mount --bind \"$1\" \"$2\" && mount --make-rshared / && echo && read -r _";
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-host-");
+    private HeldNamespace? _mounts;
 
     // Null after deletion, because the kernel may reuse the ID.
     private string? _network;
@@ -22,10 +36,10 @@ internal sealed class HostNamespace : IAsyncDisposable
     public string Name { get; } = Prefix + RandomNumberGenerator.GetHexString(8, lowercase: true);
 
     /// <summary>
-    /// The command prefix that enters the namespace. `ip netns exec` would remount /sys without the cgroups that an
+    /// The command prefix that enters the machine. `ip netns exec` would remount /sys without the cgroups that an
     /// engine needs.
     /// </summary>
-    public IReadOnlyList<string> Enter => ["nsenter", $"--net=/run/netns/{Name}"];
+    public IReadOnlyList<string> Enter => ["/bin/sh", EnterScript];
 
     /// <summary>
     /// The processes in this namespace: the engine and gantry, but not containers with their own network.
@@ -34,6 +48,15 @@ internal sealed class HostNamespace : IAsyncDisposable
 
     /// <summary>The binary that servers and workers run here, or null for the one that all tests share.</summary>
     public string? Binary { get; set; }
+
+    /// <summary>A folder that both the machine and the tests see. It is deleted with the machine.</summary>
+    public string Folder => _folder.FullName;
+
+    private string EnterScript => Path.Combine(Folder, "enter");
+
+    /// <summary>Creates a folder that no machine sees, like a project on a user's laptop.</summary>
+    public static DirectoryInfo CreateClientFolder() =>
+        Directory.CreateDirectory(Path.Combine(LocalDisk, RandomNumberGenerator.GetHexString(12, lowercase: true)));
 
     public static async Task<HostNamespace> CreateAsync(CancellationToken ct)
     {
@@ -46,6 +69,7 @@ internal sealed class HostNamespace : IAsyncDisposable
         catch
         {
             await HostTool.TryRunAsync(CancellationToken.None, "ip", "netns", "delete", host.Name);
+            host._folder.Delete(recursive: true);
             throw;
         }
     }
@@ -76,18 +100,18 @@ internal sealed class HostNamespace : IAsyncDisposable
         );
 
     /// <summary>
-    /// Recreates the namespace without interfaces, rules or sockets, as after a reboot. It must have no processes.
+    /// Removes all interfaces, rules, sockets and mounts, as a reboot does. The machine must have no processes.
     /// </summary>
     public async Task RenewAsync(CancellationToken ct)
     {
-        await DisposeAsync();
+        await RemoveAsync();
         await AddAsync(ct);
     }
 
     public async ValueTask DisposeAsync()
     {
-        _network = null;
-        await HostTool.RunAsync(CancellationToken.None, "ip", "netns", "delete", Name);
+        await RemoveAsync();
+        _folder.Delete(recursive: true);
     }
 
     [DllImport("libc", EntryPoint = "setns")]
@@ -97,6 +121,40 @@ internal sealed class HostNamespace : IAsyncDisposable
     {
         await HostTool.RunAsync(ct, "ip", "netns", "add", Name);
         await HostTool.RunAsync(ct, "ip", "-n", Name, "link", "set", "lo", "up");
+        _mounts = await CreateMountNamespaceAsync(ct);
+
+        // Entering a mount namespace resets the working directory. A test may have emptied PATH.
+        await File.WriteAllTextAsync(
+            EnterScript,
+            $"exec /usr/bin/nsenter --net=/run/netns/{Name} --mount={_mounts.Path} /usr/bin/env -C \"$PWD\" \"$@\"\n",
+            ct
+        );
         _network = await RunAsync(ct, "readlink", "/proc/self/ns/net");
+    }
+
+    private async Task<HeldNamespace> CreateMountNamespaceAsync(CancellationToken ct)
+    {
+        var disk = _folder.CreateSubdirectory("local").FullName;
+        using var process = Process.Start(
+            new ProcessStartInfo(
+                "unshare",
+                ["--mount", "--propagation", "slave", "sh", "-c", MountAndWait, "sh", disk, LocalDisk]
+            )
+            {
+                RedirectStandardInput = true,
+                RedirectStandardOutput = true,
+            }
+        )!;
+        await using var input = process.StandardInput;
+        await process.StandardOutput.ReadLineAsync(ct);
+        return HeldNamespace.FromMounts(process.Id)
+            ?? throw new InvalidOperationException($"Cannot create the mount namespace of {Name}.");
+    }
+
+    private async Task RemoveAsync()
+    {
+        _network = null;
+        _mounts?.Dispose();
+        await HostTool.RunAsync(CancellationToken.None, "ip", "netns", "delete", Name);
     }
 }

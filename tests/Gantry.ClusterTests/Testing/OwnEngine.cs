@@ -16,7 +16,7 @@ namespace Gantry.ClusterTests.Testing;
 internal sealed class OwnEngine : IAsyncDisposable
 {
     /// <summary>
-    /// On its own host, the engine sees the test host's mounts but keeps its own private, so they vanish with its last
+    /// On its own host, the engine sees that host's mounts but keeps its own private, so they vanish with its last
     /// process, as in a power loss. /run/containerd is empty, or all engines would share the test host's containerd.
     /// </summary>
     private const string OwnMounts = "mkdir -p /run/containerd && mount -t tmpfs tmpfs /run/containerd && exec \"$@\"";

@@ -5,7 +5,7 @@ namespace Gantry.ClusterTests.Testing;
 /// <summary>A folder with a compose file that the built CLI deploys under a unique stack name.</summary>
 internal sealed class StackProject(ServerProcess server, string description) : IAsyncDisposable
 {
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory($"gt-{description}-");
+    private readonly DirectoryInfo _folder = HostNamespace.CreateClientFolder();
 
     public string Name { get; } = RandomStack.CreateName(description);
 

@@ -84,7 +84,6 @@ public sealed class InitContainerTests(VolumeCluster lab) : IClassFixture<Volume
     [Fact]
     public async Task A_step_has_its_own_image_from_another_node_and_the_networks_and_configs_of_its_service()
     {
-        await lab.Cluster.MountSecretFoldersAsync(Ct);
         await lab.GetMachine("m1").Engine.RunDockerAsync(Ct, "tag", "busybox:1.36", "localhost/seed:1");
         await File.WriteAllBytesAsync(lab.GetPath("large"), new byte[1000 * 1024], Ct);
 
