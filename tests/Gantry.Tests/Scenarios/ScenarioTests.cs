@@ -54,6 +54,7 @@ public sealed class ScenarioTests
     // String hashes differ between processes, so a dependency on hash order shows only across processes. The test
     // therefore starts a second process, which only writes its trace.
     [Fact]
+    [Trait(Tier.Name, Tier.System)]
     public async Task A_scenario_gives_identical_output_in_two_processes()
     {
         var ct = TestContext.Current.CancellationToken;

@@ -3,11 +3,13 @@ using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
 using Gantry.Manager.State.Memory;
 using Gantry.Model.Events;
+using Gantry.Tests.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Manager.State;
 
 /// <summary>The store on a real etcd whose members, links and limits fail.</summary>
+[Trait(Tier.Name, Tier.System)]
 public sealed class EtcdFaultTests(EtcdCluster etcd) : IClassFixture<EtcdCluster>
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
