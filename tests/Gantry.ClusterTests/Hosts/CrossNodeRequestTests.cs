@@ -52,7 +52,10 @@ public sealed class CrossNodeRequestTests(SharedCluster shared) : IAsyncDisposab
         Assert.Equal("401", await GetStatusAsync("hostname", "ana:wrong"));
         Assert.Equal("403", await GetStatusAsync("hosts", "ana:open"));
         (await Cluster.RunGantryAsync(Ct, "service", "scale", $"{_stack}_auth=0")).Expect(0);
-        Assert.StartsWith("50", await GetStatusAsync("hostname", "ana:open"), StringComparison.Ordinal);
+
+        // The body tells whether the ingress or a container has answered.
+        var response = await GetAsync("hostname", "ana:open");
+        Assert.True(response is [.., '5', '0', _], await Cluster.FormatDiagnosticsAsync($"expected 50x: {response}"));
     }
 
     [Fact]
@@ -90,7 +93,10 @@ public sealed class CrossNodeRequestTests(SharedCluster shared) : IAsyncDisposab
         );
     }
 
-    private Task<string> GetStatusAsync(string path, string login) =>
+    private async Task<string> GetStatusAsync(string path, string login) => (await GetAsync(path, login))[^3..];
+
+    /// <returns>The body, followed by the status code.</returns>
+    private Task<string> GetAsync(string path, string login) =>
         RunOnAsync(
             "m3",
             "curl",
@@ -99,8 +105,6 @@ public sealed class CrossNodeRequestTests(SharedCluster shared) : IAsyncDisposab
             "30",
             "--noproxy",
             "*",
-            "-o",
-            "/dev/null",
             "-w",
             "%{http_code}",
             "-u",
