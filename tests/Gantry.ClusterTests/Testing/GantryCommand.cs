@@ -20,8 +20,11 @@ internal sealed class GantryCommand(string home)
         set => _variables[variable] = value;
     }
 
-    /// <summary>The network namespace to run in, or null for that of the test host.</summary>
+    /// <summary>The machine to run on, or null for the test host.</summary>
     public HostNamespace? Host { get; init; }
+
+    /// <summary>The machine through whose network a client connects. The client keeps its own files.</summary>
+    public HostNamespace? Network { get; init; }
 
     /// <summary>The standard input of the command.</summary>
     public string Input { get; init; } = "";
@@ -91,7 +94,13 @@ internal sealed class GantryCommand(string home)
     private Process Start(string[] command)
     {
         // Tests run as a background job inherit an ignored SIGINT. env resets the signal and executes the program.
-        IReadOnlyList<string> program = [.. Host?.Enter ?? [], "env", "--default-signal=INT", .. command];
+        IReadOnlyList<string> program =
+        [
+            .. Host?.Enter ?? Network?.EnterNetwork ?? [],
+            "env",
+            "--default-signal=INT",
+            .. command,
+        ];
         var start = new ProcessStartInfo(program[0], program.Skip(1))
         {
             RedirectStandardInput = true,

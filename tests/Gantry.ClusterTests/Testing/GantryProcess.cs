@@ -8,7 +8,7 @@ namespace Gantry.ClusterTests.Testing;
 /// <summary>
 /// A long-running <c>gantry</c> process that can be killed, frozen and restarted. Its output is kept across restarts.
 /// </summary>
-/// <param name="host">The network namespace to run in, or null for that of the test host.</param>
+/// <param name="host">The machine to run on, or null for the test host.</param>
 /// <param name="workingDirectory">The working directory, or null for that of the tests.</param>
 internal sealed class GantryProcess(HostNamespace? host, string? workingDirectory) : IDisposable
 {

@@ -41,6 +41,9 @@ internal sealed class HostNamespace : IAsyncDisposable
     /// </summary>
     public IReadOnlyList<string> Enter => ["/bin/sh", EnterScript];
 
+    /// <summary>The command prefix that enters only the machine's network.</summary>
+    public IReadOnlyList<string> EnterNetwork => ["nsenter", $"--net=/run/netns/{Name}"];
+
     /// <summary>
     /// The processes in this namespace: the engine and gantry, but not containers with their own network.
     /// </summary>

@@ -80,7 +80,7 @@ internal sealed class OwnEngine : IAsyncDisposable
         _host ?? throw new InvalidOperationException("This engine shares the cgroups of this machine.");
 
     /// <param name="dataRoot">Where it keeps images and containers; null: in a folder of its own.</param>
-    /// <param name="host">The network namespace to run in, or null for that of the test host.</param>
+    /// <param name="host">The machine to run on, or null for the test host.</param>
     /// <param name="images">
     /// An archive from <c>docker save</c>, which keeps image IDs equal across engines. If null, busybox is built.
     /// </param>

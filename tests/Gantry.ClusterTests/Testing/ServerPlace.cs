@@ -13,7 +13,7 @@ internal sealed record ServerPlace(DockerEngine Engine, string EngineSocket)
     /// <summary>The working directory, or null for that of the tests.</summary>
     public string? WorkingDirectory { get; init; }
 
-    /// <summary>The network namespace to run in, or null for that of the test host.</summary>
+    /// <summary>The machine to run on, or null for the test host.</summary>
     public HostNamespace? Host { get; init; }
 
     public string Advertise { get; init; } = "127.0.0.1";

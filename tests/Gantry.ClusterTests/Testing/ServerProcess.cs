@@ -128,7 +128,7 @@ internal sealed class ServerProcess : IAsyncDisposable
         );
         return new GantryCommand(Folder)
         {
-            Host = _place.Host,
+            Network = _place.Host,
             ["GANTRY_HOST"] = $"https://{_place.ApiListen ?? Https.Authority}",
             ["GANTRY_CA_FILE"] = authority,
             ["GANTRY_TOKEN"] = token,
