@@ -23,6 +23,7 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
     public async Task RunAsync(VolumeSpec spec, long requiredBytes, Stream stream, CancellationToken ct)
     {
         string? warning = null;
+        string? leftover = null;
         var problem = await volumes.Transfers.TryRunAsync(spec.Name, async () =>
         {
             await FindReplaceableAsync(spec.Name, ct);
@@ -41,9 +42,11 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
             }
             finally
             {
-                await RemoveStagingAsync(engine, spec.Name, CancellationToken.None);
+                leftover = await TryRemoveStagingAsync(spec.Name);
             }
         });
+        if (leftover is not null)
+            problem = problem is null ? leftover : $"{problem.TrimEnd('.')}. {leftover}";
         await stream.WriteMessageAsync(new VolumeOperationResult(problem) { Warning = warning }, ct);
 
         // Closing the stream while the manager still writes could reset it before the reason has arrived.
@@ -67,6 +70,20 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
                 && staging.Name[StagingPrefix.Length..] is var volume
             )
                 await volumes.Transfers.RunIfIdleAsync(volume, () => RemoveStagingAsync(engine, volume, ct));
+        }
+    }
+
+    /// <returns>Why it failed, or null. An exception would hide why the move has failed.</returns>
+    private async Task<string?> TryRemoveStagingAsync(string volume)
+    {
+        try
+        {
+            await RemoveStagingAsync(engine, volume, CancellationToken.None);
+            return null;
+        }
+        catch (EngineException ex)
+        {
+            return $"The volume {StagingPrefix}{volume} remains on the target: {ex.Message}";
         }
     }
 
