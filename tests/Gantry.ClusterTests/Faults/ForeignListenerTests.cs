@@ -18,8 +18,9 @@ public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<Sh
         using var foreign = new TcpListener(IPAddress.Loopback, 0);
         foreign.Start();
         var port = ((IPEndPoint)foreign.LocalEndpoint).Port;
+        var name = (await File.ReadAllTextAsync("/proc/self/comm", ct)).Trim();
         var reason =
-            $"port {port}/tcp of node here is in use by process Gantry.ClusterT (pid {Environment.ProcessId}) on 127.0.0.1:{port}";
+            $"port {port}/tcp of node here is in use by process {name} (pid {Environment.ProcessId}) on 127.0.0.1:{port}";
 
         var id = Assert.NotNull(
             (await _server.Api.DeployAsync(stack, Composes.Web(port, replicas: 1), ct)).DeploymentId
