@@ -1,7 +1,7 @@
-using Gantry.Hosting;
 using System.Runtime.InteropServices;
 using Gantry.Cli;
 using Gantry.Cli.Output;
+using Gantry.Hosting;
 
 namespace Gantry;
 

@@ -1,9 +1,9 @@
-using Gantry.Nodes.Settings;
 using System.CommandLine;
 using System.Security.Cryptography;
 using Gantry.Cli.Commands;
 using Gantry.Cli.Output;
 using Gantry.Manager.Crypto;
+using Gantry.Nodes.Settings;
 
 namespace Gantry.Commands;
 

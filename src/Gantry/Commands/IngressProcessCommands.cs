@@ -1,6 +1,6 @@
-using Gantry.Hosting;
 using System.CommandLine;
 using Gantry.Cli.Commands;
+using Gantry.Hosting;
 
 namespace Gantry.Commands;
 

@@ -1,9 +1,9 @@
-using Gantry.Nodes.Settings;
 using System.CommandLine;
 using Gantry.Cli.Commands;
 using Gantry.Cli.Commands.Nodes;
 using Gantry.Cli.Output;
 using Gantry.Model.Nodes;
+using Gantry.Nodes.Settings;
 
 namespace Gantry.Commands;
 

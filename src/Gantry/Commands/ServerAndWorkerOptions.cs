@@ -1,10 +1,10 @@
-using Gantry.Nodes.Settings;
 using System.CommandLine;
 using System.Net;
 using Gantry.Cli.Commands;
 using Gantry.Cli.Commands.Nodes;
 using Gantry.Cli.Output;
 using Gantry.Model.Ingress;
+using Gantry.Nodes.Settings;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Ingress;
 using Gantry.Worker.Provisioning;

@@ -1,5 +1,3 @@
-using Gantry.Nodes.Workers;
-using Gantry.Nodes.Storage;
 using System.CommandLine;
 using Gantry.Cli.Commands;
 using Gantry.Cli.Output;
@@ -7,6 +5,8 @@ using Gantry.Hosting;
 using Gantry.Manager.State.Etcd;
 using Gantry.Model.Ids;
 using Gantry.Nodes;
+using Gantry.Nodes.Storage;
+using Gantry.Nodes.Workers;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Networking;

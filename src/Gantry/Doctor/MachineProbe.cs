@@ -1,5 +1,5 @@
-using Gantry.Nodes.Storage;
 using System.Net;
+using Gantry.Nodes.Storage;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Usage;
 using Gantry.Worker.Session.Https;

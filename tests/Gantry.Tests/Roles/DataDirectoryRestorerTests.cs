@@ -1,4 +1,3 @@
-using Gantry.Nodes.Storage;
 using System.Security.Cryptography;
 using System.Text;
 using Gantry.Backup.Archive;
@@ -7,6 +6,7 @@ using Gantry.Manager.Features.Backups;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Sqlite;
 using Gantry.Nodes;
+using Gantry.Nodes.Storage;
 using Gantry.Tests.Manager.Transport;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,6 +1,6 @@
-using Gantry.Nodes.Storage;
 using Gantry.Manager.State;
 using Gantry.Nodes;
+using Gantry.Nodes.Storage;
 using Gantry.Tests.Manager.State;
 using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 

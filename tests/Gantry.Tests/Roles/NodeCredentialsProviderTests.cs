@@ -1,7 +1,7 @@
-using Gantry.Nodes.Settings;
-using Gantry.Nodes.Workers;
 using Gantry.Model.Nodes;
 using Gantry.Nodes;
+using Gantry.Nodes.Settings;
+using Gantry.Nodes.Workers;
 using Gantry.Tests.WorkerLink;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Session.Https;

@@ -1,4 +1,3 @@
-using Gantry.Nodes.Workers;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.ImageStore;
@@ -8,6 +7,7 @@ using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
 using Gantry.Model.Wire;
+using Gantry.Nodes.Workers;
 using Gantry.Tests.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 
