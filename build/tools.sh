@@ -9,6 +9,7 @@ core_tools=(
   dnsmasq-base=dnsmasq    # the sandbox's resolver; reads the exported hosts file
   curl                    # HTTPS from other networks
   chromium                # the web UI
+  libatomic1              # Playwright's Node.js, without which a browser test waits for ever
   procps=ps
 )
 
