@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using Gantry.Model.Api;
+using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Users;
 using Gantry.Model.Wire;
@@ -35,6 +36,7 @@ public sealed class WebhookTests
         Assert.Equal("ci", rig.Store.Current.FindStack("shop")?.UpdatedBy);
 
         // Another delivery without a newer image changes nothing.
+        await rig.WhenAsync(state => state.Deployments.All(d => d.State != DeploymentState.Running));
         using var next = await DeliverAsync(rig, key, "{}");
         Assert.Equal(
             ["shop already runs the newest images."],
