@@ -9,7 +9,7 @@ core_tools=(
   dnsmasq-base=dnsmasq    # the sandbox's resolver; reads the exported hosts file
   curl                    # HTTPS from other networks
   chromium                # the web UI
-  libatomic1              # Playwright's Node.js, without which a browser test waits for ever
+  libatomic1              # needed by Playwright's Node.js
   procps=ps
 )
 
