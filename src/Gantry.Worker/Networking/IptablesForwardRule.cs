@@ -13,6 +13,7 @@ internal sealed partial class IptablesForwardRule(string comment, string tool = 
 {
     private const string EngineChain = "DOCKER-USER";
     private const string ForwardChain = "FORWARD";
+    private const int MaxAttempts = 5;
 
     private readonly string[] _rule =
     [
@@ -84,16 +85,31 @@ internal sealed partial class IptablesForwardRule(string comment, string tool = 
 
     private async Task<bool> EnsureInAsync(string chain, IReadOnlyList<string> rules, CancellationToken ct)
     {
-        var others = rules.Where(rule => !IsOurs(rule)).ToList();
-        var position = chain == EngineChain ? FindInsertPosition(others) : 1;
+        // Rules are inserted by number. If another program deletes one meanwhile, ours lands behind the RETURN, or
+        // iptables rejects the number.
+        for (var attempts = 0; ; attempts++)
+        {
+            var others = rules.Where(rule => !IsOurs(rule)).ToList();
+            var position = chain == EngineChain ? FindInsertPosition(others) : 1;
 
-        // Any position before the RETURN works; moving the rule whenever somebody adds one beside it would never end.
-        if (FindPositions(rules) is [var only] && only <= position)
-            return false;
+            // Any position before the RETURN works; moving the rule whenever somebody adds one beside it would never end.
+            if (attempts == MaxAttempts || (FindPositions(rules) is [var only] && only <= position))
+                return attempts > 0;
 
-        await RemoveFromAsync(rules, ct);
-        await RunAsync(["-I", chain, $"{position}", .. _rule], ct);
-        return true;
+            await RemoveFromAsync(rules, ct);
+            try
+            {
+                await RunAsync(["-I", chain, $"{position}", .. _rule], ct);
+            }
+            catch (NetworkingException) when (attempts < MaxAttempts - 1)
+            {
+                // The last attempt reports the error.
+            }
+
+            if (await TryListAsync(chain, ct) is not var (_, current))
+                return true;
+            rules = current;
+        }
     }
 
     // Deletes rules by their content, so that an edited rule with our comment is removed too. Not by number: others
