@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Net;
 using System.Runtime.InteropServices;
+using Gantry.Model.Files;
 using Gantry.Model.Ingress;
 using Gantry.Model.Threading;
 using Gantry.Model.Wire;
@@ -202,7 +203,7 @@ internal sealed partial class IngressProcessSupervisor(
         if (await _control.TryStatusAsync(ct) is not { } status)
         {
             if (_supervisor is null or { HasExited: true } && !folder.IsKept)
-                Start();
+                Start(desired);
             return false;
         }
 
@@ -252,12 +253,15 @@ internal sealed partial class IngressProcessSupervisor(
         }
     }
 
-    private void Start()
+    private void Start(byte[] config)
     {
         // The previous supervisor process removed the folder.
         Directory.CreateDirectory(folder.Path, OwnerOnly);
         IngressRuntimeFolder.ReplaceLink(folder.Program, Environment.ProcessPath ?? "");
         File.WriteAllText(folder.Addresses, $"{settings}");
+
+        // Without it, the ingress would answer 404 until its first update.
+        DurableFile.Write(folder.Config, config);
         List<string> arguments = ["ingress", "keep", "--folder", folder.Path, "--owner", owner];
         foreach (var (option, address) in settings.Options)
             arguments.AddRange([option, address]);

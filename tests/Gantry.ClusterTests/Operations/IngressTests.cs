@@ -11,6 +11,7 @@ namespace Gantry.ClusterTests.Operations;
 /// <summary>
 /// Tests that external requests reach ready tasks by host and path while other processes stop and start.
 /// </summary>
+/// <remarks>Runs alone, because it changes the modification time of the binary.</remarks>
 [Collection(nameof(Alone))]
 public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
@@ -72,6 +73,34 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
 
         await WaitUntilAnsweredAsync("v1");
         Assert.Equal("slow v1", await slow);
+    }
+
+    [Fact]
+    public async Task An_ingress_that_starts_anew_knows_its_routes_at_the_first_request()
+    {
+        (await DeployAsync("v1")).Expect(0);
+        await WaitUntilAnsweredAsync("v1");
+        var folder = await FolderAsync();
+        await shared.Process.TerminateAsync(Ct);
+        await HostTool.RunAsync(Ct, "kill", $"{folder.Keeper}");
+        await Eventually.HoldsAsync(
+            _ => Task.FromResult(!Directory.Exists(folder.Path)),
+            Eventually.WaitTimeout,
+            () => Task.FromResult("the ingress has ended"),
+            Ct
+        );
+
+        var starting = shared.Process.StartAgainAsync(Ct);
+        var answer = "";
+        await Eventually.HoldsAsync(
+            async _ => !(answer = await GetAsync("/")).StartsWith("lost", StringComparison.Ordinal),
+            Eventually.WaitTimeout,
+            () => Task.FromResult(answer),
+            Ct
+        );
+        await starting;
+
+        Assert.Equal("v1", answer);
     }
 
     [Fact]
