@@ -4,7 +4,7 @@ using Gantry.Hosting;
 using Gantry.Tests.Testing;
 using Microsoft.AspNetCore.Http;
 
-namespace Gantry.Tests.Roles;
+namespace Gantry.Tests.Nodes;
 
 /// <summary>S42 and S43: tests the response headers of the web UI.</summary>
 [Trait(Needs.Name, Needs.WebUi)]

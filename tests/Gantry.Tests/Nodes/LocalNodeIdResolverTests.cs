@@ -4,7 +4,7 @@ using Gantry.Nodes.Storage;
 using Gantry.Tests.Manager.State;
 using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
-namespace Gantry.Tests.Roles;
+namespace Gantry.Tests.Nodes;
 
 /// <summary>The file that says which node a server's own worker is.</summary>
 public sealed class LocalNodeIdResolverTests : IDisposable

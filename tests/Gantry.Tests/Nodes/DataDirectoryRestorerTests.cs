@@ -10,7 +10,7 @@ using Gantry.Nodes.Storage;
 using Gantry.Tests.Manager.Transport;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Gantry.Tests.Roles;
+namespace Gantry.Tests.Nodes;
 
 public sealed class DataDirectoryRestorerTests : IAsyncLifetime
 {

@@ -3,7 +3,7 @@ using Gantry.Tests.Cli;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
-namespace Gantry.Tests.Roles;
+namespace Gantry.Tests.Nodes;
 
 public sealed class ServerComponentSupervisorTests
 {

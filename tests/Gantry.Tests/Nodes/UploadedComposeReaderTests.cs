@@ -1,7 +1,7 @@
 using Gantry.Manager.Features.Stacks;
 using Gantry.Tests.Compose;
 
-namespace Gantry.Tests.Roles;
+namespace Gantry.Tests.Nodes;
 
 public sealed class UploadedComposeReaderTests
 {

@@ -7,7 +7,7 @@ using Gantry.Worker.Docker;
 using Gantry.Worker.Session.Https;
 using Microsoft.Extensions.Logging.Abstractions;
 
-namespace Gantry.Tests.Roles;
+namespace Gantry.Tests.Nodes;
 
 /// <summary>
 /// A worker starts with a data folder that has joined before, and with a token, since that stays in unit files.
