@@ -80,6 +80,9 @@ internal sealed class SimulatedEngine : IEngine
         init => _state.OnStartOrEnd = value;
     }
 
+    /// <summary>The Swarm of which this engine is a manager; null if it is in none.</summary>
+    public SimulatedSwarm? Swarm { get; set; }
+
     public IEngineContainerApi Containers { get; }
 
     public IEngineExecApi Execs { get; }

@@ -4,7 +4,7 @@ using Gantry.Worker.Docker;
 
 namespace Gantry.Tests.Worker.Docker.Simulated;
 
-/// <summary>The untyped calls that an import of Compose makes. A simulated engine has no Swarm mode.</summary>
+/// <summary>The untyped calls that an import makes.</summary>
 internal sealed class SimulatedJsonApi(SimulatedEngine engine, SimulatedEngineState state) : IEngineJsonApi
 {
     public string Host => "unix:///simulated/docker.sock";
@@ -15,7 +15,9 @@ internal sealed class SimulatedJsonApi(SimulatedEngine engine, SimulatedEngineSt
         {
             return Split(path) switch
             {
-                ["info"] => ToJson(await engine.GetInfoAsync(ct)),
+                ["info"] => await GetInfoAsync(ct),
+                ["services" or "tasks" or "nodes" or "configs" or "secrets", ..]
+                and var segments when engine.Swarm is { } swarm => swarm.Find(segments),
                 ["containers", var id, "json"] => ToJson(await engine.Containers.InspectAsync(id, ct)),
                 ["containers", _, "changes"] => null,
                 ["images", var id, "json"] => ToJson(await engine.Images.InspectAsync(id, ct)),
@@ -35,6 +37,12 @@ internal sealed class SimulatedJsonApi(SimulatedEngine engine, SimulatedEngineSt
 
     public async Task PostAsync(string operation, EngineApiPath path, JsonNode? body, CancellationToken ct)
     {
+        if (Split(path) is ["services", _, "update"] && engine.Swarm is { } swarm)
+        {
+            await swarm.UpdateAsync(body!, ct);
+            return;
+        }
+
         if (Split(path) is not ["containers", var id, "update"])
             throw CreateUnsupported(operation);
         var call = new EngineCallDescription(operation);
@@ -50,8 +58,16 @@ internal sealed class SimulatedJsonApi(SimulatedEngine engine, SimulatedEngineSt
     public Task DeleteAsync(string operation, EngineApiPath path, CancellationToken ct) =>
         throw CreateUnsupported(operation);
 
+    private async Task<JsonNode> GetInfoAsync(CancellationToken ct)
+    {
+        var info = ToJson(await engine.GetInfoAsync(ct))!;
+        if (engine.Swarm is not null)
+            info["Swarm"] = new JsonObject { ["NodeID"] = engine.Info.Id, ["ControlAvailable"] = true };
+        return info;
+    }
+
     private static string[] Split(EngineApiPath path) =>
-        [.. $"{path}".Trim('/').Split('/').Select(Uri.UnescapeDataString)];
+        [.. $"{path}".Split('?')[0].Trim('/').Split('/').Select(Uri.UnescapeDataString)];
 
     private static JsonNode? ToJson<T>(T value) =>
         JsonSerializer.SerializeToNode(value, typeof(T), DockerJsonContext.Default);
