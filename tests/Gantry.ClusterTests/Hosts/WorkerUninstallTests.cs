@@ -14,6 +14,8 @@ public sealed class WorkerUninstallTests
             stop_signal: SIGKILL
             ports: ["8080:8080"]
             deploy: {mode: global}
+            secrets: [key]
+        secrets: {key: {external: true}}
         """;
 
     [Fact]
@@ -24,13 +26,14 @@ public sealed class WorkerUninstallTests
         var worker = cluster.Workers[0];
         var machine = worker.Machine;
         var before = await StateAsync();
+        (await cluster.RunGantryAsync(ct, "secret", "create", "key", "/etc/hosts")).Expect(0);
         await cluster.Server.DeployAndWaitAsync(RandomStack.CreateName("web"), Web, ct);
         Assert.NotEqual(before, await StateAsync());
 
         var files = TaskSecretFiles.GetFolder(
             (await cluster.Server.Api.GetNodesAsync(ct)).Items.Single(n => n.Name == machine.Name).Id
         );
-        await File.WriteAllTextAsync(Path.Combine(Directory.CreateDirectory(files).FullName, "secret"), "clear", ct);
+        Assert.NotEmpty(await ListSecretFilesAsync());
 
         var running = await Assert.ThrowsAnyAsync<Exception>(UninstallAsync);
         Assert.Contains(
@@ -56,7 +59,10 @@ public sealed class WorkerUninstallTests
 
         Assert.Equal("", await StateAsync());
         Assert.False(Directory.Exists(worker.DataDirectory));
-        Assert.False(Directory.Exists(files));
+        Assert.Empty(await ListSecretFilesAsync());
+
+        Task<string> ListSecretFilesAsync() =>
+            machine.Network.RunAsync(ct, "sh", "-c", $"find {files} -type f 2>/dev/null || true");
 
         Task<string> UninstallAsync() =>
             machine.Network.RunAsync(
