@@ -158,12 +158,11 @@ use_packages() { export GANTRY_BINARY="$PWD/$packages/gantry" GANTRY_PACKAGES="$
 # start_tests PROJECT SANDBOX TIMEOUT OPTION...: a timeout far above the usual time turns a hang into a reported failure.
 start_tests() {
   # The runner only cancels, which does not end a test that spins.
-  local kill_after=$((${3%m} + 2))m
-  start "$1" run_tests "$1" "$2" --timeout "$3" --no-ansi --progress off --output detailed --results-directory "$results" \
+  kill_after=$((${3%m} + 2))m start "$1" run_tests "$1" "$2" --timeout "$3" --no-ansi --progress off --output detailed --results-directory "$results" \
     --report-xunit-xml --report-xunit-xml-filename "$1.xml" "${@:4}"
 }
 
-# run_tests PROJECT SANDBOX OPTION...: SANDBOX is a kind of build/sandbox.sh.
+# run_tests PROJECT SANDBOX OPTION...: SANDBOX is a kind of build/sandbox.sh. The variable kill_after limits the time.
 run_tests() {
   # dockerd runs itself again for each container, and spends a third of that start in Go's garbage collector.
   GOGC=800 DOTNET_TieredPGO=0 build/sandbox.sh "$2" timeout --foreground --signal KILL "${kill_after:-0}" \

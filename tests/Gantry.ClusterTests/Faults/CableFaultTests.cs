@@ -1,8 +1,10 @@
 using Gantry.ClusterTests.Hosts;
+using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Faults;
 
 /// <summary>Tests a cluster under network and power failures.</summary>
+[MostlyWaits]
 public sealed class CableFaultTests(FaultCluster cluster) : IClassFixture<FaultCluster>
 {
     [Fact]

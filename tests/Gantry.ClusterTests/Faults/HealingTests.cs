@@ -8,7 +8,7 @@ namespace Gantry.ClusterTests.Faults;
 /// <summary>
 /// Tests recovery from crashes, removals and failed starts, with one stack per test on a shared server.
 /// </summary>
-[Collection(nameof(Alone))]
+[MostlyWaits]
 public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

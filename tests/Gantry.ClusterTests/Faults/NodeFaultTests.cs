@@ -1,9 +1,11 @@
 using Gantry.ClusterTests.Hosts;
+using Gantry.ClusterTests.Testing;
 using Gantry.Model.Nodes;
 
 namespace Gantry.ClusterTests.Faults;
 
 /// <summary>Tests a cluster under machine and engine failures.</summary>
+[MostlyWaits]
 public sealed class NodeFaultTests(FaultCluster cluster) : IClassFixture<FaultCluster>
 {
     [Fact]

@@ -1,8 +1,10 @@
 using Gantry.ClusterTests.Hosts;
+using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Faults;
 
 /// <summary>Tests a cluster whose workers or server crash.</summary>
+[MostlyWaits]
 public sealed class ProcessFaultTests(FaultCluster cluster) : IClassFixture<FaultCluster>
 {
     [Fact]

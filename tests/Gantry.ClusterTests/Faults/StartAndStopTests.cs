@@ -4,7 +4,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Faults;
 
 /// <summary>Tests that stopping and starting the server does not affect running containers.</summary>
-[Collection(nameof(Alone))]
+[MostlyWaits]
 public sealed class StartAndStopTests(LocalEngine engine)
 {
     [Fact]

@@ -8,7 +8,7 @@ namespace Gantry.ClusterTests.Hosts;
 /// come and go. <c>./dev test-long engines</c> runs it on newer engines, too. <c>./dev bench routing-recovery</c>
 /// measures how soon routing recovers.
 /// </summary>
-[Collection(nameof(Alone))]
+[MostlyWaits]
 public sealed class MovingTasksTests
 {
     private const int Connections = 13;

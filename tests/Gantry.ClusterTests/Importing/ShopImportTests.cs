@@ -5,8 +5,6 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Importing;
 
 /// <summary><c>samples/shop</c> with orders moves in from Swarm and from Compose, and back, by the commands of the guides.</summary>
-/// <remarks>Runs alone, because loading its images stalls the disk for other tests.</remarks>
-[Collection(nameof(Alone))]
 public sealed class ShopImportTests
 {
     private const string Orders = "psql -U postgres -Atc 'select count(*), max(id) from orders' shop";

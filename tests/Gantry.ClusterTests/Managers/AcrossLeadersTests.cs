@@ -8,7 +8,7 @@ using Microsoft.Playwright;
 namespace Gantry.ClusterTests.Managers;
 
 /// <summary>What must go on under another leader, and through an upgrade of all managers.</summary>
-[Collection(nameof(Alone))]
+[MostlyWaits]
 public sealed class AcrossLeadersTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

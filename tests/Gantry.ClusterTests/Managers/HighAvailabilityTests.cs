@@ -7,7 +7,7 @@ using Gantry.Model.Api;
 namespace Gantry.ClusterTests.Managers;
 
 /// <summary>Runs the guides for several managers on machines with real engines.</summary>
-[Collection(nameof(Alone))]
+[MostlyWaits]
 public sealed class HighAvailabilityTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -8,7 +8,7 @@ using Gantry.Tests.Testing;
 namespace Gantry.ClusterTests.Managers;
 
 /// <summary>Kills, pauses and partitions managers under load: each fault once, or 200 faults with <c>./dev test-long</c>.</summary>
-[Collection(nameof(Alone))]
+[MostlyWaits]
 public sealed class ManagerFaultTests
 {
     private static readonly Fault[] Faults =

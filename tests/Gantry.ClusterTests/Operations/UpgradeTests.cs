@@ -7,7 +7,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Runs docs/upgrading.md on three nodes, while clients send requests through the ingress of each.</summary>
-[Collection(nameof(Alone))]
+[MostlyWaits]
 public sealed class UpgradeTests : IDisposable
 {
     private const string Upgrade = "gantry cluster upgrade --to ./gantry";

@@ -5,8 +5,8 @@ using Xunit.v3;
 namespace Gantry.ClusterTests.Testing;
 
 /// <summary>
-/// Orders the tests for machines with few cores. Classes that use a <see cref="Hosts.FaultCluster"/> run first, in
-/// parallel, because they mostly wait and have deadlines. The other, CPU-heavy classes follow in parallel. Those in
+/// Orders the tests for machines with few cores. Classes with <see cref="MostlyWaitsAttribute"/> run first, in
+/// parallel. The other, CPU-heavy classes follow in parallel. Those in
 /// <see cref="Alone"/> run last, sequentially.
 /// </summary>
 public sealed class FaultsFirst : XunitTestFramework
@@ -29,7 +29,17 @@ public sealed class FaultsFirst : XunitTestFramework
         /// <summary>These classes take minutes. Starting them last would leave a core idle.</summary>
         private static readonly Type[] Longest =
         [
+            typeof(Faults.CableFaultTests),
+            typeof(Managers.AcrossLeadersTests),
+            typeof(Managers.ManagerFaultTests),
+            typeof(Managers.HighAvailabilityTests),
+            typeof(Monitoring.MonitorStackTests),
             typeof(Shop.ShopTests),
+            typeof(Importing.ShopImportTests),
+            typeof(Provisioning.ProvisioningFaultTests),
+            typeof(Hosts.PageActionTests),
+            typeof(Managers.MembershipTests),
+            typeof(Operations.SingleSignOnTests),
             typeof(Transcripts.TranscriptTests),
             typeof(Corpus.WellKnownStacksTests),
             typeof(Hosts.PageTests),
@@ -58,10 +68,7 @@ public sealed class FaultsFirst : XunitTestFramework
             [
                 .. base.OrderTestCollections(ctxt)
                     .Where(c =>
-                        _areFaults
-                        == c.TestCases.All(t =>
-                            t.TestClass.Class.IsAssignableTo(typeof(IClassFixture<Hosts.FaultCluster>))
-                        )
+                        _areFaults == c.TestCases.All(t => t.TestClass.Class.IsDefined(typeof(MostlyWaitsAttribute)))
                     )
                     // The classes of the shared cluster run one after another, which also takes minutes.
                     .OrderByDescending(c => c.Collection.CollectionDefinition == typeof(Hosts.SharedCluster))

@@ -104,7 +104,7 @@ internal sealed class PageBrowser : IAsyncDisposable
         var start = Path.Combine(folder.FullName, "chromium");
         await File.WriteAllTextAsync(start, $"#!/bin/sh\nexec {string.Join(' ', host.Enter)} chromium \"$@\"\n", ct);
         File.SetUnixFileMode(start, UnixFileMode.UserRead | UnixFileMode.UserExecute);
-        var playwright = await Playwright.CreateAsync();
+        var playwright = await Playwright.CreateAsync().WaitAsync(TimeSpan.FromMinutes(2), ct);
         var browser = await playwright.Chromium.LaunchAsync(new() { ExecutablePath = start, Args = ["--no-sandbox"] });
         var page = await browser.NewPageAsync(
             new()
