@@ -6,7 +6,11 @@ public sealed record BackupContent(
     IReadOnlyList<ArchivedObject> Objects,
     IReadOnlyList<ArchivedEvents> Events,
     IReadOnlyDictionary<string, byte[]> KeyFiles
-);
+)
+{
+    /// <summary>The blobs of project files, by digest; null in backups of earlier versions.</summary>
+    public IReadOnlyDictionary<string, byte[]>? Blobs { get; init; }
+}
 
 /// <summary>One object of the store.</summary>
 /// <param name="ModifiedAt">The revision that last changed it.</param>

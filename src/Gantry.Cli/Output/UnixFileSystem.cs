@@ -9,7 +9,9 @@ namespace Gantry.Cli.Output;
 internal static class UnixFileSystem
 {
     private const int AtWorkingDirectory = -100;
+    private const int NoFollow = 0x100;
     private const uint TypeField = 1;
+    private const uint BasicFields = 0x7ff;
 
     /// <summary>Returns the type of a file, following symbolic links.</summary>
     /// <returns>Null if the file does not exist or cannot be reached.</returns>
@@ -19,6 +21,14 @@ internal static class UnixFileSystem
             return FindTypeOnMacOS(path);
         return GetStatus(AtWorkingDirectory, path, flags: 0, TypeField, out var status) < 0 ? null : status.Type;
     }
+
+    /// <summary>Returns the owner and the mode of a file, or of a symbolic link itself.</summary>
+    /// <exception cref="IOException">The file cannot be reached.</exception>
+    [SupportedOSPlatform("linux")]
+    public static FileStatus GetLinkStatus(string path) =>
+        GetStatus(AtWorkingDirectory, path, NoFollow, BasicFields, out var status) == 0
+            ? status
+            : throw new IOException($"Cannot read {path}.");
 
     public static string? GetRealPath(string path) => GetRealPath(path, buffer: 0);
 

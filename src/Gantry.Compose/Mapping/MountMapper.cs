@@ -1,5 +1,6 @@
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;
@@ -334,9 +335,11 @@ internal static class MountMapper
             );
 
         SwarmTemplateValidator.Check(source, item);
-        return ResolveHostPath(scope, item, source) is { } path
+        var projectPath = FindProjectPath(source, declaration);
+        return ResolveHostPath(scope, item, source, projectPath) is { } path
             ? new Mount(MountType.Bind, path, target, declaration.ReadOnly)
             {
+                ProjectPath = projectPath,
                 CreateHostPath = declaration.CreateHostPath,
                 Propagation = declaration.Propagation,
                 SeLinux = declaration.SeLinux,
@@ -345,8 +348,26 @@ internal static class MountMapper
             : null;
     }
 
-    private static string? ResolveHostPath(DeclaredStackResources scope, YamlValue item, string source)
+    // A template names another folder for each task, and the two options are about the mounts of the node.
+    private static string? FindProjectPath(string source, MountDeclaration declaration) =>
+        source is ['/' or '~', ..]
+        || source.Contains('\\')
+        || PathNormalizer.IsWindowsPath(source)
+        || source.Contains("{{", StringComparison.Ordinal)
+        || declaration is not { Propagation: null or "private" or "rprivate", Recursive: null }
+            ? null
+            : ProjectPath.Normalize(PathNormalizer.Clean(source));
+
+    private static string? ResolveHostPath(
+        DeclaredStackResources scope,
+        YamlValue item,
+        string source,
+        string? projectPath
+    )
     {
+        if (projectPath is not null && PathNormalizer.IsWindowsPath(scope.Bundle.ProjectDirectory))
+            return projectPath;
+
         var path = source.Contains('\\')
             ? null
             : PathNormalizer.Resolve(
@@ -354,12 +375,12 @@ internal static class MountMapper
                 scope.Bundle.ProjectDirectory,
                 scope.Bundle.Variables.GetValueOrDefault("HOME")
             );
-        if (path is not null && !source.StartsWith('/'))
+        if (path is not null && projectPath is null && !source.StartsWith('/'))
             item.Log.AddNotice(
                 item.Position,
                 "relative_bind",
                 $"{item.Path}: {ComposeProblemCollector.Quote(source)} is not copied to the nodes. Each task mounts {path} of its own node, which may be missing or empty.",
-                "Use `configs` for files and a named volume for data, or put the files on the nodes and write the absolute path."
+                "Use a path in the project, without templates and mount propagation. Or put the files on the nodes and write the absolute path."
             );
         if (path is not null)
             return path;

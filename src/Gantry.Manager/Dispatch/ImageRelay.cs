@@ -39,6 +39,17 @@ internal sealed partial class ImageRelay(StateStore store, BlobStore blobs, Time
         try
         {
             var request = await receiver.ReadMessageAsync<ImageTransferRequest>(CancellationToken.None);
+            if (request.FilesOfStack is { } stack)
+            {
+                await new ProjectTreeSender(store.Current, blobs, receiver).SendAsync(
+                    node,
+                    stack,
+                    request.Image,
+                    CancellationToken.None
+                );
+                return;
+            }
+
             if (!NodeAssignments.NeedsImage(store.Current, node, request.Image))
             {
                 // A compromised node must not get the images of all others.

@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Reconcile;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
@@ -81,7 +82,11 @@ internal sealed record NodeAssignments(
         var assigned = ApplyPreStartDecision(ToAssignment(task, revision, service), task);
         return assigned with
         {
-            Container = ExpandVolumeNames(assigned.Container, task),
+            Container = ProjectVolumeReconciler.WithNewestTrees(
+                state,
+                task.Stack,
+                ExpandVolumeNames(assigned.Container, task)
+            ),
             HostContainer = FindHostContainer(state, task),
             GrantedAccess = stack?.GrantedAccess,
             PlainVolumes = stack?.PlainVolumes,
@@ -315,6 +320,7 @@ internal sealed record NodeAssignments(
 
     private static bool IsNews(AssignedTask task, AssignedTask reported) =>
         reported.Desired != task.Desired
+        || !reported.Container.Mounts.Select(m => m.Tree).SequenceEqual(task.Container.Mounts.Select(m => m.Tree))
         || reported.Image != task.Image
         || reported.StopAfter != task.StopAfter
         || reported.LocalRestartPolicy != task.LocalRestartPolicy

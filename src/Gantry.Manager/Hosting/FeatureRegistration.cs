@@ -15,6 +15,7 @@ using Gantry.Manager.Features.Networks;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.Features.Notifications;
+using Gantry.Manager.Features.ProjectFiles;
 using Gantry.Manager.Features.Provisioning;
 using Gantry.Manager.Features.Registries;
 using Gantry.Manager.Features.Restore;
@@ -57,6 +58,7 @@ internal static class FeatureRegistration
             .AddNodeOperations()
             .AddNodes()
             .AddNotifications()
+            .AddProjectFiles()
             .AddProvisioning()
             .AddRegistries()
             .AddRestore()

@@ -62,7 +62,7 @@ internal sealed class BlobReplicas(StateStore store, BlobStore blobs, PushLeases
                 throw new RegistryException(
                     503,
                     RegistryErrorCode.Unavailable,
-                    "The image was not stored, because too few managers have copied it. Check their disk space and their logs."
+                    "The upload was not stored, because too few managers have copied it. Check their disk space and their logs."
                 );
             await reported.WaitAsync(PollTimeout, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             ct.ThrowIfCancellationRequested();

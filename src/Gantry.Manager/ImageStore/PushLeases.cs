@@ -60,6 +60,18 @@ internal sealed class PushLeases(StateStore store, BlobStore blobs, TimeProvider
         }
     }
 
+    /// <summary>Keeps these blobs too, if they still exist.</summary>
+    /// <returns>All blobs that the lease keeps.</returns>
+    public List<string> Hold(string repository, IEnumerable<string> digests)
+    {
+        lock (_lock)
+        {
+            var held = Renew(repository).Digests;
+            held.UnionWith(digests);
+            return [.. held];
+        }
+    }
+
     /// <summary>Ends the protection of blobs, unless another upload to the repository may rely on them.</summary>
     public void Release(string repository, IEnumerable<string> digests)
     {

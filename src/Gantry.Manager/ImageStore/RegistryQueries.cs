@@ -1,5 +1,6 @@
 using Gantry.Manager.State;
 using Gantry.Model.Images;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 
 namespace Gantry.Manager.ImageStore;
@@ -60,7 +61,10 @@ internal static class RegistryQueries
             state.GetManifests(repository).Any(manifest => manifest.GetBlobs().Any(blob => blob.Digest == digest));
 
         public HashSet<string> GetReferencedBlobs() =>
-            [.. state.GetAll<RegistryManifest>().SelectMany(m => m.GetBlobs()).Select(blob => blob.Digest)];
+            [
+                .. state.GetAll<RegistryManifest>().SelectMany(m => m.GetBlobs()).Select(blob => blob.Digest),
+                .. state.GetAll<StoredProjectTree>().SelectMany(tree => tree.GetBlobs()),
+            ];
 
         /// <summary>Returns the stacks that run each manifest, or that can roll back to it, by its identity.</summary>
         public ILookup<string, string> GetManifestUsers()

@@ -91,10 +91,8 @@ internal static class RequestBodyValidator
                 ? null
                 : $"a whole number up to {int.MaxValue}",
             { Type: var one } when one == typeof(int) => "a whole number",
-            { Type: var one } when one == typeof(long) || one == typeof(double) => value.ValueKind
-            == JsonValueKind.Number
-                ? null
-                : "a number",
+            { Type: var one } when one == typeof(uint) || one == typeof(long) || one == typeof(double) =>
+                value.ValueKind == JsonValueKind.Number ? null : "a number",
             _ => value.ValueKind == JsonValueKind.String ? null : "a string",
         };
 

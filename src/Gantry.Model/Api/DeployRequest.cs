@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Model.Api;
@@ -35,4 +36,16 @@ public sealed record DeployRequest(
     /// <summary>Replace the labels of the stack. Null keeps them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
+
+    /// <summary>The sources of the relative bind mounts. A dry run tells which of their chunks must be uploaded first.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<ProjectSource>? Sources { get; init; }
+
+    /// <summary>Relative sources that start over with the project's files. The volume or folder that has their data is kept.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? ReplaceFiles { get; init; }
+
+    /// <summary>The name of the node that has the project folder. Sources that are writable, or cannot be sent, are mounted from there.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? InPlace { get; init; }
 }

@@ -15,6 +15,10 @@ public sealed record StackChangePlan(
     /// <summary>ETag of the stack that the plan is based on, for If-Match. Null: the stack did not exist.</summary>
     public string? FromTag { get; init; }
 
+    /// <summary>The digests of the chunks that must be uploaded before the deploy; null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? MissingChunks { get; init; }
+
     public bool IsEmpty =>
         Services.All(s => s.Kind == PlannedChangeType.None)
         && Networks.All(n => n.Kind == PlannedChangeType.None)

@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Services;
 
@@ -50,4 +51,12 @@ public sealed record Mount(MountType Type, string? Source, string Target, bool R
     /// Tmpfs: options in mount(8) format that the long syntax cannot express, for example <c>uid=1000,noexec</c>.
     /// </summary>
     public string? TmpfsOptions { get; init; }
+
+    /// <summary>The source of a bind mount that the compose file gives relative to its project, such as <c>./conf</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ProjectPath { get; init; }
+
+    /// <summary>The digest of the project's files that it shows, or that its volume gets until a container changes it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Tree { get; init; }
 }

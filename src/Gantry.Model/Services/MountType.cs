@@ -14,4 +14,7 @@ public enum MountType
 
     /// <summary>The files of an image, always read-only.</summary>
     Image,
+
+    /// <summary>A file or folder of the Compose project, which was sent with the deploy. Always read-only.</summary>
+    Project,
 }

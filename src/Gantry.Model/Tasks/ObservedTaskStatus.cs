@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Gantry.Model.Ids;
 
 namespace Gantry.Model.Tasks;
 
@@ -47,6 +48,10 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
     public bool IsPaused { get; init; }
 
     public TaskHealth Health { get; init; }
+
+    /// <summary>The tasks that must stop before a volume of this one can get new project files; null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<TaskId>? AwaitedTasks { get; init; }
 
     /// <summary>
     /// Whether the healthy status comes from a check that the worker ran ahead of the engine's interval.

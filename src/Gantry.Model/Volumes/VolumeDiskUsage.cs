@@ -1,3 +1,6 @@
+using System.Text.Json.Serialization;
+using Gantry.Model.ProjectFiles;
+
 namespace Gantry.Model.Volumes;
 
 /// <summary>The disk usage of a volume on a node, and whether it is in use there.</summary>
@@ -10,4 +13,8 @@ public sealed record VolumeDiskUsage(string Name, long Bytes, int Containers)
 
     /// <summary>When one of its files was last modified; null if that was not measured.</summary>
     public DateTimeOffset? ModifiedAt { get; init; }
+
+    /// <summary>For the volume of a relative bind mount, if it was compared with the project's files; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ProjectVolumeStatus? Project { get; init; }
 }

@@ -18,4 +18,10 @@ public sealed record ImageTransferRequest(string Image)
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>
+    /// Set if <see cref="Image"/> is the digest of a project tree of this stack. Frames then follow the offer: the tree,
+    /// the digests that the node wants, each on a line, and these chunks.
+    /// </summary>
+    public string? FilesOfStack { get; init; }
 }

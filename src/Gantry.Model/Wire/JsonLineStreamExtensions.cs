@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Text.Json;
 
 namespace Gantry.Model.Wire;
@@ -6,6 +7,7 @@ namespace Gantry.Model.Wire;
 public static class JsonLineStreamExtensions
 {
     private const int MaxLineLength = 1 << 20;
+    private const int MaxFrameBytes = 32 << 20;
 
     extension(Stream stream)
     {
@@ -13,6 +15,28 @@ public static class JsonLineStreamExtensions
         {
             await stream.WriteAsync((byte[])[.. JsonWithoutDefaults.WriteBytes(message), (byte)'\n'], ct);
             await stream.FlushAsync(ct);
+        }
+
+        /// <summary>Writes bytes after their count.</summary>
+        public async Task WriteFrameAsync(byte[] bytes, CancellationToken ct)
+        {
+            var frame = new byte[sizeof(int) + bytes.Length];
+            BinaryPrimitives.WriteInt32BigEndian(frame, bytes.Length);
+            bytes.CopyTo(frame, sizeof(int));
+            await stream.WriteAsync(frame, ct);
+            await stream.FlushAsync(ct);
+        }
+
+        /// <exception cref="IOException">The stream ended, or the frame is too large.</exception>
+        public async Task<byte[]> ReadFrameAsync(CancellationToken ct)
+        {
+            var header = new byte[sizeof(int)];
+            await stream.ReadExactlyAsync(header, ct);
+            var bytes = BinaryPrimitives.ReadUInt32BigEndian(header) is <= MaxFrameBytes and var count
+                ? new byte[count]
+                : throw new IOException($"Received a frame larger than {MaxFrameBytes >> 20} MiB.");
+            await stream.ReadExactlyAsync(bytes, ct);
+            return bytes;
         }
 
         /// <summary>Reads exactly one message: nothing of the data after it is taken from the stream.</summary>

@@ -1,6 +1,7 @@
 using Gantry.Backup;
 using Gantry.Backup.Archive;
 using Gantry.Manager.Features.Backups;
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Files;
@@ -95,7 +96,8 @@ internal sealed class QuorumRecovery(NodeContext node, ManagerHost host, KeyRepl
             status,
             node.Time,
             host.Keys,
-            new RecoveryKeyFile(host.Keys)
+            new RecoveryKeyFile(host.Keys),
+            new BlobStore(node.DataDirectory, node.Time)
         )
         {
             IsStoreOutdated = true,

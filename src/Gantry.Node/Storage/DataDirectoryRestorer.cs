@@ -5,6 +5,7 @@ using Gantry.Backup.Storage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Restore;
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
 using Gantry.Manager.State.Sqlite;
@@ -123,7 +124,13 @@ internal sealed partial class DataDirectoryRestorer(
     }
 
     private static bool IsExpected(Exception ex) =>
-        ex is BackupException or StoreOpenException or StoreUnavailableException or IOException or InvalidDataException;
+        ex
+            is BackupException
+                or RegistryException
+                or StoreOpenException
+                or StoreUnavailableException
+                or IOException
+                or InvalidDataException;
 
     /// <returns>Null if the store is missing, empty or damaged.</returns>
     private async Task<Snapshot?> LoadExistingAsync(CancellationToken ct)
@@ -185,6 +192,9 @@ internal sealed partial class DataDirectoryRestorer(
         var staging = Path.Combine(dataDirectory, StagingFolder);
         Directory.CreateDirectory(staging).Delete(recursive: true);
         await SqliteBackend.ImportAsync(Path.Combine(staging, ServerSettings.StoreFile), tx.State, events, ct);
+        var blobs = new BlobStore(dataDirectory, time);
+        foreach (var (digest, blob) in content.Blobs?.AsEnumerable() ?? [])
+            await blobs.CopyAsync(digest, new MemoryStream(blob), ct);
         Install(staging, content, node, now);
         LogRestored(manifest.ClusterId, manifest.CreatedAt);
     }

@@ -14,6 +14,7 @@ using Gantry.Worker.Memory;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;
 using Gantry.Worker.Probes;
+using Gantry.Worker.ProjectFiles;
 using Gantry.Worker.Provisioning;
 using Gantry.Worker.Session;
 using Gantry.Worker.Session.Https;
@@ -127,13 +128,18 @@ internal sealed class WorkerComponents : IDisposable
             volumes,
             new ProbeRunner(engine, time),
             new TaskStatusOutbox(),
-            new ContainerStartLimiter(StartsPerCore * Environment.ProcessorCount),
+            new ConcurrencyGate(StartsPerCore * Environment.ProcessorCount),
             Identity
         )
         {
             Files = new TaskSecretFiles(
                 platform.GetPath(TaskSecretFiles.GetFolder(firstId)),
                 (kind, name, version, ct) => managerClient.GetSecretAsync(Identity.Id, kind, name, version, ct)
+            ),
+            Trees = new ProjectTreeCache(
+                Path.GetFullPath(Path.Combine(settings.DataDirectory, "project-files")),
+                ct => managerClient.OpenImageStreamAsync(Identity.Id, ct),
+                time
             ),
             VolumeContents = new VolumeArchiver(engine, volumes, settings.DataDirectory, time),
             Published = published,
@@ -266,6 +272,5 @@ internal sealed class WorkerComponents : IDisposable
             component.Dispose();
         _context.Networks.Dispose();
         _context.Probes.Dispose();
-        _context.Turns.Dispose();
     }
 }

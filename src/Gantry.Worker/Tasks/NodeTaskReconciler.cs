@@ -286,11 +286,15 @@ internal sealed partial class NodeTaskReconciler(
 
     private void DropFinished()
     {
+        var count = _runners.Count;
         foreach (var (id, running) in _runners)
         {
             if (running.Loop.IsCompleted && !_desired.ContainsKey(id) && _runners.Remove(id))
                 context.Outbox.Forget(id);
         }
+
+        if (_runners.Count < count)
+            context.ProjectMounts.RemoveUnused(_runners.Values.Select(running => running.Runner.Wanted));
     }
 
     private async Task CompareAsync(CancellationToken ct)

@@ -48,6 +48,7 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
         {
             Container = await TaskPlaceholderExpander.FillAsync(task, context.Self, context.Engine, ct),
         };
+        task = task with { Container = await context.ProjectMounts.PrepareAsync(task, ct) };
         task = task with { Container = await context.Files.MountAsync(task, context.Self, context.Engine, ct) };
         if (task.HostContainer is { } host)
             task = task with

@@ -5,6 +5,7 @@ using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Probes;
+using Gantry.Worker.ProjectFiles;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Worker.Tasks;
@@ -244,6 +245,7 @@ internal sealed partial class TaskRunner(
                 return null;
             if (await context.Handover.FindBlockerAsync(desired, ct) is not null)
                 return false;
+            await context.ProjectMounts.BeginStartAsync(desired, isRestart: true, ct);
             await _restarter.PrepareAsync(desired, exited, ct);
             LogRestarting(desired.ContainerName, reason);
 
@@ -258,6 +260,10 @@ internal sealed partial class TaskRunner(
         {
             LogNotRestarted(desired.ContainerName, ex.Message);
             return null;
+        }
+        finally
+        {
+            context.ProjectMounts.EndStart(Id);
         }
     }
 
@@ -445,6 +451,32 @@ internal sealed partial class TaskRunner(
             return;
         }
 
+        var check = await context.ProjectMounts.BeginStartAsync(_desired, isRestart: false, ct);
+        _observed = _observed with
+        {
+            AwaitedTasks = check.AwaitedTasks,
+            EngineWarnings = [.. _observed.EngineWarnings.Union(check.Warnings)],
+        };
+        if (check.WaitReason is { } reason)
+        {
+            if (reason != _observed.Message)
+                Report(_observed with { Message = reason, At = time.GetUtcNow() }, isUrgent: true);
+            await _wake.ConsumeAsync(ProjectMountProvisioner.Interval, time, ct);
+            return;
+        }
+
+        try
+        {
+            await StartWithInitAsync(lease, ct);
+        }
+        finally
+        {
+            context.ProjectMounts.EndStart(Id);
+        }
+    }
+
+    private async Task StartWithInitAsync(IDisposable? lease, CancellationToken ct)
+    {
         // Other containers must not wait for the turn while init containers run.
         var hasInit = _desired.Container.PreStart.Count > 0;
         if (hasInit)

@@ -3,6 +3,7 @@ using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Probes;
+using Gantry.Worker.ProjectFiles;
 using Gantry.Worker.Volumes;
 
 namespace Gantry.Worker.Tasks;
@@ -11,6 +12,10 @@ namespace Gantry.Worker.Tasks;
 /// The dependencies that all task runners of a node share: the engine with its images, networks and volumes, the
 /// probes, the status outbox, and the limit on concurrent starts.
 /// </summary>
+/// <param name="Turns">
+/// One turn covers both the creation and the start of a container. With separate turns, all containers of a deploy would
+/// be created before the first one starts.
+/// </param>
 internal sealed record TaskRunnerContext(
     IEngine Engine,
     string ClusterId,
@@ -19,11 +24,16 @@ internal sealed record TaskRunnerContext(
     NodeVolumeProvisioner Volumes,
     ProbeRunner Probes,
     TaskStatusOutbox Outbox,
-    ContainerStartLimiter Turns,
+    ConcurrencyGate Turns,
     WorkerIdentity Self
 )
 {
     public required TaskSecretFiles Files { get; init; }
+
+    public required ProjectTreeCache Trees { private get; init; }
+
+    public ProjectMountProvisioner ProjectMounts =>
+        LazyInitializer.EnsureInitialized(ref field, () => new(Engine, Volumes, Trees));
 
     public VolumeArchiver VolumeContents { get; init; } = new(Engine, Volumes, Path.GetTempPath(), TimeProvider.System);
 

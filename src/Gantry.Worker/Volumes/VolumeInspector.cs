@@ -1,6 +1,8 @@
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Volumes;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
+using Gantry.Worker.ProjectFiles;
 using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.Volumes;
@@ -24,10 +26,15 @@ internal static class VolumeInspector
         );
         return await BlockingStream.RunAsync(
             Stream.Null,
-            _ => found.Select(v => Inspect(v, isMeasured, ct)).ToList(),
+            _ => found.Select(v => Inspect(v, isMeasured, ct) with { Project = FindProjectStatus(v, ct) }).ToList(),
             ct
         );
     }
+
+    private static ProjectVolumeStatus? FindProjectStatus(VolumeDetails volume, CancellationToken ct) =>
+        ProjectVolumeName.Parse(volume.Name) is not null && VolumeFolder.Find(volume) is { HasPlainData: true } folder
+            ? new ProjectVolume(folder).GetStatus(ct)
+            : null;
 
     private static VolumeDiskUsage Inspect(VolumeDetails volume, bool isMeasured, CancellationToken ct)
     {

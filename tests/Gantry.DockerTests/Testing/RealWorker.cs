@@ -6,6 +6,7 @@ using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Probes;
+using Gantry.Worker.ProjectFiles;
 using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -46,10 +47,15 @@ internal sealed class RealWorker : IAsyncDisposable
             new NodeVolumeProvisioner(engine, _cluster),
             new ProbeRunner(engine, TimeProvider.System),
             new TaskStatusOutbox(),
-            new ContainerStartLimiter(4),
+            new ConcurrencyGate(4),
             new WorkerIdentity(_ids.CreateNodeId(), "here", "127.0.0.1")
         )
         {
+            Trees = new ProjectTreeCache(
+                $"/run/gantry/trees/{_cluster}",
+                _ => Task.FromResult(Stream.Null),
+                TimeProvider.System
+            ),
             Files = new TaskSecretFiles($"/run/gantry/files/{_cluster}", (_, _, _, _) =>
                 Task.FromResult<SecretValue?>(null)
             ),
@@ -125,6 +131,5 @@ internal sealed class RealWorker : IAsyncDisposable
         await Node.Networks.RemoveUnusedAsync(new HashSet<string>(), timeoutCts.Token);
         Node.Networks.Dispose();
         Node.Probes.Dispose();
-        Node.Turns.Dispose();
     }
 }

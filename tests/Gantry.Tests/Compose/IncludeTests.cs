@@ -116,7 +116,7 @@ public sealed class IncludeTests
         );
 
         Assert.Equal(["a", "b", "common"], result.AssertAccepted().Services.Select(s => s.Name));
-        Assert.Equal("relative_bind", Assert.Single(result.Problems()).Code);
+        Assert.Empty(result.Problems());
     }
 
     [Fact]
@@ -133,7 +133,7 @@ public sealed class IncludeTests
         var web = result.Service().Container;
         Assert.Equal(("i", null, "/project/y"), (web.Image, web.User, web.Mounts.Single().Source));
         Assert.Equal("C=3", Environment(result, "web"));
-        Assert.Equal(["include_overridden", "relative_bind"], result.Problems().Select(problem => problem.Code));
+        Assert.Equal(["include_overridden"], result.Problems().Select(problem => problem.Code));
     }
 
     [Fact]

@@ -12,6 +12,7 @@ using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Probes;
+using Gantry.Worker.ProjectFiles;
 using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -50,10 +51,11 @@ internal sealed class WorkerNode : IAsyncDisposable
             new NodeVolumeProvisioner(Engine, Cluster),
             new ProbeRunner(Engine, Time),
             new TaskStatusOutbox(),
-            new ContainerStartLimiter(4),
+            new ConcurrencyGate(4),
             new WorkerIdentity(IdGenerator.CreateSeeded(8).CreateNodeId(), "n1", "192.0.2.1")
         )
         {
+            Trees = new ProjectTreeCache($"{_files}-trees", _ => Task.FromResult(Stream.Null), TimeProvider.System),
             Files = new TaskSecretFiles(_files, (kind, name, version, _) =>
                 Task.FromResult(
                     Secrets.GetValueOrDefault((kind, name, version)) is { } value ? new SecretValue(value) : null
@@ -211,7 +213,6 @@ internal sealed class WorkerNode : IAsyncDisposable
         Tasks.Dispose();
         Node.Networks.Dispose();
         Node.Probes.Dispose();
-        Node.Turns.Dispose();
         _stop.Dispose();
     }
 

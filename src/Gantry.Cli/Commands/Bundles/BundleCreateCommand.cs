@@ -11,7 +11,7 @@ namespace Gantry.Cli.Commands.Bundles;
 
 /// <summary><c>gantry bundle create</c></summary>
 /// <param name="architecture">Null for that of each local image, or of this machine's Docker.</param>
-internal sealed class BundleCreateCommand(CommandContext context, string? architecture)
+internal sealed class BundleCreateCommand(CommandContext context, DeployRequestBuilder builder, string? architecture)
 {
     public static Command Create(SharedArguments shared)
     {
@@ -28,7 +28,7 @@ internal sealed class BundleCreateCommand(CommandContext context, string? archit
         };
         return files
             .AddTo(new Command("create", "Write a stack's files and images into one file. Missing images are pulled"))
-            .With(file, build, architecture)
+            .With(file, build, architecture, files.ProjectRoot, files.MaxMountSize)
             .WithAction(shared, async (context, ct) =>
             {
                 var builder = new DeployRequestBuilder(
@@ -41,21 +41,24 @@ internal sealed class BundleCreateCommand(CommandContext context, string? archit
                 );
                 var gathered = await builder.GatherAndBuildAsync(ct);
                 var stack = new OfflineComposeReader(context, files, stack: null).GetValidStack(gathered).Stack;
-                await new BundleCreateCommand(context, context.Get(architecture)).RunAsync(
+                await new BundleCreateCommand(context, builder, context.Get(architecture)).RunAsync(
                     context.Get(file),
                     stack,
-                    gathered.Bundle with
-                    {
-                        RegistryLogins = [],
-                    },
+                    gathered,
                     ct
                 );
                 return ExitCode.Ok;
             });
     }
 
-    private async Task RunAsync(string file, StackSpec stack, Bundle files, CancellationToken ct)
+    private async Task RunAsync(string file, StackSpec stack, GatheredComposeBundle gathered, CancellationToken ct)
     {
+        var (files, sources) = (gathered.Bundle with { RegistryLogins = [] }, builder.ScanSources(gathered, ct) ?? []);
+        if (sources.Find(source => source.Problem is not null) is { } unusable)
+            throw new CliException(ExitCode.Validation, $"Cannot add {unusable.Path}: {unusable.Problem}");
+        foreach (var missing in sources.Where(source => source.Tree is null))
+            context.Printer.WriteWarning($"{missing.Path} does not exist, so it is not in the bundle.");
+
         var images = ListImages(stack);
         try
         {
@@ -72,7 +75,13 @@ internal sealed class BundleCreateCommand(CommandContext context, string? archit
                 await writer.AddCompressedAsync(image.Path, archive => SaveAsync(image.Name, archive, ct), ct);
             }
 
-            var index = new BundleIndex(BundleIndex.CurrentVersion, stack.Name, files, images);
+            foreach (var chunk in sources.SelectMany(source => source.Tree?.GetChunks() ?? []).Distinct())
+                await writer.AddAsync(BundleIndex.GetChunkPath(chunk), new MemoryStream(builder.ReadChunk(chunk)), ct);
+
+            var index = new BundleIndex(BundleIndex.CurrentVersion, stack.Name, files, images)
+            {
+                Sources = sources.Count == 0 ? null : sources,
+            };
             var (checksum, bytes) = await writer.CompleteAsync(index, ct);
             context.Printer.WriteNote($"Wrote stack {stack.Name} to {file} ({ByteSizeFormatter.Format(bytes)}).");
             context.Printer.WriteLine($"{checksum}  {file}");
@@ -91,7 +100,7 @@ internal sealed class BundleCreateCommand(CommandContext context, string? archit
             var (service, source) in from service in stack.Services
             from mount in service.Container.Mounts
             where
-                mount.Type == MountType.Bind
+                mount is { Type: MountType.Bind, ProjectPath: null }
                 && $"{mount.Source}/".StartsWith($"{projectFolder}/", StringComparison.Ordinal)
             select (service.Name, mount.Source)
         )

@@ -35,11 +35,11 @@ internal sealed class BundleFileReader(Stream file, string name)
         {
             await ListEntriesAsync(ct);
             using var reader = new StreamReader(Open(BundleFileWriter.ChecksumsName), leaveOpen: true);
-            var checksums = await reader.ReadToEndAsync(ct);
+            var checksums = (await reader.ReadToEndAsync(ct)).Split('\n').ToHashSet();
             foreach (var path in _entries.Keys.Except([BundleFileWriter.ChecksumsName]))
             {
                 var line = await BundleFileWriter.FormatChecksumAsync(path, Open(path), ct);
-                if (!checksums.Contains(line, StringComparison.Ordinal))
+                if (!checksums.Contains(line.TrimEnd('\n')))
                     throw new InvalidDataException($"The checksum of {path} does not match.");
             }
 
@@ -59,6 +59,15 @@ internal sealed class BundleFileReader(Stream file, string name)
     /// <summary>Opens the archive of an image, after <see cref="VerifyAsync"/>. Only one can be read at a time.</summary>
     public Stream OpenImage(BundledImage image) =>
         new GZipStream(Open(image.Path), CompressionMode.Decompress, leaveOpen: true);
+
+    /// <summary>Returns a chunk of the project's files, after <see cref="VerifyAsync"/>.</summary>
+    public byte[] ReadChunk(string digest)
+    {
+        var entry = Open(BundleIndex.GetChunkPath(digest));
+        var content = new byte[entry.Length];
+        entry.ReadExactly(content);
+        return content;
+    }
 
     private static bool IsDamage(Exception failure) =>
         failure

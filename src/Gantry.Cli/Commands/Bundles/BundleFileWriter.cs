@@ -87,7 +87,8 @@ internal sealed class BundleFileWriter : IAsyncDisposable
         return new FileStream($"{path}.{Environment.ProcessId}{DurableFile.DraftExtension}", options);
     }
 
-    private async Task AddAsync(string name, Stream content, CancellationToken ct)
+    /// <param name="content">Seekable.</param>
+    public async Task AddAsync(string name, Stream content, CancellationToken ct)
     {
         content.Position = 0;
         _checksums.Append(await FormatChecksumAsync(name, content, ct));

@@ -1,3 +1,4 @@
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Cli.Commands.Bundles;
@@ -8,6 +9,11 @@ namespace Gantry.Cli.Commands.Bundles;
 internal sealed record BundleIndex(int Version, string Stack, Bundle Files, IReadOnlyList<BundledImage> Images)
 {
     public const int CurrentVersion = 1;
+
+    /// <summary>The sources of the relative bind mounts; null if there are none.</summary>
+    public IReadOnlyList<ProjectSource>? Sources { get; init; }
+
+    public static string GetChunkPath(string digest) => $"chunks/{digest.Split(':')[^1]}";
 }
 
 /// <summary>An image in a bundle.</summary>

@@ -17,15 +17,20 @@ internal sealed class BundleLoadCommand(CommandContext context, BundleFileReader
     {
         var file = new Argument<string>("FILE") { Description = "A file of 'gantry bundle create'" };
         var allowEmpty = AllowEmptyVolumesOption.Create();
+        var replace = new StackFileOptions().ReplaceFiles;
         return new Command("load", "Verify a bundle, store its images in the cluster's registry, and deploy its stack")
-            .With(file, allowEmpty, shared.Common.Yes)
+            .With(file, allowEmpty, replace, shared.Common.Yes)
             .WithChangeOptions(shared)
             .WithAction(shared, async (context, ct) =>
             {
                 new ChangeSubmitter(context).CheckOptions();
                 await using var content = Open(context, context.Get(file));
                 var bundle = new BundleFileReader(content, context.Get(file));
-                return await new BundleLoadCommand(context, bundle).RunAsync(context.Get(allowEmpty), ct);
+                return await new BundleLoadCommand(context, bundle).RunAsync(
+                    context.Get(allowEmpty),
+                    context.GetAll(replace),
+                    ct
+                );
             });
     }
 
@@ -45,7 +50,7 @@ internal sealed class BundleLoadCommand(CommandContext context, BundleFileReader
         }
     }
 
-    private async Task<int> RunAsync(bool allowsEmptyVolumes, CancellationToken ct)
+    private async Task<int> RunAsync(bool allowsEmptyVolumes, IReadOnlyList<string> replaced, CancellationToken ct)
     {
         var index = await bundle.VerifyAsync(ct);
         if (context.IsDryRun)
@@ -74,8 +79,10 @@ internal sealed class BundleLoadCommand(CommandContext context, BundleFileReader
         var request = new DeployRequest(index.Files with { BuiltImages = ids })
         {
             AllowEmptyVolumes = allowsEmptyVolumes,
+            Sources = index.Sources,
+            ReplaceFiles = replaced.Count == 0 ? null : replaced,
         };
-        return await DeployCommand.SubmitAsync(context, index.Stack, request, ct);
+        return await DeployCommand.SubmitAsync(context, index.Stack, request, bundle.ReadChunk, ct);
     }
 
     private static string GetRegistryName(string stack, BundledImage image) =>

@@ -93,7 +93,7 @@ internal static class MonitorCommands
         var before = await FindRevisionAsync(context, ct);
         try
         {
-            var code = await DeployCommand.SubmitAsync(context, stack, request, ct);
+            var code = await DeployCommand.SubmitAsync(context, stack, request, builder.ReadChunk, ct);
             if (code == ExitCode.Ok)
                 context.Printer.WriteHint(
                     "Grafana is at http://127.0.0.1:3000 on each node. In a minute, check the stack with: gantry monitor status"

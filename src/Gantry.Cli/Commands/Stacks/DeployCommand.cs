@@ -49,7 +49,7 @@ internal static class DeployCommand
         var allowEmpty = AllowEmptyVolumesOption.Create();
         var command = new Command(name, "Deploy a stack from compose files and wait until it is running");
         files
-            .AddTo(command)
+            .AddToDeploy(command)
             .With(stack, prune, strict, resolve, build, message, labels, planOnly, allowEmpty, shared.Common.Yes)
             .WithChangeOptions(shared);
         if (isDocker)
@@ -91,28 +91,35 @@ internal static class DeployCommand
     {
         new ChangeSubmitter(context).CheckOptions();
         var (stack, request) = await requestBuilder.GatherAsync(isDryRun: false, ct);
-        return await SubmitAsync(context, stack, request with { AllowEmptyVolumes = allowsEmptyVolumes }, ct);
+        return await SubmitAsync(
+            context,
+            stack,
+            request with
+            {
+                AllowEmptyVolumes = allowsEmptyVolumes,
+            },
+            requestBuilder.ReadChunk,
+            ct
+        );
     }
 
     /// <summary>Asks for confirmation if needed, sends the deploy, and follows it.</summary>
+    /// <param name="readChunk">Returns the content of a chunk of the request's sources.</param>
     /// <returns>The exit code.</returns>
     public static async Task<int> SubmitAsync(
         CommandContext context,
         string stack,
         DeployRequest request,
+        Func<string, byte[]> readChunk,
         CancellationToken ct
     )
     {
         var path = ApiPathBuilder.Build("stacks", stack);
         List<(string, string)> headers = [];
+        StackChangeResponse? preview = null;
         if (!context.Get(context.Common.Yes))
         {
-            var dryRun = ApiRequest.Put(
-                ApiPathBuilder.With(path, ("dryRun", "true")),
-                request,
-                ApiJsonContext.Default.DeployRequest
-            );
-            var preview = await context.Api.CallAsync(dryRun, ApiJsonContext.Default.StackChangeResponse, ct);
+            preview = await PreviewAsync();
 
             // Without a terminal, the server refuses the deploy and lists the copies.
             if (
@@ -123,7 +130,7 @@ internal static class DeployCommand
             {
                 if (!await VolumeHomeCommands.ChooseCopiesAsync(context, preview, ct))
                     return ExitCode.Error;
-                preview = await context.Api.CallAsync(dryRun, ApiJsonContext.Default.StackChangeResponse, ct);
+                preview = await PreviewAsync();
             }
 
             if (!await ConfirmAsync(context, preview, ct))
@@ -133,6 +140,8 @@ internal static class DeployCommand
             headers.Add(preview.Plan.FromTag is { } seen ? ("If-Match", $"\"{seen}\"") : ("If-None-Match", "*"));
         }
 
+        if (request.Sources is not null)
+            await ChunkUploader.RunAsync(context, (preview ?? await PreviewAsync()).Plan, readChunk, ct);
         return await new ChangeSubmitter(context).DeployAsync(
             ApiRequest.Put(path, request, ApiJsonContext.Default.DeployRequest) with
             {
@@ -140,6 +149,17 @@ internal static class DeployCommand
             },
             ct
         );
+
+        Task<StackChangeResponse> PreviewAsync() =>
+            context.Api.CallAsync(
+                ApiRequest.Put(
+                    ApiPathBuilder.With(path, ("dryRun", "true")),
+                    request,
+                    ApiJsonContext.Default.DeployRequest
+                ),
+                ApiJsonContext.Default.StackChangeResponse,
+                ct
+            );
     }
 
     private static async Task<bool> ConfirmAsync(

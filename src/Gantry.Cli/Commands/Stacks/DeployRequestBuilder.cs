@@ -1,7 +1,9 @@
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Compose;
+using Gantry.Compose.Values;
 using Gantry.Model.Api;
+using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Cli.Commands.Stacks;
 
@@ -17,6 +19,8 @@ internal sealed class DeployRequestBuilder(
     bool builds = false
 )
 {
+    private ProjectSourceScanner? _scanner;
+
     private LocalImageUploader Images => field ??= new(context.Api, context.Environment);
 
     /// <inheritdoc cref="DeployRequest.Labels"/>
@@ -54,8 +58,41 @@ internal sealed class DeployRequestBuilder(
                 (ComposeReadResult.ValidationFailure)gathered.Reading,
                 gathered.Bundle
             );
-        return (name, new DeployRequest(gathered.Bundle, prune, strict, message, resolveImage) { Labels = Labels });
+        return (
+            name,
+            new DeployRequest(gathered.Bundle, prune, strict, message, resolveImage)
+            {
+                Labels = Labels,
+                Sources = ScanSources(gathered, ct),
+                ReplaceFiles = context.GetAll(options.ReplaceFiles) is [_, ..] replaced ? replaced : null,
+                InPlace = context.Get(options.InPlace),
+            }
+        );
     }
+
+    /// <returns>The sources of the relative bind mounts; null if there are none.</returns>
+    public List<ProjectSource>? ScanSources(GatheredComposeBundle gathered, CancellationToken ct)
+    {
+        if (gathered is not { Reading: ComposeReadResult.ValidStack(var read, _), Bundle.ProjectDirectory: { } folder })
+            return null;
+
+        var root = Path.GetFullPath(
+            context.Get(options.ProjectRoot) ?? ProjectSourceScanner.FindRoot(folder),
+            context.Environment.WorkingDirectory
+        );
+        var maxBytes = context.Get(options.MaxMountSize) is { } size
+            ? ByteSizeParser.Parse(size)
+                ?? throw CliException.CreateUsageError(
+                    $"--max-mount-size '{size}' is not a size.",
+                    "For example 512m or 2g."
+                )
+            : ProjectSourceScanner.DefaultMaxBytes;
+        _scanner = new ProjectSourceScanner(folder, Source.AllowsOutside ? null : root, maxBytes);
+        return _scanner.Scan(read, ct) is [_, ..] sources ? sources : null;
+    }
+
+    /// <inheritdoc cref="ProjectSourceScanner.ReadChunk"/>
+    public byte[] ReadChunk(string digest) => _scanner!.ReadChunk(digest);
 
     /// <summary>Reads the files with their secrets, and builds the images if requested. It needs no server.</summary>
     public async Task<GatheredComposeBundle> GatherAndBuildAsync(CancellationToken ct)

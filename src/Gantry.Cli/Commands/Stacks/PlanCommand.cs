@@ -39,7 +39,7 @@ internal static class PlanCommand
             "Show which services and tasks a deploy would create, replace, update in place or remove, and on which nodes. For a manifest, show what apply would do"
         );
         files
-            .AddTo(command)
+            .AddToDeploy(command)
             .With(
                 stack,
                 prune,

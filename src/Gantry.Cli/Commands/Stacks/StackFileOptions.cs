@@ -40,6 +40,41 @@ internal sealed class StackFileOptions
             Description = "Allow the compose file to refer to files outside the project directory",
         };
 
+    public Option<string?> ProjectRoot { get; } =
+        new("--project-root")
+        {
+            Description =
+                "Folder that relative mounts must stay in (default: the git checkout, or else the project directory)",
+            HelpName = "FOLDER",
+        };
+
+    public Option<string?> MaxMountSize { get; } =
+        new("--max-mount-size")
+        {
+            Description = "Size limit for the source of a relative mount (default 256m)",
+            HelpName = "SIZE",
+        };
+
+    public Option<string[]> ReplaceFiles { get; } =
+        new("--replace-files")
+        {
+            Description =
+                "Start over with the project's files for this relative mount. The volume or folder that has its data is kept; can be repeated",
+            HelpName = "PATH",
+        };
+
+    public Option<string?> InPlace { get; } =
+        new("--in-place")
+        {
+            Description =
+                "The project directory is on this node: mount writable and large paths from there, and keep their tasks there",
+            HelpName = "NODE",
+        };
+
+    /// <summary>Also adds the options for relative mounts.</summary>
+    public Command AddToDeploy(Command command) =>
+        AddTo(command).With(ProjectRoot, MaxMountSize, ReplaceFiles, InPlace);
+
     public Command AddTo(Command command) =>
         command.With(Files, EnvFiles, Profiles, ProjectName, ProjectDirectory, AllowOutside);
 }

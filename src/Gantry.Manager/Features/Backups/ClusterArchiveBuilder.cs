@@ -1,6 +1,7 @@
 using Gantry.Backup;
 using Gantry.Backup.Archive;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 
@@ -12,7 +13,8 @@ internal sealed class ClusterArchiveBuilder(
     ServerRuntimeStatus server,
     TimeProvider time,
     EncryptionKeyStore keys,
-    RecoveryKeyFile recoveryKey
+    RecoveryKeyFile recoveryKey,
+    BlobStore blobs
 )
 {
     /// <summary>Dates the backup by its last event: the store is a copy that may have stopped long ago.</summary>
@@ -42,7 +44,11 @@ internal sealed class ClusterArchiveBuilder(
                 key.Id,
                 hasPassphrase
             );
-            var archive = ClusterArchive.Create(manifest, BackupContentMapper.ToContent(state, events, keyFiles), key);
+            var content = BackupContentMapper.ToContent(state, events, keyFiles) with
+            {
+                Blobs = await ReadProjectFilesAsync(state, ct),
+            };
+            var archive = ClusterArchive.Create(manifest, content, key);
             _ = BackupContentMapper.ToSnapshot(archive.Decrypt(key), state.Revision);
             return archive;
         }
@@ -50,6 +56,19 @@ internal sealed class ClusterArchiveBuilder(
 
     private static bool AreEqual(SortedDictionary<string, byte[]> first, SortedDictionary<string, byte[]> second) =>
         first.Keys.SequenceEqual(second.Keys) && first.All(file => file.Value.AsSpan().SequenceEqual(second[file.Key]));
+
+    // A blob that this manager lacks must not prevent the backup of everything else.
+    private async Task<Dictionary<string, byte[]>> ReadProjectFilesAsync(Snapshot state, CancellationToken ct)
+    {
+        var files = new Dictionary<string, byte[]>();
+        foreach (var digest in state.SelectBlobsForBackup(blobs))
+        {
+            if (await blobs.VerifyAsync(digest, ct))
+                files[digest] = await blobs.ReadAllAsync(digest, ct);
+        }
+
+        return files;
+    }
 
     /// <returns>Null if events have expired since the snapshot, whose seals would report them as missing.</returns>
     private async Task<IReadOnlyList<EventBatchRow>?> ReadEventsAsync(Snapshot state, CancellationToken ct)

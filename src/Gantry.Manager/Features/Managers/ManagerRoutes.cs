@@ -60,7 +60,7 @@ internal sealed class ManagerRoutes(
     // A manager that is lost can be demoted in any case: waiting would not bring its copies back.
     private string? FindUncopiedImages(List<Node> demoted) =>
         blobs.HaveOnlyCopy([.. demoted.Select(node => node.Id).Where(health.IsReachable)], server.NodeId())
-            ? "The remaining managers have not yet copied all images of the cluster's registry. Retry in a moment. If that does not help, check their disk space and their logs."
+            ? "The remaining managers have not yet copied all images of the cluster's registry and all project files. Retry in a moment. If that does not help, check their disk space and their logs."
             : null;
 
     private void MapChange(

@@ -1,7 +1,7 @@
-using System.Diagnostics;
 using System.IO.Compression;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Images;
+using Gantry.Manager.Features.ProjectFiles;
 using Gantry.Manager.Features.Registries;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Volumes;
@@ -28,6 +28,7 @@ internal sealed class DeployStackOperation(
     ImageDigestLookup images,
     RegistryAddresses addresses,
     VolumeCopyInspector volumes,
+    ProjectFileStore files,
     IEnumerable<IStackDeployHook> hooks
 )
 {
@@ -50,11 +51,13 @@ internal sealed class DeployStackOperation(
         var outcome = UploadedComposeReader.Read(name, request.Bundle);
         if (outcome is ComposeReadOutcome.Invalid invalid)
             return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(invalid.Problems), dryRun);
-        if (outcome is not ComposeReadOutcome.ParsedCompose read)
-            throw new UnreachableException($"Unexpected result of reading the compose files: {outcome}.");
-        read = read with { Stack = addresses.Normalize(read.Stack) };
+        var read = (ComposeReadOutcome.ParsedCompose)outcome;
+        var project = await ResolveMountsAsync(addresses.Normalize(read.Stack) with { Name = name }, request, ct);
+        if (project.Problems.Count > 0)
+            return CreateRejectionReport(StackChangeOutcome.Rejected.FromProblems([.. project.Problems]), dryRun);
+        read = read with { Stack = project.Stack };
         await volumes.RefreshHomelessAsync(read.Stack, ct);
-        if (caller.CheckDeploy(executor.State, read.Stack with { Name = name }) is { } forbidden)
+        if (caller.CheckDeploy(executor.State, read.Stack) is { } forbidden)
             return CreateRejectionReport(forbidden, dryRun);
         request = UploadedImageSelector.WithoutRenamedImages(retained?.Revision, read.Stack, request);
         var problems = new List<string>();
@@ -73,12 +76,30 @@ internal sealed class DeployStackOperation(
         if (request.Strict && warnings.Count > 0)
             return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(warnings), dryRun);
 
-        var prepared = Prepare(read.Stack with { Name = name }, request, condition, caller) with
+        var prepared = Prepare(read.Stack, request, condition, caller) with
         {
             Images = found,
             Secrets = WithoutReplacedSecrets(retained, values),
+            Trees = dryRun ? [] : await files.StoreAsync(project, ct),
         };
-        return await CommitAsync(prepared, [.. warnings, .. read.Notices], caller.Actor, dryRun, ct);
+        var report = await CommitAsync(
+            prepared,
+            [.. warnings, .. read.Notices, .. project.Warnings],
+            caller.Actor,
+            dryRun,
+            ct
+        );
+        return await files.CompleteAsync(report, project, ct);
+    }
+
+    private async Task<ResolvedProjectMounts> ResolveMountsAsync(
+        StackSpec stack,
+        DeployRequest request,
+        CancellationToken ct
+    )
+    {
+        var existing = await volumes.InspectProjectVolumesAsync(stack.Name, ct);
+        return new ProjectMountResolver(executor.State, stack, request, existing).Resolve();
     }
 
     // A dry run shows the choice of a volume's copy with its plan, so that a client can ask the user.
@@ -159,6 +180,7 @@ internal sealed class DeployStackOperation(
             .. ignoredKeys,
             .. NetworkAndVolumeDriftDetector.GetWarnings(tx.State, spec),
             .. StorageSharing.FindWarnings(spec),
+            .. StorageSharing.FindHostFolderWarnings(tx.State, spec),
             .. StorageSharing.FindOtherWriterWarnings(tx.State, spec),
             .. VolumeSwitchFinder.Find(tx.State, spec, request.Prune).Select(change => change.Describe()),
         ];
@@ -236,6 +258,12 @@ internal sealed class DeployStackOperation(
     private void StoreDependencies(ChangeContext context, StackSpec spec, PreparedStackDeployment request)
     {
         logins.Store(context, request.Logins);
+        foreach (
+            var tree in request.Trees.Where(tree =>
+                context.Tx.State.FindTree(tree.Stack, tree.Digest)?.Packs.SequenceEqual(tree.Packs) != true
+            )
+        )
+            context.Tx.Put(tree);
         foreach (var hook in hooks)
             hook.Apply(context, spec, request.Access);
     }
@@ -257,6 +285,9 @@ internal sealed class DeployStackOperation(
             return $"The message has {request.Message.Length} characters; the limit is {MaxMessageLength}.";
         if (LabelValidator.Validate("A stack", request.Labels) is { } problem)
             return problem;
+
+        if (request.Sources?.Contains(null) == true || request.ReplaceFiles?.Contains(null) == true)
+            return "sources and replaceFiles must not contain null.";
 
         // Accept only image IDs. Nodes would pull any other reference from a registry that was not checked.
         return request

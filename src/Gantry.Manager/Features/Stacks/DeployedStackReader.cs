@@ -16,7 +16,15 @@ internal static class DeployedStackReader
         var services = state
             .GetServices(stack)
             .Where(service => service is { IsRemoved: false, OneOffOf: null })
-            .Select(service => service.Spec)
+            .Select(service =>
+                service.Spec with
+                {
+                    Container = service.Spec.Container with
+                    {
+                        Mounts = [.. service.Spec.Container.Mounts.Select(ToDeclaredMount)],
+                    },
+                }
+            )
             .ToList();
 
         // A service that was rolled back may use what only an earlier revision declares.
@@ -41,6 +49,15 @@ internal static class DeployedStackReader
             Configs = [.. configs.Select(name => new ConfigSpec(name, External: true))],
         };
     }
+
+    private static Mount ToDeclaredMount(Mount mount) =>
+        mount.ProjectPath is { } path
+            ? new Mount(MountType.Bind, path, mount.Target, mount.ReadOnly)
+            {
+                CreateHostPath = true,
+                SeLinux = mount.SeLinux,
+            }
+            : mount;
 
     private static IEnumerable<string> ListNames(
         List<ServiceSpec> services,

@@ -3,6 +3,7 @@ using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Operations;
 using Gantry.Model.Api;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Registries;
 using Gantry.Model.Stacks;
 
@@ -48,4 +49,7 @@ internal sealed record PreparedStackDeployment(
 
     /// <summary>The results of the registry lookups; empty if none were needed.</summary>
     public ResolvedImages Images { get; init; } = ResolvedImages.None;
+
+    /// <summary>The project files that the request has brought, which a majority of the managers has.</summary>
+    public IReadOnlyList<StoredProjectTree> Trees { get; init; } = [];
 }

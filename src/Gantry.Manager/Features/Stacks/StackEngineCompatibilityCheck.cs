@@ -31,7 +31,13 @@ internal static class StackEngineCompatibilityCheck
             c.Mounts.Any(m => m.Recursive is "writable" or "readonly")
         ),
         ("volumes.volume.subpath", VersionNumber.Create(1, 45), "26.0", c =>
-            c.Mounts.Any(m => m is { Type: MountType.Volume, Subpath: not null })
+            c.Mounts.Any(m => m is { Type: MountType.Volume, Subpath: not null, ProjectPath: null })
+        ),
+        (
+            "a relative mount that lies in another one, where one of them is writable,",
+            VersionNumber.Create(1, 45),
+            "26.0",
+            c => c.Mounts.Any(m => m is { Subpath: not null, ProjectPath: not null })
         ),
         ("a mount of type image", VersionNumber.Create(1, 48), "28.0", c =>
             c.Mounts.Any(m => m.Type is MountType.Image)

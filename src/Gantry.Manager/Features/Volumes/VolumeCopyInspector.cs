@@ -5,6 +5,7 @@ using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
@@ -117,6 +118,40 @@ internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener s
                 .TrueForAll(copy =>
                     sizes.Exists(size => (size.Name, size.Node, size.Bytes) == (volume, copy.Node.Name, 0))
                 );
+    }
+
+    /// <summary>Asks the nodes whether containers have changed the volumes of a stack's relative mounts.</summary>
+    /// <returns>All such volumes that exist. The status is null if a node with a current copy has not answered.</returns>
+    public async Task<Dictionary<ProjectVolumeName, ProjectVolumeStatus?>> InspectProjectVolumesAsync(
+        string stack,
+        CancellationToken ct
+    )
+    {
+        var state = store.Current;
+        var volumes = state
+            .Nodes.SelectMany(node => node.GetVolumeNames())
+            .Union(state.Volumes.Where(volume => volume.Homes.Count > 0).Select(volume => volume.Name))
+            .Select(ProjectVolumeName.Parse)
+            .OfType<ProjectVolumeName>()
+            .Where(volume => volume.Stack == stack)
+            .ToList();
+        var found =
+            volumes.Count == 0
+                ? []
+                : await InspectAsync(volumes.ConvertAll(volume => $"{volume}"), isMeasured: false, ct);
+        return volumes.ToDictionary(volume => volume, volume => GetStatus($"{volume}"));
+
+        ProjectVolumeStatus? GetStatus(string name)
+        {
+            var nodes = state.FindVolume(name) is { Homes: [_, ..] homes }
+                ? homes.Select(home => state.GetNodeName(home.Node))
+                : state.FindCopies(name).Select(copy => copy.Node.Name);
+            var copies = nodes
+                .Select(node => found.Find(copy => (copy.Name, copy.Node) == (name, node))?.Project)
+                .ToList();
+            return copies.Find(copy => copy is { HasData: true })
+                ?? (copies.Contains(null) ? null : copies.FirstOrDefault());
+        }
     }
 
     private async Task WaitAsync(Func<Snapshot, bool> condition, CancellationToken ct)

@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
@@ -8,6 +9,8 @@ namespace Gantry.Manager.Orchestration.Volumes;
 /// <summary>Determines which tasks of a service write to the same volume or folder. Pure.</summary>
 internal static class StorageSharing
 {
+    private static readonly string[] SystemPaths = ["/dev/", "/etc/", "/proc/", "/run/", "/sys/", "/tmp/", "/var/run/"];
+
     /// <returns>
     /// Why the old and the new task of a slot must never run at the same time, for display; null if they may.
     /// </returns>
@@ -75,6 +78,17 @@ internal static class StorageSharing
         select $"{stack.Name}_{spec.Name} and {other.FullName} both write to volume {volume}. This corrupts the data of a database. "
             + "Give each its own volume, or mount it read-only in one of them.";
 
+    /// <summary>Returns a warning for each writable path of a node whose task may be placed on any other node.</summary>
+    public static IEnumerable<string> FindHostFolderWarnings(Snapshot state, StackSpec stack) =>
+        from spec in stack.Services
+        where state.Nodes.Skip(1).Any() && spec is { Mode.IsGlobal: false, Placement.Constraints: [] }
+        where !stack.Volumes.Any(volume => volume.IsLocal && spec.Container.MountsVolume(volume.Name))
+        from mount in spec.Container.Mounts
+        where mount is { Type: MountType.Bind, ReadOnly: false, CreateHostPath: true }
+        where !SystemPaths.Any(path => $"{mount.Source}/".StartsWith(path, StringComparison.Ordinal))
+        select $"{stack.Name}_{spec.Name} writes to {mount.Source} of its node, and starts with an empty folder if it moves to another one. "
+            + "Use a volume or a placement constraint. If all nodes have the folder, set `bind.create_host_path: false`.";
+
     /// <summary>Returns a warning for each local volume that several replicas write to.</summary>
     /// <param name="findSpec">Returns the volume of a name; null if it is unknown.</param>
     public static IEnumerable<string> FindWriterWarnings(Service service, Func<string, VolumeSpec?> findSpec) =>
@@ -87,7 +101,10 @@ internal static class StorageSharing
                     Placement.MaxReplicasPerNode: not 1,
                     Container.SidecarOf: null
                 }
-        where !VolumeNameTemplate.IsTemplate(volume) && findSpec(volume)?.IsLocal != false
+        where
+            !VolumeNameTemplate.IsTemplate(volume)
+            && findSpec(volume)?.IsLocal != false
+            && ProjectVolumeName.Parse(volume) is null
         select $"Several replicas of {service.FullName} write to the same folder: they share volume {volume}. This corrupts the data of a database. "
             + $"For one volume for each replica, give it a name such as \"{volume}-{VolumeNameTemplate.Slot}\" in the compose file. If they only read it, mount it with :ro.";
 

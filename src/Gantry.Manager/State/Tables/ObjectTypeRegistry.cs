@@ -13,6 +13,7 @@ using Gantry.Model.Networks;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Notifications;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Provisioning;
 using Gantry.Model.Registries;
 using Gantry.Model.Secrets;
@@ -222,6 +223,9 @@ internal static class ObjectTypeRegistry
         DescribeNamed<NodeOperation>(32, "operation", ProvisioningJsonContext.Default, o => NodeOperation.GetKey(o.Id)),
         DescribeNamed<ProvisionedResource>(33, "resource", ProvisioningJsonContext.Default, r => r.Subject),
         DescribeNamed<StackImport>(34, "import", ProvisioningJsonContext.Default, import => import.Subject),
+        DescribeNamed<StoredProjectTree>(35, "project tree", ProjectFileJsonContext.Default, tree =>
+            StoredProjectTree.FormatName(tree.Stack, tree.Digest)
+        ),
     ];
 
     private static readonly ObjectTypeDescriptor?[] ByKind =

@@ -37,7 +37,7 @@ internal static class ContainerMountBuilder
                 MountType.Unrecognized => throw new NotSupportedException(
                     $"The worker on this node does not support the type of the mount at '{mount.Target}'. Upgrade Gantry on the node."
                 ),
-                MountType.Tmpfs or _ => throw new ArgumentOutOfRangeException(
+                MountType.Tmpfs or MountType.Project or _ => throw new ArgumentOutOfRangeException(
                     nameof(mount),
                     mount.Type,
                     "Unexpected mount type."

@@ -1,3 +1,4 @@
+using System.Text;
 using Gantry.Model.Files;
 
 namespace Gantry.Worker.Volumes.Files;
@@ -33,6 +34,9 @@ internal sealed record FileEntry(string Path, FileEntryType Type)
 
     /// <summary>Extended attributes, including ACLs and capabilities, sorted by name.</summary>
     public IReadOnlyList<(string Name, string Value)> Attributes { get; init; } = [];
+
+    /// <summary>Returns the UTF-8 bytes of a text, one in each character.</summary>
+    public static string ToRawName(string name) => Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(name));
 
     /// <exception cref="EndOfStreamException">The stream ends within the entry.</exception>
     public static FileEntry Read(BinaryReader reader) =>

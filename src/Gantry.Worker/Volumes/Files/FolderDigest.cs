@@ -18,4 +18,6 @@ internal sealed class FolderDigest
         (entry with { ModifiedAt = entry.ModifiedAt with { Nanoseconds = 0 } }).Write(writer);
         _hash.Append(bytes.GetBuffer().AsSpan(0, (int)bytes.Length));
     }
+
+    public void Add(ReadOnlySpan<byte> content) => _hash.Append(content);
 }

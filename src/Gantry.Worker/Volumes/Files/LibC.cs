@@ -29,6 +29,8 @@ internal static partial class LibC
     public const int AtRemoveDirectory = 0x200;
     public const int AtEmptyPath = 0x1000;
 
+    public const int RenameExchange = 0x2;
+
     public const int SeekData = 3;
     public const int SeekHole = 4;
 
@@ -113,6 +115,15 @@ internal static partial class LibC
 
     [LibraryImport(Library, EntryPoint = "rename", SetLastError = true, StringMarshalling = StringMarshalling.Utf8)]
     public static partial int Rename(string from, string to);
+
+    [LibraryImport(Library, EntryPoint = "renameat2", SetLastError = true)]
+    public static partial int RenameAt(
+        SafeFileHandle oldFolder,
+        byte[] oldName,
+        SafeFileHandle folder,
+        byte[] name,
+        int flags
+    );
 
     [LibraryImport(Library, EntryPoint = "fchownat", SetLastError = true)]
     public static partial int SetOwner(SafeFileHandle folder, byte[] name, uint user, uint group, int flags);

@@ -128,10 +128,12 @@ internal sealed partial class TestCluster : IAsyncDisposable
         return RunAsync($"deploy {stack} --yes {options}", exitCode);
     }
 
+    public string GetClientPath(string name) => Path.Combine(Client.WorkingDirectory, name);
+
     /// <summary>Writes a file in the working directory of the client.</summary>
     public void WriteFile(string name, string text)
     {
-        var file = new FileInfo(Path.Combine(Client.WorkingDirectory, name));
+        var file = new FileInfo(GetClientPath(name));
         file.Directory?.Create();
         File.WriteAllText(file.FullName, text);
     }

@@ -26,6 +26,22 @@ internal sealed record TestContainer(TestNode Node, ContainerDetails Details)
     /// <summary>Returns the path of a file in its only volume.</summary>
     public string GetPath(string file) => Node.GetVolumePath(Details.Mounts.Single().Name!, file);
 
+    /// <summary>Returns where the node has a path of the container that lies in one of its mounts.</summary>
+    public string Resolve(string path)
+    {
+        var host = Details.HostConfig;
+        var (source, target) = (host.Mounts ?? [])
+            .Select(mount => (Source: mount.Source!, Target: mount.Target!))
+            .Concat((host.Binds ?? []).Select(text => (Source: text.Split(':')[0], Target: text.Split(':')[1])))
+            .Where(mount => $"{path}/".StartsWith($"{mount.Target}/", StringComparison.Ordinal))
+            .MaxBy(mount => mount.Target.Length);
+        return (source.StartsWith('/') ? source : Node.GetVolumePath(source, "").TrimEnd('/')) + path[target.Length..];
+    }
+
+    public string ReadFile(string path) => File.ReadAllText(Resolve(path));
+
+    public void WriteFile(string path, string text) => File.WriteAllText(Resolve(path), text);
+
     public bool HasAddress(IPAddress address) =>
         Details.NetworkSettings.Networks.Values.Any(network => network.IpAddress == $"{address}");
 

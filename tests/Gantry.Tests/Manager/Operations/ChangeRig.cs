@@ -47,6 +47,7 @@ internal sealed class ChangeRig(StateStore store) : IAsyncDisposable
             null!,
             null!,
             null!,
+            null!,
             hooks: []
         );
     }

@@ -92,6 +92,7 @@ public sealed partial class DryRunTests
         ["POST /v1/cluster/restore/confirm"] = "{}",
         ["POST /v1/backups/recovery-key"] = "",
         ["POST /v1/backups/run"] = "{}",
+        ["POST /v1/stacks/{name}/chunks"] = """{"chunks":["AQ=="]}""",
         ["POST /v1/backups/settings"] = """{"keep":3}""",
         ["POST /v1/ca/rotate"] = "{}",
         ["POST /v1/rebalance"] = """{"moves":3}""",

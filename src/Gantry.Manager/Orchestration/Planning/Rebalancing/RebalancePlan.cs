@@ -111,7 +111,7 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
         container.Mounts.Any(mount =>
             mount.Type switch
             {
-                MountType.Tmpfs or MountType.Image => false,
+                MountType.Tmpfs or MountType.Image or MountType.Project => false,
                 MountType.Volume => mount.Source is null
                     || state.FindVolume(mount.Source) is not { } existing
                     || existing.Spec.IsLocal,

@@ -19,6 +19,7 @@ internal static class ServiceReconciler
             return;
 
         LostTaskReconciler.Apply(context, service);
+        ProjectVolumeReconciler.Apply(context, service);
         if (service.Spec.Mode.IsJob)
         {
             JobReconciler.Apply(context, service);

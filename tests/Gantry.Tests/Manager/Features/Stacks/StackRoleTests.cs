@@ -54,6 +54,19 @@ public sealed class StackRoleTests : IAsyncLifetime
         Assert.Equal(ExitCode.Ok, (await PlanAsync(user, UsesNas)).ExitCode);
     }
 
+    [Fact]
+    public async Task A_stack_role_mounts_its_project_but_no_folder_of_a_node()
+    {
+        var user = await CreateUserAsync("deployer:shop");
+        await PlanAsync(user, "services: {web: {image: a, volumes: ['./compose.yaml:/file:ro', './data:/data']}}");
+
+        var inPlace = await user.RunAsync("plan", "shop", "--in-place", _rig.Store.Current.Nodes.First().Name);
+        var deploy = await user.RunAsync("deploy", "shop", "--detach");
+
+        Assert.Equal(ExitCode.Unauthorised, inPlace.ExitCode);
+        Assert.True(deploy.ExitCode == ExitCode.Ok, deploy.Error);
+    }
+
     private CliRun CreateClient() =>
         new(home: _folder.FullName) { Clock = TimeProvider.System, ["GANTRY_HOST"] = $"unix://{_rig.SocketPath}" };
 

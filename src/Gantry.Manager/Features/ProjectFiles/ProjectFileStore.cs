@@ -1,0 +1,185 @@
+using Gantry.Manager.ImageStore;
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.ProjectFiles;
+
+namespace Gantry.Manager.Features.ProjectFiles;
+
+/// <summary>
+/// Keeps the files of Compose projects in the blob store. A stack can use only the chunks that were uploaded for it, so
+/// knowing a digest gives no access to a file.
+/// </summary>
+internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLeases leases, BlobReplicas replicas)
+{
+    private const int MaxNamesShown = 10;
+
+    /// <exception cref="ApiProblemException">The blob store is full.</exception>
+    public Task AddPackAsync(string stack, byte[] pack, CancellationToken ct) =>
+        TranslateErrorsAsync(WriteAsync(GetPackLease(stack), pack, ct));
+
+    /// <summary>Stores trees on a majority of the managers.</summary>
+    /// <returns>The records that the deploy must commit.</returns>
+    /// <exception cref="ApiProblemException">Chunks are missing, or the managers cannot store them.</exception>
+    public async Task<List<StoredProjectTree>> StoreAsync(ResolvedProjectMounts project, CancellationToken ct)
+    {
+        if (project.Trees.Count == 0)
+            return [];
+
+        var (stack, packs) = (project.Stack.Name, await OpenPacksAsync(project.Stack.Name, ct));
+        List<StoredProjectTree> records = [];
+        foreach (var (digest, tree) in project.Trees)
+        {
+            var used = tree.GetChunks()
+                .Select(chunk =>
+                    packs.FindPack(chunk)
+                    ?? throw ApiProblemFactory.CreateRefused(
+                        "Files of the project have not reached this manager. Deploy again. With the API, first upload the missingChunks of a dry run."
+                    )
+                );
+            records.Add(new StoredProjectTree(stack, digest, [.. used.Distinct()]));
+            leases.Hold(GetTreeLease(stack), [digest]);
+            if (!await blobs.VerifyAsync(digest, ct))
+                await TranslateErrorsAsync(WriteAsync(GetTreeLease(stack), tree.ToBytes(), ct));
+        }
+
+        await TranslateErrorsAsync(
+            replicas.WaitForMajorityAsync([.. records.SelectMany(record => record.GetBlobs())], ct)
+        );
+        return records;
+    }
+
+    /// <summary>Adds to the report of a deploy what only the stored files tell. Call it after the commit.</summary>
+    public async Task<StackChangeReport> CompleteAsync(
+        StackChangeReport report,
+        ResolvedProjectMounts project,
+        CancellationToken ct
+    )
+    {
+        if (project.Trees.Count == 0)
+            return report;
+        if (report.IsDryRun)
+        {
+            var plan = report.Plan(false) is { } found ? await CompletePlanAsync(found, project, ct) : null;
+            return report with { Plan = _ => plan };
+        }
+
+        // A stack that is deployed every few minutes would otherwise keep all its blobs.
+        var (stack, referenced) = (project.Stack.Name, store.Current.GetReferencedBlobs());
+        leases.Release(GetPackLease(stack), referenced);
+        leases.Release(GetTreeLease(stack), referenced);
+        return FindBackupWarning(stack) is { } warning
+            ? report with
+            {
+                Warnings = [.. report.Warnings, warning],
+            }
+            : report;
+    }
+
+    /// <summary>Adds the missing chunks to a plan, and the changed files to each of its services.</summary>
+    private async Task<StackChangePlan> CompletePlanAsync(
+        StackChangePlan plan,
+        ResolvedProjectMounts project,
+        CancellationToken ct
+    )
+    {
+        var packs = await OpenPacksAsync(plan.Stack, ct);
+        var missing = project
+            .Trees.Values.SelectMany(tree => tree.GetChunks())
+            .Distinct()
+            .Where(chunk => packs.FindPack(chunk) is null)
+            .ToList();
+        List<PlannedServiceChange> services = [];
+        foreach (var service in plan.Services)
+        {
+            var changes = await DiffAsync(project, service.Service, ct);
+            var more = changes.Count > MaxNamesShown ? $", and {changes.Count - MaxNamesShown} more" : "";
+            services.Add(
+                changes.Count == 0
+                    ? service
+                    : service with
+                    {
+                        Reasons =
+                        [
+                            .. service.Reasons,
+                            $"files: {string.Join(", ", changes.Take(MaxNamesShown))}{more}",
+                        ],
+                    }
+            );
+        }
+
+        return plan with
+        {
+            Services = services,
+            MissingChunks = missing.Count == 0 ? null : missing,
+        };
+    }
+
+    /// <returns>A warning if cluster backups lack files that the stack mounts; otherwise null.</returns>
+    private string? FindBackupWarning(string stack)
+    {
+        var state = store.Current;
+        var needed = state
+            .GetAll<StoredProjectTree>()
+            .Where(tree => tree.Stack == stack && state.IsCurrent(tree))
+            .SelectMany(tree => tree.GetBlobs());
+        return state.SelectBlobsForBackup(blobs).IsSupersetOf(needed)
+            ? null
+            : $"Cluster backups hold at most {ProjectTreeQueries.MaxBackupBytes >> 20} MiB of project files, and lack some of {stack}. After a restore on a new machine, deploy it again.";
+    }
+
+    // No repository of the registry can have these names.
+    private static string GetPackLease(string stack) => $"packs of {stack}";
+
+    private static string GetTreeLease(string stack) => $"trees of {stack}";
+
+    private static async Task TranslateErrorsAsync(Task work)
+    {
+        try
+        {
+            await work;
+        }
+        catch (RegistryException ex)
+        {
+            throw ApiProblemFactory.CreateRefused($"Cannot store the files of the project. {ex.Message}");
+        }
+    }
+
+    private async Task WriteAsync(string lease, byte[] content, CancellationToken ct)
+    {
+        using var writer = blobs.CreateWriter();
+        await writer.AppendAsync(new MemoryStream(content), store.Current.Settings.RegistryMaxBytes, ct);
+        await leases.CommitAsync(lease, writer, writer.Digest);
+    }
+
+    private Task<ChunkPacks> OpenPacksAsync(string stack, CancellationToken ct)
+    {
+        var stored = store
+            .Current.GetAll<StoredProjectTree>()
+            .Where(tree => tree.Stack == stack)
+            .SelectMany(tree => tree.Packs);
+        return ChunkPacks.OpenAsync(blobs, leases.Hold(GetPackLease(stack), stored).Order(StringComparer.Ordinal), ct);
+    }
+
+    private async Task<List<string>> DiffAsync(ResolvedProjectMounts project, string service, CancellationToken ct)
+    {
+        var changed =
+            from mount in project
+                .Stack.Services.Where(spec => spec.Name == service)
+                .SelectMany(spec => spec.Container.Mounts)
+            join old in store.Current.FindService(project.Stack.Name, service)?.Container.Mounts ?? []
+                on mount.Source equals old.Source
+            where old.Tree is not null && old.Tree != mount.Tree && project.Trees.ContainsKey(mount.Tree ?? "")
+            let source = mount.ProjectPath![..^(mount.Subpath?.Length + 1 ?? 0)]
+            select (source, old.Tree, project.Trees[mount.Tree!]);
+        List<string> paths = [];
+        foreach (var (source, digest, tree) in changed.Distinct())
+        {
+            if (await blobs.ReadTreeAsync(digest, ct) is { } previous)
+                paths.AddRange(tree.Diff(previous, source));
+        }
+
+        return paths;
+    }
+}

@@ -1,0 +1,18 @@
+using Gantry.Manager.Leadership;
+using Gantry.Manager.Transport;
+using Gantry.Manager.Transport.OpenApi;
+using Gantry.Model.Api;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gantry.Manager.Features.ProjectFiles;
+
+/// <summary>Registers the operations and routes of this folder.</summary>
+internal static class ProjectFilesFeature
+{
+    public static IServiceCollection AddProjectFiles(this IServiceCollection services) =>
+        services
+            .AddOpenApiSchemas(ProjectFileJsonContext.Default)
+            .AddSingleton<ProjectFileStore>()
+            .AddSingleton<LeaderLoop, ProjectTreeExpiryLoop>()
+            .AddSingleton<IApiRoutes, ProjectFileRoutes>();
+}

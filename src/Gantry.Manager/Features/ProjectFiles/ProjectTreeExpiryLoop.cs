@@ -1,0 +1,63 @@
+using Gantry.Manager.ImageStore;
+using Gantry.Manager.Leadership;
+using Gantry.Manager.State;
+using Gantry.Model.ProjectFiles;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Manager.Features.ProjectFiles;
+
+/// <summary>Deletes the project files that no revision of a stack or a service mounts any more.</summary>
+internal sealed class ProjectTreeExpiryLoop(
+    StateStore store,
+    PushLeases leases,
+    TimeProvider time,
+    ILogger<ProjectTreeExpiryLoop> log
+) : LeaderLoop(time, log)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(5);
+
+    protected override async Task WatchAsync(CancellationToken leadership)
+    {
+        while (true)
+        {
+            await Task.Delay(Interval, Time, leadership);
+            if (FindUnused(store.Current).Count > 0)
+                leases.Collect(await store.UpdateAsync(RemoveUnused, leadership));
+        }
+    }
+
+    /// <returns>The blobs of the removed trees.</returns>
+    private static List<string> RemoveUnused(Transaction tx)
+    {
+        List<string> blobs = [];
+        foreach (var tree in FindUnused(tx.State).TakeWhile(_ => !tx.IsFull))
+        {
+            tx.Remove(tree);
+            blobs.AddRange(tree.GetBlobs());
+        }
+
+        return blobs;
+    }
+
+    private static List<StoredProjectTree> FindUnused(Snapshot state) =>
+        [
+            .. state
+                .GetAll<StoredProjectTree>()
+                .GroupBy(tree => tree.Stack)
+                .SelectMany(trees => trees.ExceptBy(GetMountedTrees(state, trees.Key), tree => tree.Digest)),
+        ];
+
+    private static IEnumerable<string?> GetMountedTrees(Snapshot state, string stack) =>
+        state
+            .GetRevisions(stack)
+            .SelectMany(revision => revision.Services)
+            .Select(service => service.Container)
+            .Concat(
+                state
+                    .GetServices(stack)
+                    .SelectMany(service => state.GetRevisions(service.Id))
+                    .Select(revision => revision.Container)
+            )
+            .SelectMany(container => container.Mounts)
+            .Select(mount => mount.Tree);
+}

@@ -1,0 +1,84 @@
+using Gantry.Model.Images;
+using Gantry.Model.Wire;
+
+namespace Gantry.Model.ProjectFiles;
+
+/// <summary>One version of a mounted file or folder. It has no times, so that every checkout gives the same tree.</summary>
+/// <param name="Files">The source itself, and then its entries. A folder comes before what is in it.</param>
+public sealed record ProjectTree(IReadOnlyList<ProjectFile> Files)
+{
+    /// <summary>For all trees of a deploy, so that they fit into its request.</summary>
+    public const int MaxFiles = 50_000;
+
+    private const int FileModeBits = 0b001_111_111_111;
+    private const int FolderModeBits = 0b011_111_111_111;
+
+    /// <exception cref="InvalidDataException">The tree is invalid.</exception>
+    public static ProjectTree FromBytes(byte[] json)
+    {
+        var tree = JsonWithoutDefaults.Read<ProjectTree>(json);
+        return tree.Validate() is { } problem ? throw new InvalidDataException(problem) : tree;
+    }
+
+    public byte[] ToBytes() => JsonWithoutDefaults.WriteBytes(this);
+
+    public string ComputeDigest() => ProjectFile.ComputeDigest(ToBytes());
+
+    public IEnumerable<string> GetChunks() => Files.SelectMany(file => file.Chunks).Distinct();
+
+    /// <returns>Why a node must not write these files; null if it may.</returns>
+    public string? Validate()
+    {
+        // The engine would follow a link at the top, on the node.
+        if (Files is not [{ Path: "", LinkTarget: null }, ..] || Files.Any(file => file is null))
+            return "The first entry must be the mounted file or folder.";
+
+        var isFolder = new Dictionary<string, bool>();
+        foreach (var file in Files)
+        {
+            if (
+                (isFolder.Count > 0 && !IsInKnownFolder(file.Path, isFolder))
+                || !isFolder.TryAdd(file.Path, file.IsFolder)
+            )
+                return $"'{file.Path}' is not a new name in one of the folders before it.";
+            if ((file.Mode & ~(file.IsFolder ? FolderModeBits : FileModeBits)) != 0)
+                return $"{(file.Path.Length == 0 ? "It" : file.Path)} has the setuid or setgid bit. Remove the bit, or put the file into the image.";
+            if (!HasValidContent(file))
+                return $"'{file.Path}' must be a folder, a link, or a file with SHA-256 digests.";
+        }
+
+        return null;
+    }
+
+    /// <returns>The paths that differ, each after <c>+</c>, <c>~</c> or <c>-</c>.</returns>
+    /// <param name="source">What to call the mounted file or folder.</param>
+    public IEnumerable<string> Diff(ProjectTree previous, string source)
+    {
+        var before = previous.Files.ToDictionary(file => file.Path);
+        foreach (var file in Files)
+        {
+            if (!before.Remove(file.Path, out var old))
+                yield return Format('+', file.Path);
+            else if (!old.Chunks.SequenceEqual(file.Chunks) || old with { Chunks = file.Chunks } != file)
+                yield return Format('~', file.Path);
+        }
+
+        foreach (var path in before.Keys)
+            yield return Format('-', path);
+
+        string Format(char sign, string path) => $"{sign}{source}/{path}".TrimEnd('/');
+    }
+
+    private static bool IsInKnownFolder(string path, Dictionary<string, bool> isFolder) =>
+        path.Split('/') is var names
+        && !names.Any(name => name is "" or "." or ".." || name.Contains('\0'))
+        && isFolder.GetValueOrDefault(string.Join('/', names[..^1]));
+
+    private static bool HasValidContent(ProjectFile file) =>
+        file switch
+        {
+            { IsFolder: true } => file is { LinkTarget: null, Chunks: [] },
+            { LinkTarget: { } target } => target.Length > 0 && !target.Contains('\0') && file.Chunks.Count == 0,
+            _ => file.Chunks.All(chunk => ClusterRegistry.IsDigest(chunk ?? "")),
+        };
+}
