@@ -373,6 +373,9 @@ internal sealed record NodeAssignments(
             }
             : revision.Container;
 
+    private static ContainerSpec WithHostname(ContainerSpec container, ServiceTask task) =>
+        task.Hostname is null ? container : container with { Hostname = task.Hostname };
+
     // Do not drain if the stack is being removed or stopped, or if the task is unhealthy and serves no traffic.
     private static TimeSpan? GetDrainTimeout(ServiceTask task, Service? service) =>
         task is { Desired: DesiredTaskState.Shutdown, HasEnded: false, Observed.Health: not TaskHealth.Unhealthy }
@@ -395,7 +398,7 @@ internal sealed record NodeAssignments(
             task.Revision,
             revision.Hash,
             ResolveImage(revision, service),
-            BuildContainerSpec(task, revision, service),
+            WithHostname(BuildContainerSpec(task, revision, service), task),
             task.Desired,
             task.State
         )

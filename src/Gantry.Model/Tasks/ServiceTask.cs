@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 
@@ -85,6 +86,10 @@ public sealed record ServiceTask(
 
     /// <summary>The task is to move to a better node while it runs. Null: it stays.</summary>
     public TaskMove? Move { get; init; }
+
+    /// <summary>The hostname of its slot, for a task with data of its own whose file sets none; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Hostname { get; init; }
 
     /// <summary>The state of tasks, services and stacks that restart again and again.</summary>
     public const string CrashLoop = "crash loop";

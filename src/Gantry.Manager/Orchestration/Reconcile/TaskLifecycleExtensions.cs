@@ -41,6 +41,7 @@ internal static class TaskLifecycleExtensions
                     ?? service.Container
                 ).Reservation,
                 HostTask = host?.Id,
+                Hostname = SlotHostname.Find(context.Tx.State, service, slot),
                 NotBefore = notBefore,
                 RestartCount = restartCount,
                 IsCrashLooping = isCrashLooping,

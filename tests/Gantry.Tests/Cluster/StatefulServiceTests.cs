@@ -1,0 +1,39 @@
+using Gantry.Tests.Cluster.Simulation;
+
+namespace Gantry.Tests.Cluster;
+
+/// <summary>What a single database needs: its name, time for its first start, and one migration at a time.</summary>
+[Collection(nameof(InProcess))]
+public sealed class StatefulServiceTests
+{
+    [Fact]
+    public async Task A_slot_with_a_volume_keeps_its_hostname_through_a_crash_an_update_and_a_removal()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose("sim:v1"));
+
+        cluster.RunningContainers().Single().Exit(1);
+        await cluster.AdvanceUntilAsync(() => cluster.RunningContainers().Count == 1);
+        await cluster.DeployAsync("shop", Compose("sim:v2"));
+        await cluster.RunAsync("stack rm shop --yes");
+        await cluster.DeployAsync("shop", Compose("sim:v2"));
+
+        Assert.Equal(["shop-db-1"], cluster.History.Select(container => container.Details.Config.Hostname).Distinct());
+    }
+
+    [Fact]
+    public async Task A_running_slot_keeps_the_hostname_that_the_engine_gave_it()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", "services: {db: {image: 'sim:v1'}}");
+        var first = cluster.RunningContainers().Single();
+
+        await cluster.DeployAsync("shop", Compose("sim:v1"));
+        await cluster.DeployAsync("shop", Compose("sim:v2"));
+
+        Assert.Equal(first.Id[..12], cluster.RunningContainers().Single().Details.Config.Hostname);
+    }
+
+    private static string Compose(string image, string more = "") =>
+        $"services: {{db: {{image: '{image}', volumes: ['data:/data'], {more}}}}}\nvolumes: {{data: }}";
+}
