@@ -95,6 +95,7 @@ internal sealed record NodeAssignments(
                 task.Run is null && service is not null ? FindLocalRestartPolicy(state, service) : null,
             AwaitsStartApproval = AwaitsStartApproval(state, task, service),
             RestartCount = task.RestartCount,
+            StartTimeout = FindStartTimeout(task, service),
             LocalRestarts = task.Observed.LocalRestarts,
             KeepsAnonymousVolumes = task.Run is null,
             NeedsExclusiveStorage = service is not null && StorageSharing.NeedsHandover(service),
@@ -304,6 +305,12 @@ internal sealed record NodeAssignments(
                 ],
             };
 
+    // A database that is stopped in its first import or in a crash recovery may later start with part of its data.
+    private static TimeSpan? FindStartTimeout(ServiceTask task, Service? service) =>
+        task is { Run: null, InServiceSince: null } && service is not null && StorageSharing.NeedsHandover(service)
+            ? service.Release.EffectiveDeadline
+            : null;
+
     // A service that others wait for is a job: its replacement on another node may have completed it.
     private static RestartPolicy? FindLocalRestartPolicy(Snapshot state, Service service) =>
         service.Spec.Restart switch
@@ -323,6 +330,7 @@ internal sealed record NodeAssignments(
         || !reported.Container.Mounts.Select(m => m.Tree).SequenceEqual(task.Container.Mounts.Select(m => m.Tree))
         || reported.Image != task.Image
         || reported.StopAfter != task.StopAfter
+        || reported.StartTimeout != task.StartTimeout
         || reported.LocalRestartPolicy != task.LocalRestartPolicy
         || reported.AwaitsStartApproval != task.AwaitsStartApproval
         || reported.DrainFor != task.DrainFor

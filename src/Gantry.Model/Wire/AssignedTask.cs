@@ -128,4 +128,7 @@ public sealed record AssignedTask(
         slot > 0
             ? $"{stack}-{service}.{slot}.{id.ToString()[..ShortIdLength]}"
             : $"{stack}-{service}.{id.ToString()[..ShortIdLength]}";
+
+    /// <summary>How long after its start a container that has never been healthy is still reported as starting; null for no such time.</summary>
+    public TimeSpan? StartTimeout { get; init; }
 }

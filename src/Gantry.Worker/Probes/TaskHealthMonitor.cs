@@ -70,6 +70,19 @@ internal sealed class TaskHealthMonitor(ProbeRunner probeRunner, TimeProvider ti
         }
     }
 
+    /// <summary>Whether <see cref="GetHealth"/> will change with time alone.</summary>
+    public bool IsDeferringFailure { get; private set; }
+
+    /// <summary>Returns the health to report, given <see cref="AssignedTask.StartTimeout"/>.</summary>
+    public TaskHealth GetHealth(TaskHealth found, AssignedTask task, ObservedTaskContainer container)
+    {
+        IsDeferringFailure =
+            found == TaskHealth.Unhealthy
+            && container.Phase == ContainerPhase.Running
+            && time.GetUtcNow() - container.StartedAt < task.StartTimeout;
+        return IsDeferringFailure ? TaskHealth.Starting : found;
+    }
+
     /// <summary>Stops probing and waits for running probes.</summary>
     public async Task StopAsync()
     {

@@ -139,7 +139,9 @@ internal sealed partial class TaskRunner(
                     retry = InitialRetryDelay;
                 if (!IsFinished)
                     await (
-                        _client.IsHolding ? _wake.ConsumeAsync(InitialRetryDelay, time, ct) : _wake.ConsumeAsync(ct)
+                        _client.IsHolding || (_probes.IsDeferringFailure && _observed.State == TaskState.Running)
+                            ? _wake.ConsumeAsync(InitialRetryDelay, time, ct)
+                            : _wake.ConsumeAsync(ct)
                     );
             }
             catch (Exception) when (ct.IsCancellationRequested)
@@ -319,8 +321,7 @@ internal sealed partial class TaskRunner(
             return;
         if (
             report.State == TaskState.Failed
-            || observed.Health == TaskHealth.Unhealthy
-            || _probes.Result?.Health == TaskHealth.Unhealthy
+            || _probes.GetHealth(_probes.Result?.Health ?? observed.Health, _desired, observed) == TaskHealth.Unhealthy
         )
             _lastOutput = await ContainerOutputTailReader.ReadAsync(
                 context.Engine,
@@ -567,7 +568,7 @@ internal sealed partial class TaskRunner(
         var health = _probes.Result ?? new ProbeSummary(observed.Health, observed.HealthOutput);
         return view.Describe(observed) with
         {
-            Health = health.Health,
+            Health = _probes.GetHealth(health.Health, _desired, view),
             IsHealthProvisional = _probes.IsProvisional,
             HealthOutput = health.Output ?? observed.HealthOutput,
             IsPublished = context.Published.Contains(view.Addresses) ?? _desired.Observed == TaskState.Running,

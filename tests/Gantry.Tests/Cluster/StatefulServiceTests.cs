@@ -34,6 +34,34 @@ public sealed class StatefulServiceTests
         Assert.Equal(first.Id[..12], cluster.RunningContainers().Single().Details.Config.Hostname);
     }
 
+    [Fact]
+    public async Task A_first_import_may_take_longer_than_the_health_check_allows()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+
+        await cluster.DeployAsync("shop", Compose("sim:unhealthy-after-5s.healthy-after-40s"));
+
+        Assert.Single(cluster.History);
+    }
+
+    [Theory]
+    [InlineData("sim:unhealthy-after-5s", 30)]
+    [InlineData("sim:healthy-after-1s.unhealthy-after-10s", 10)]
+    public async Task An_unhealthy_database_is_replaced_at_its_deadline_or_at_once_if_it_was_healthy(
+        string image,
+        int seconds
+    )
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose(image, "x-gantry: {release: {progress_deadline: 30s}}"), "--detach");
+
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(seconds - 2));
+        Assert.Single(cluster.History);
+
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        Assert.Contains(cluster.History, container => !container.IsRunning);
+    }
+
     private static string Compose(string image, string more = "") =>
         $"services: {{db: {{image: '{image}', volumes: ['data:/data'], {more}}}}}\nvolumes: {{data: }}";
 }
