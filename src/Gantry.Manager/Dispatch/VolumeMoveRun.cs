@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Reconcile;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Faults;
@@ -60,7 +61,12 @@ internal sealed class VolumeMoveRun(
         for (var pass = 1; pass <= MaxLivePasses && await CopyPassAsync(isFinal: false, ct) >= SmallPassBytes; pass++)
             Failpoint.Hit("move.manager-copy");
 
-        await EnterAsync(VolumeMovePhase.Stopping, ct);
+        for (
+            var seen = store.Current.Revision;
+            !await store.UpdateAsync(TryEnterStopping, ct);
+            seen = store.Current.Revision
+        )
+            await store.WaitForChangeAsync(seen, ct);
         Failpoint.Hit("move.manager-stopping");
         while (store.Current is var state && state.FindHolders(move.From, volumes).Any())
             await store.WaitForChangeAsync(state.Revision, ct);
@@ -163,6 +169,17 @@ internal sealed class VolumeMoveRun(
         );
         _reportedAt = time.GetTimestamp();
     }
+
+    // In one transaction, so that two moves, or a move and an update, do not each stop a member.
+    private bool TryEnterStopping(Transaction tx) =>
+        DisruptionBudget.FindWaitReason(tx.State, move) is null
+        && VolumeMoveTransitions.Update(tx, move.Id, m =>
+            m with
+            {
+                Phase = VolumeMovePhase.Stopping,
+                CopiedBytes = _copiedBytes,
+            }
+        );
 
     private async Task EnterAsync(VolumeMovePhase phase, CancellationToken ct)
     {

@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Api;
 
@@ -71,7 +72,12 @@ public sealed record VolumeMoveItem(
     long CopiedBytes,
     long TotalBytes,
     string? Message
-);
+)
+{
+    /// <summary>Why its tasks cannot be stopped yet; null if they can.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? WaitReason { get; init; }
+}
 
 /// <summary>The result of resolving a tag at its registry.</summary>
 /// <param name="Digest"><c>sha256:…</c>; null if it is unknown.</param>

@@ -17,7 +17,7 @@ internal sealed class VolumeMoveMonitor(CommandContext context, string volume, V
     /// <summary>The timeout is long enough for a server to restart.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
 
-    private VolumeMovePhase? _shownPhase;
+    private string? _shownText;
     private bool _hasBar;
 
     /// <returns>The exit code.</returns>
@@ -101,10 +101,11 @@ internal sealed class VolumeMoveMonitor(CommandContext context, string volume, V
 
     private void Show(VolumeMoveItem current)
     {
-        if (current.Phase != _shownPhase && Describe(current.Phase) is { } text)
+        var text = current.WaitReason is { } reason ? $"The move has to wait: {reason}." : Describe(current.Phase);
+        if (text is not null && text != _shownText)
         {
             context.Printer.WriteLine(_hasBar ? $"\n{text}" : text);
-            (_shownPhase, _hasBar) = (current.Phase, false);
+            (_shownText, _hasBar) = (text, false);
         }
 
         if (context.Printer.IsTerminal && current is { Phase: VolumeMovePhase.Copying, TotalBytes: > 0 })

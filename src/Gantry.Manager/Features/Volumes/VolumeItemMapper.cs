@@ -1,4 +1,5 @@
 using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Orchestration.Reconcile;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -87,7 +88,11 @@ internal static class VolumeItemMapper
                     move.CopiedBytes,
                     move.TotalBytes,
                     move.Message
-                ),
+                )
+                {
+                    WaitReason =
+                        move.Phase == VolumeMovePhase.Copying ? DisruptionBudget.FindWaitReason(state, move) : null,
+                },
         };
     }
 

@@ -1,12 +1,14 @@
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
+using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Orchestration.Reconcile;
 
 /// <summary>
-/// How many slots of a service may be out of service while its tasks are moved: as many as an update may replace at a
+/// How many slots of a service may be out of service while its tasks are moved or updated: as many as an update may replace at a
 /// time, by default one. Valid for one round; tasks that it allows to stop count at once.
 /// </summary>
 internal sealed class DisruptionBudget(Snapshot state, Service service)
@@ -22,10 +24,37 @@ internal sealed class DisruptionBudget(Snapshot state, Service service)
     public static int GetMaxUnavailable(Service service) =>
         service.UpdatePolicy.Parallelism is > 0 and var max ? max : int.MaxValue;
 
-    /// <summary>Slots that have no task in service.</summary>
+    /// <summary>Whether each of several replicas has data of its own, so that they may form a quorum.</summary>
+    public static bool HasMembers(Service service) =>
+        service is { FileSpec.Mode: ServiceMode.Replicated, WantedReplicas: > 1 }
+        && StorageSharing.FindExclusiveReason(service) is not null;
+
+    /// <returns>Why this member must not be stopped now, for display; null if it may.</returns>
+    public static string? FindWaitReason(Snapshot state, ServiceTask task) =>
+        task.IsInService
+        && state.Find(task.ServiceId) is { } service
+        && HasMembers(service)
+        && GetUnavailableSlots(state, service).Where(slot => slot != task.Slot).ToList() is var down
+        && down.Count >= GetMaxUnavailable(service)
+            ? $"{task.Name} is not stopped while {string.Join(", ", down.Select(slot => $"{service.FullName}.{slot}"))} {(down.Count == 1 ? "is" : "are")} out of service"
+            : null;
+
+    /// <returns>Why the tasks on the volumes of a move must not be stopped now, for display; null if they may.</returns>
+    public static string? FindWaitReason(Snapshot state, VolumeMove move) =>
+        state
+            .FindHolders(move.From, state.FindMoving(move.Id))
+            .Select(task => FindWaitReason(state, task))
+            .FirstOrDefault(reason => reason is not null);
+
+    /// <summary>Slots that have no task in service. A member also counts if its node is silent, or its volume is leaving.</summary>
     public static IEnumerable<int> GetUnavailableSlots(Snapshot state, Service service)
     {
-        var serving = state.GetTasks(service.Id).Where(t => t.IsInService).Select(t => t.Slot).ToHashSet();
+        var hasMembers = HasMembers(service);
+        var serving = state
+            .GetTasks(service.Id)
+            .Where(t => t.IsInService && (!hasMembers || IsStaying(state, t)))
+            .Select(t => t.Slot)
+            .ToHashSet();
         return Enumerable.Range(1, service.WantedReplicas).Where(slot => !serving.Contains(slot));
     }
 
@@ -46,4 +75,9 @@ internal sealed class DisruptionBudget(Snapshot state, Service service)
         _slotsOut += others <= 0 ? 1 : 0;
         return true;
     }
+
+    private static bool IsStaying(Snapshot state, ServiceTask task) =>
+        task.NodeId is { } node
+        && state.Find(node) is { State: NodeState.Ready }
+        && !state.GetUses(task).Any(use => VolumeHomeDecision.MustStop(state, use, task, node));
 }

@@ -320,9 +320,19 @@ internal static class DeploymentProgressRecorder
             }
             : progress with
             {
-                Blocked = GetBlockedReason(context, service, current, lastFailure),
+                Blocked = AddWaitingMember(
+                    context.Tx.State,
+                    service,
+                    GetBlockedReason(context, service, current, lastFailure)
+                ),
             };
     }
+
+    private static string? AddWaitingMember(Snapshot state, Service service, string? reason) =>
+        state.GetTasks(service.Id).FirstOrDefault(t => t.IsInService && t.Revision != service.Revision) is { } old
+        && DisruptionBudget.FindWaitReason(state, old) is { } waiting
+            ? (reason is null ? waiting : $"{waiting}; {reason}")
+            : reason;
 
     // A worker receives a new port once it is stored, and reports within a moment if another process holds it. Starting
     // new tasks takes longer than that; if only the ports changed, this wait is needed.

@@ -55,7 +55,44 @@ internal static class RolloutReconciler
         if (holders.Count > 0)
             holders.ForEach(context.Stop);
         else if (RolloutProgressLimit.GetSlotsToReplace(context, service, rollout, slots) is { Count: > 0 } next)
-            Advance(context, service, next, canStart);
+            Advance(context, service, ReplaceDownMembers(context, service, next, canStart), canStart);
+    }
+
+    /// <summary>
+    /// Replaces all members that are out of service at once: that costs no quorum, and a fix may need all of them.
+    /// </summary>
+    /// <returns>The slots that take turns, without those that must wait. The updated ones come first.</returns>
+    private static IReadOnlyList<SlotTasks> ReplaceDownMembers(
+        ReconcileContext context,
+        Service service,
+        IReadOnlyList<SlotTasks> slots,
+        bool canStart
+    )
+    {
+        if (context.IsPlan || !DisruptionBudget.HasMembers(service))
+            return slots;
+
+        var budget = new DisruptionBudget(context.Tx.State, service);
+        List<SlotTasks> turns = [.. slots.Where(slot => slot.FindOld(service.Revision) is null)];
+        foreach (var slot in slots.TakeWhile(_ => !context.Tx.IsFull))
+        {
+            if (slot.FindOld(service.Revision) is not { } old)
+                continue;
+            if (!old.IsInService)
+                HasReplaced(
+                    context,
+                    service,
+                    slot,
+                    old,
+                    slot.FindCurrent(service.Revision),
+                    canStart,
+                    isTrusted: false
+                );
+            else if (budget.TryReserveStop(old))
+                turns.Add(slot);
+        }
+
+        return turns;
     }
 
     /// <returns>

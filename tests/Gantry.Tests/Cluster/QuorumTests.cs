@@ -1,0 +1,101 @@
+using Gantry.Cli.Output;
+using Gantry.Tests.Cluster.Simulation;
+using Gantry.Tests.Worker.Docker.Simulated;
+
+namespace Gantry.Tests.Cluster;
+
+/// <summary>Three members with a volume each, of which Gantry never stops a second one.</summary>
+[Collection(nameof(InProcess))]
+public sealed class QuorumTests
+{
+    [Theory]
+    [InlineData(4)]
+    [InlineData(30)]
+    public async Task A_restart_waits_for_a_member_whose_node_is_off_and_says_so(int secondsOff)
+    {
+        await using var cluster = await StartAsync();
+        var node = GetMember(cluster, "3").Node;
+        node.PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(secondsOff));
+        var before = cluster.ListContainerIds();
+
+        var waiting = await cluster.RunAsync("service restart q_m --detach -q");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+        Assert.Contains(
+            "q_m.1 is not stopped while q_m.3 is out of service",
+            (await cluster.RunAsync($"deployment inspect {waiting.Out}")).Out,
+            StringComparison.Ordinal
+        );
+
+        await node.StartAsync();
+        await cluster.RunAsync("deployment watch q");
+        Assert.Equal(3, cluster.ListContainerIds().Except(before).Count());
+    }
+
+    [Fact]
+    public async Task A_rollback_first_brings_back_the_member_that_has_failed()
+    {
+        await using var cluster = await StartAsync();
+
+        await cluster.DeployAsync("q", Compose("bad2"), exitCode: ExitCode.DeploymentFailed);
+
+        Assert.Equal(["1 v1", "2 v1", "3 v1"], cluster.ListVersions());
+    }
+
+    [Fact]
+    public async Task A_volume_move_waits_for_a_member_that_is_starting()
+    {
+        await using var cluster = await StartAsync();
+        var target = GetMember(cluster, "2").Node;
+        GetMember(cluster, "3").Exit(1);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        var move = await cluster.RunAsync($"volume move q-1 --to {target}");
+
+        Assert.Contains("The move has to wait: q_m.1", move.Out, StringComparison.Ordinal);
+        Assert.Equal(target, GetMember(cluster, "1").Node);
+    }
+
+    [Fact]
+    public async Task A_fix_reaches_all_members_at_once_if_none_is_ready()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        cluster.AddImage("member", _ => new SimulatedImage { HealthyAfter = TimeSpan.FromHours(1) });
+        await cluster.DeployAsync("q", Compose("v1", "manager"), "--detach");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+
+        await cluster.DeployAsync("q", Compose("v2", "manager"), "--detach");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(["1 v2", "2 v2", "3 v2"], cluster.ListVersions());
+    }
+
+    private static string Compose(string version, string role = "worker") =>
+        $$$"""
+            services:
+              m:
+                image: member
+                environment: {VERSION: {{{version}}}, SLOT: "{{.Task.Slot}}"}
+                volumes: [data:/d]
+                deploy: {replicas: 3, placement: {constraints: [node.role == {{{role}}}]}}
+            volumes: {data: {name: "q-{{.Task.Slot}}"}}
+            """;
+
+    private static TestContainer GetMember(TestCluster cluster, string slot) =>
+        cluster.RunningContainers().Single(member => member.Slot == slot);
+
+    private static async Task<TestCluster> StartAsync()
+    {
+        var cluster = await TestCluster.StartAsync(nodes: 4);
+        cluster.AddImage("member", variables =>
+            SimulatedImage.FromReference(
+                variables["VERSION"] == $"bad{variables["SLOT"]}"
+                    ? "sim:healthy-after-8s.exit-1-after-1s"
+                    : "sim:healthy-after-8s"
+            )!
+        );
+        await cluster.DeployAsync("q", Compose("v1"));
+        cluster.Stepped += () => Assert.InRange(cluster.RunningContainers().Count(member => member.IsHealthy), 2, 3);
+        return cluster;
+    }
+}
