@@ -62,6 +62,35 @@ public sealed class StatefulServiceTests
         Assert.Contains(cluster.History, container => !container.IsRunning);
     }
 
+    [Theory]
+    [InlineData("x-gantry: {release: {pre_deploy: migrate}}}")]
+    [InlineData("depends_on: {job: {condition: service_completed_successfully}}}, job: *base")]
+    public async Task A_migration_on_a_silent_node_runs_again_only_after_the_node_was_removed(string rest)
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        var compose =
+            "x-base: &base {image: 'sim:v1', deploy: {placement: {constraints: [node.role == worker]}}}\n"
+            + $"services: {{app: {{<<: *base, {rest}}}";
+        await cluster.DeployAsync("shop", compose, "--detach");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
+        var first = cluster.RunningContainers().Single();
+
+        first.Node.Disconnect();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        Assert.Contains(
+            $"gantry node rm {first.Node}",
+            (await cluster.RunAsync("deployment inspect shop")).Out,
+            StringComparison.Ordinal
+        );
+        await cluster.DeployAsync("shop", compose.Replace("v1", "v2", StringComparison.Ordinal), "--detach");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        Assert.Equal([first.Id], cluster.ListContainerIds());
+
+        first.Node.PowerOff();
+        await cluster.RunAsync($"node rm {first.Node}");
+        await cluster.AdvanceUntilAsync(() => cluster.RunningContainers(first.Service).Count == 1);
+    }
+
     private static string Compose(string image, string more = "") =>
         $"services: {{db: {{image: '{image}', volumes: ['data:/data'], {more}}}}}\nvolumes: {{data: }}";
 }

@@ -97,7 +97,7 @@ internal static class TaskExplainer
             task is { IsLost: false, Desired: <= DesiredTaskState.Running }
             && node.State is NodeState.Down or NodeState.EngineDown
             && state.Find(task.ServiceId) is { } service
-            && LostTaskRetentionReason.Find(state, service) is { } retentionReason
+            && LostTaskRetentionReason.Find(state, service, task) is { } retentionReason
         )
         {
             return (

@@ -69,7 +69,10 @@ internal static class LostTaskReconciler
                     : task,
                 "The node of this task was removed from the cluster."
             );
-        else if (GetLostTime(context, node) is { } since)
+        else if (
+            GetLostTime(context, node) is { } since
+            && !LostTaskRetentionReason.IsStartedMigration(context.Tx.State, service, task)
+        )
             HandleMissingTask(context, service, task, node, since);
         else if (node.State == NodeState.Ready && task is { IsLost: true, Desired: <= DesiredTaskState.Running })
             HandleReturnedTask(context, service, task, node);
@@ -191,6 +194,21 @@ internal static class LostTaskReconciler
 /// <param name="Why">The reason, worded to follow "because".</param>
 internal sealed record LostTaskRetentionReason(string Why)
 {
+    /// <summary>
+    /// Whether the task of a job that other services wait for may be running. Its node may still reach the database, so the
+    /// task keeps its slot until the node reports its end, or an operator removes the node or the service.
+    /// </summary>
+    public static bool IsStartedMigration(Snapshot state, Service service, ServiceTask task) =>
+        task is { State: >= TaskState.Starting, IsOver: false }
+        && service is { IsRemoved: false, FileSpec.Mode.IsGlobal: false }
+        && state.IsAwaited(service);
+
+    /// <returns>Null when this task is replaced.</returns>
+    public static LostTaskRetentionReason? Find(Snapshot state, Service service, ServiceTask task) =>
+        IsStartedMigration(state, service, task)
+            ? new("it may be a migration, which must not run twice at the same time")
+            : Find(state, service);
+
     /// <returns>Null when the tasks are replaced.</returns>
     public static LostTaskRetentionReason? Find(Snapshot state, Service service)
     {

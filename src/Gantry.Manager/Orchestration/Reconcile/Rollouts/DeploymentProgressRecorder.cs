@@ -4,6 +4,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 
@@ -406,6 +407,8 @@ internal static class DeploymentProgressRecorder
         ServiceTask? lastFailure
     )
     {
+        if (DescribeSilentMigration(context.Tx.State, service) is { } silent)
+            return silent;
         if (
             (
                 ServiceStartPrerequisiteCheck.GetWaitReason(context.Tx.State, service) ?? context.MissingNodeOf(service)
@@ -422,6 +425,16 @@ internal static class DeploymentProgressRecorder
                 ?? TaskStartupStatusFormatter.Format(context, service, current)
                 ?? ConflictingPortDetector.DescribeConflict(context.Tx.State, service);
     }
+
+    private static string? DescribeSilentMigration(Snapshot state, Service service) =>
+        (
+            from task in state.GetTasks(service.Id)
+            let node = task.NodeId is { } id ? state.Find(id) : null
+            where
+                node?.State is NodeState.Down or NodeState.EngineDown
+                && LostTaskRetentionReason.IsStartedMigration(state, service, task)
+            select $"{task.Name} may still be running on node {node.Name}, which is down. If the node is off for good: gantry node rm {node.Name}"
+        ).FirstOrDefault();
 
     // The engine only reports a task as unhealthy after several failures, which can take minutes: the check's output is
     // available earlier.
