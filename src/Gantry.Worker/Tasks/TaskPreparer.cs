@@ -101,7 +101,10 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
         var image = await context.Images.EnsureAsync(task.Image, task.Container, progress, ct, task.ImageContent);
         await context.Images.EnsureAuxiliaryAsync(task.Container, progress, ct);
         Failpoint.Hit("worker.before-create");
-        var mounted = task;
+
+        // Without a stop signal, the engine takes any signal for a request to stop, and thaws a paused container.
+        var signal = task.Container.StopSignal ?? (image.Config?.StopSignal is { Length: > 0 } own ? own : "SIGTERM");
+        var mounted = task with { Container = task.Container with { StopSignal = signal } };
         foreach (var path in GetAnonymousPaths(task, image))
             mounted = await MountAnonymousAsync(mounted, path, onWaiting, ct);
         var prepared = await context.Volumes.MountAsync(

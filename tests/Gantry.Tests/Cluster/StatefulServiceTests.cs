@@ -91,6 +91,18 @@ public sealed class StatefulServiceTests
         await cluster.AdvanceUntilAsync(() => cluster.RunningContainers(first.Service).Count == 1);
     }
 
+    [Theory]
+    [InlineData("", "SIGTERM")]
+    [InlineData("stop_signal: SIGINT", "SIGINT")]
+    public async Task Every_container_has_a_stop_signal(string setting, string signal)
+    {
+        await using var cluster = await TestCluster.StartAsync();
+
+        await cluster.DeployAsync("shop", Compose("sim:v1", setting));
+
+        Assert.Equal(signal, cluster.RunningContainers().Single().Details.Config.StopSignal);
+    }
+
     private static string Compose(string image, string more = "") =>
         $"services: {{db: {{image: '{image}', volumes: ['data:/data'], {more}}}}}\nvolumes: {{data: }}";
 }
