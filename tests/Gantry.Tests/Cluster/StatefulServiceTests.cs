@@ -1,3 +1,4 @@
+using Gantry.Cli.Output;
 using Gantry.Tests.Cluster.Simulation;
 
 namespace Gantry.Tests.Cluster;
@@ -101,6 +102,17 @@ public sealed class StatefulServiceTests
         await cluster.DeployAsync("shop", Compose("sim:v1", setting));
 
         Assert.Equal(signal, cluster.RunningContainers().Single().Details.Config.StopSignal);
+    }
+
+    [Fact]
+    public async Task The_refusal_to_remove_a_live_node_names_its_data()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.DeployAsync("shop", Compose("sim:v1", "deploy: {placement: {constraints: [node.name == two]}}"));
+
+        var refused = await cluster.RunAsync("node rm two", ExitCode.Error);
+
+        Assert.Contains("only copy of the data of volume shop_data", refused.Error, StringComparison.Ordinal);
     }
 
     private static string Compose(string image, string more = "") =>

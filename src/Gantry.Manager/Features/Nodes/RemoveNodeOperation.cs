@@ -71,9 +71,11 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
         var isIdle = tasks == 0 && (node.Availability == NodeAvailability.Drain || node.State == NodeState.Unknown);
         if (node.State == NodeState.Down || isIdle)
             return DescribeVolumeData(state, node);
+        var rest = DescribeVolumeData(state, node)
+            ?? "Use --force to remove it anyway; its tasks are then replaced on other nodes.";
         return node.Availability == NodeAvailability.Drain
-            ? $"Node {node.Name} is drained but still has {(tasks == 1 ? "a task" : $"{tasks} tasks")}. Run 'gantry node drain {node.Name}' to see which tasks are left and why. Use --force to remove the node anyway; its tasks are then replaced on other nodes."
-            : $"Node {node.Name} is not down and may still run tasks. Drain it first with 'gantry node drain {node.Name}'. Use --force to remove it anyway; its tasks are then replaced on other nodes.";
+            ? $"Node {node.Name} is drained but still has {(tasks == 1 ? "a task" : $"{tasks} tasks")}. Run 'gantry node drain {node.Name}' to see which tasks are left and why. {rest}"
+            : $"Node {node.Name} is not down and may still run tasks. Drain it first with 'gantry node drain {node.Name}'. {rest}";
     }
 
     private static string? DescribeVolumeData(Snapshot state, Node node)
