@@ -15,6 +15,7 @@ public sealed class DatabaseMoveTests(SharedCluster shared) : IAsyncDisposable
             image: {{{ShopImages.Postgres}}}
             environment: {POSTGRES_PASSWORD: secret}
             volumes: [data:/var/lib/postgresql/data]
+            stop_grace_period: 1m
             healthcheck: {test: [CMD, pg_isready, -h, 127.0.0.1, -U, postgres], interval: 2s, start_period: 2m}
             deploy: {placement: {constraints: [node.role == worker]}}
         volumes:
@@ -35,7 +36,9 @@ public sealed class DatabaseMoveTests(SharedCluster shared) : IAsyncDisposable
         var workers = Cluster.Workers.Select(worker => worker.Machine).ToList();
         await ShopImages.LoadAsync([ShopImages.Postgres], workers, Ct);
         await Cluster.Server.DeployAndWaitAsync(_stack, Compose, Ct);
-        await QueryAsync("create table orders as select generate_series(1, 1000) as id");
+
+        // An unlogged table survives only if the copy has all that PostgreSQL writes while it stops.
+        await QueryAsync("create unlogged table orders as select generate_series(1, 1000) as id");
         var target = workers.Single(machine => !HasDatabase(machine));
 
         (await Cluster.RunGantryAsync(Ct, "volume", "move", $"{_stack}_data", "--to", target.Name)).Expect(0);

@@ -9,6 +9,14 @@ namespace Gantry.ClusterTests.MainPaths;
 [Trait(Tier.Name, Tier.Core)]
 public sealed class RoutingTests(SharedStack stack) : IClassFixture<SharedStack>
 {
+    /// <summary>Keeps a request open to most tasks at all times, and prints a line for each one that is cut off.</summary>
+    private const string SlowClients = """
+        for i in 1 2 3 4 5 6; do
+          until [ -e /done ]; do (echo 'GET / HTTP/1.0'; sleep 1; echo) | nc web 8080 | grep -q '200 OK' || echo lost; done &
+        done
+        wait
+        """;
+
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     private IReadOnlyList<LabMachine> Nodes => [.. stack.Cluster.Lab.Machines.Take(3)];
@@ -21,7 +29,10 @@ public sealed class RoutingTests(SharedStack stack) : IClassFixture<SharedStack>
         Assert.True(tasks.DistinctBy(task => task.Node).Count() > 1);
         foreach (var node in Nodes)
         foreach (var task in tasks)
-            Assert.Equal(task.HostName, await RunInClientAsync(node, "wget", "-qO-", $"http://{task.Address}:8080/"));
+            Assert.Equal(
+                task.HostName,
+                await RunInClientAsync(node, "timeout", "30", "wget", "-qO-", $"http://{task.Address}:8080/")
+            );
     }
 
     [Fact]
@@ -30,7 +41,10 @@ public sealed class RoutingTests(SharedStack stack) : IClassFixture<SharedStack>
         var hostNames = (await InspectWebTasksAsync()).ConvertAll(task => task.HostName);
 
         foreach (var node in Nodes)
-            Assert.Contains(await RunInClientAsync(node, "wget", "-qO-", "http://web:8080/"), hostNames);
+            Assert.Contains(
+                await RunInClientAsync(node, "timeout", "30", "wget", "-qO-", "http://web:8080/"),
+                hostNames
+            );
     }
 
     [Theory]
@@ -55,6 +69,7 @@ public sealed class RoutingTests(SharedStack stack) : IClassFixture<SharedStack>
         var (node, done) = (Nodes[1], Path.Combine(stack.Cluster.Server.Folder, $"{stack.Name}.done"));
         var before = await InspectWebTasksAsync();
         var clients = RoutedStack.StartClients(node, stack.Name, $"[ -e {done} ]", "[ -e /done ]", Ct);
+        clients.Add(RunInClientAsync(node, "sh", "-c", SlowClients));
 
         var update = await stack.Cluster.RunGantryAsync(
             Ct,
@@ -68,7 +83,7 @@ public sealed class RoutingTests(SharedStack stack) : IClassFixture<SharedStack>
         await RunInClientAsync(node, "touch", "/done");
 
         update.Expect(0);
-        Assert.Equal(["", "", ""], await Task.WhenAll(clients));
+        Assert.Equal(["", "", "", ""], await Task.WhenAll(clients));
         await Eventually.HoldsAsync(
             _ => Task.FromResult(!stack.Cluster.Running().IntersectBy(before.Select(task => task.Id), c => c.Id).Any()),
             Eventually.WaitTimeout,
