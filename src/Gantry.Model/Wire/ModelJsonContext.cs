@@ -7,7 +7,6 @@ using Gantry.Model.Jobs;
 using Gantry.Model.Managers;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
-using Gantry.Model.ProjectFiles;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
@@ -84,6 +83,5 @@ namespace Gantry.Model.Wire;
 [JsonSerializable(typeof(UserGroup))]
 [JsonSerializable(typeof(Credential))]
 [JsonSerializable(typeof(IngressConfig))]
-[JsonSerializable(typeof(ProjectTree))]
 [JsonSerializable(typeof(IngressStatus))]
 public sealed partial class ModelJsonContext : JsonSerializerContext;

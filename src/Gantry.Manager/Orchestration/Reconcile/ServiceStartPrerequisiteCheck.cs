@@ -36,11 +36,17 @@ internal static class ServiceStartPrerequisiteCheck
     }
 
     /// <summary>
-    /// Whether a task of the version before an update may start. The stack's jobs belong to the new one.
+    /// Whether a task of the version before an update may start. The stack's jobs belong to the new one,
+    /// unless the service has never started: then it still waits for its first migration.
     /// </summary>
     public static bool CanRefill(Snapshot state, Service previous) =>
         previous.Spec.DependsOn.All(dependency =>
-            dependency.Condition == DependencyCondition.CompletedSuccessfully
+            (
+                dependency.Condition == DependencyCondition.CompletedSuccessfully
+                && state
+                    .GetTasks(previous.Id)
+                    .Any(t => t.Desired == DesiredTaskState.Running || t.Observed.StartedAt is not null)
+            )
             || state.FindService(previous.Stack, dependency.Service) is not { IsRemoved: false } other
             || DescribeUnmetCondition(state, previous, other, dependency.Condition) is null
         );
