@@ -1,5 +1,6 @@
 using Gantry.Manager.Orchestration.Reconcile.Jobs;
 using Gantry.Manager.Orchestration.Reconcile.Restarts;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
@@ -428,11 +429,14 @@ internal static class DeploymentProgressRecorder
 
     private static string? DescribeSilentMigration(Snapshot state, Service service) =>
         (
-            from task in state.GetTasks(service.Id)
+            from dependency in service.StartDependencies
+            let job = state.FindService(service.Stack, dependency.Service)
+            where job is not null
+            from task in state.GetTasks(job.Id)
             let node = task.NodeId is { } id ? state.Find(id) : null
             where
                 node?.State is NodeState.Down or NodeState.EngineDown
-                && LostTaskRetentionReason.IsStartedMigration(state, service, task)
+                && LostTaskRetentionReason.IsStartedMigration(state, job, task)
             select $"{task.Name} may still be running on node {node.Name}, which is down. If the node is off for good: gantry node rm {node.Name}"
         ).FirstOrDefault();
 
