@@ -28,7 +28,11 @@ internal static class MountSectionWriter
         var tree = new JsonObject { ["target"] = WriteText(mount.Target), ["type"] = FormatType(mount.Type) };
         tree.Add("read_only", mount.ReadOnly, () => true);
         tree.Add("source", mount.Source is not null, () =>
-            WriteText(mount.Type is not MountType.Volume ? mount.Source! : GetVolumeKey(mount.Source!, stack))
+            WriteText(
+                mount.Type is not MountType.Volume
+                    ? mount.ProjectPath ?? mount.Source!
+                    : GetVolumeKey(mount.Source!, stack)
+            )
         );
 
         var bind = new JsonObject()

@@ -47,4 +47,22 @@ internal static class ComposeText
                 + string.Join('\n', lines.ReplaceLineEndings("\n").Split('\n').Select(l => "    " + l))
                 + "\n"
         );
+
+    /// <summary>Compose writes the sources of bind mounts as absolute paths, which Gantry would not send with a deploy.</summary>
+    public static StackSpec WithAbsoluteSources(this StackSpec stack) =>
+        stack with
+        {
+            Services =
+            [
+                .. stack.Services.Select(service =>
+                    service with
+                    {
+                        Container = service.Container with
+                        {
+                            Mounts = [.. service.Container.Mounts.Select(mount => mount with { ProjectPath = null })],
+                        },
+                    }
+                ),
+            ],
+        };
 }

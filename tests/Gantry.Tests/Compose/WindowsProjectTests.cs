@@ -13,10 +13,10 @@ public sealed class WindowsProjectTests
         Assert.Equal("shop", Assert.IsType<ComposeReadResult.ValidStack>(Read(folder, "/srv/data")).Stack.Name);
 
     [Theory]
-    [InlineData("./data")]
-    [InlineData("~/data")]
-    public void A_folder_of_the_client_cannot_be_mounted(string source) =>
-        Assert.IsNotType<ComposeReadResult.ValidStack>(Read(@"C:\work\shop", source));
+    [InlineData("./data", true)]
+    [InlineData("~/data", false)]
+    public void Only_a_folder_of_the_project_can_be_mounted(string source, bool isValid) =>
+        Assert.Equal(isValid, Read(@"C:\work\shop", source) is ComposeReadResult.ValidStack);
 
     private static ComposeReadResult Read(string folder, string source)
     {

@@ -67,7 +67,7 @@ internal sealed class ComposeConfigOptions
             ),
             CreateUnsupportedOption(
                 "--no-path-resolution",
-                "host paths are always made absolute; use --no-interpolate to keep them as written."
+                "mounts of the project always stay relative; use --no-interpolate to keep all paths as written."
             ),
             CreateUnsupportedOption(
                 "--no-consistency",

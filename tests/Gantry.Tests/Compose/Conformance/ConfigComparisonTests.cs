@@ -94,7 +94,7 @@ public sealed class ConfigComparisonTests(ITestOutputHelper output)
         if (!errors.TrueForAll(e => e.Code.StartsWith("unsupported_", StringComparison.Ordinal)))
             return null;
         return (
-            Parse(ComposeFileWriter.Write(stack, ComposeOutputFormat.Json)),
+            Parse(ComposeFileWriter.Write(stack.WithAbsoluteSources(), ComposeOutputFormat.Json)),
             [.. errors.Where(e => e.Code == "unsupported_key").Select(e => e.Message.Split('\'')[1])]
         );
     }

@@ -3,6 +3,8 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Gantry.Compose;
 using Gantry.Model.Api;
+using Gantry.Model.ProjectFiles;
+using Gantry.Model.Stacks;
 using Gantry.Tests.Manager.Transport;
 using Gantry.Tests.Testing;
 
@@ -30,7 +32,7 @@ public sealed partial class CorpusPlanTests(ITestOutputHelper output)
         )
         {
             accepted++;
-            var request = ApiRig.Compose("") with { Bundle = file.Bundle };
+            var request = ApiRig.Compose("") with { Bundle = file.Bundle, Sources = ListSources(file.Bundle) };
             using var response = await rig.SendAsync(
                 HttpMethod.Put,
                 "/v1/stacks/stack?dryRun=true",
@@ -56,6 +58,15 @@ public sealed partial class CorpusPlanTests(ITestOutputHelper output)
         output.WriteLine($"Of {accepted} files that are accepted {planned} are planned.");
         Assert.True(planned >= MinPlanned, $"Only {planned} files are planned, fewer than {MinPlanned} before.");
     }
+
+    // The corpus has few of the files that its projects mount.
+    private static List<ProjectSource> ListSources(Bundle bundle) =>
+        [
+            .. from service in ComposeReader.Read("stack", bundle).AssertAccepted().Services
+            from mount in service.Container.Mounts
+            where mount.ProjectPath is not null
+            select new ProjectSource(mount.ProjectPath!, new ProjectTree([new() { IsFolder = true }])),
+        ];
 
     [GeneratedRegex(
         """

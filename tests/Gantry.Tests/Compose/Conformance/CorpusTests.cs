@@ -74,6 +74,9 @@ public sealed class CorpusTests(ITestOutputHelper output)
                 var again = ComposeReader.Read(
                     null,
                     new Bundle([new BundleFile(file.Path, rawText)], [], new Dictionary<string, string>(), [])
+                    {
+                        ProjectDirectory = file.Bundle.ProjectDirectory,
+                    }
                 );
                 Assert.Equal(rawText, ComposeFileWriter.Write(again.AssertAccepted(), format));
                 Assert.Equal(

@@ -182,7 +182,7 @@ public sealed class UpstreamTests(ITestOutputHelper output)
     private static JsonNode Config(Bundle bundle) =>
         JsonNode.Parse(
             ComposeFileWriter.Write(
-                new ComposeReadPipeline(bundle, new ComposeProblemCollector()).Run(null)!,
+                new ComposeReadPipeline(bundle, new ComposeProblemCollector()).Run(null)!.WithAbsoluteSources(),
                 ComposeOutputFormat.Json
             )
         )!;
