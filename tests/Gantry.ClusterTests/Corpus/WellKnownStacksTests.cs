@@ -45,6 +45,14 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         using var project = CorpusProject.Create(corpus, path);
         var stack = await ReadAsync(project);
         await StandIns.MakeAsync(host.Engine, stack, Ct);
+
+        // The corpus has few of the files that its projects mount.
+        foreach (var mount in stack.Services.SelectMany(service => service.Container.Mounts))
+        {
+            if (mount is { ProjectPath: not null, ReadOnly: true } && !Path.Exists(mount.Source))
+                Directory.CreateDirectory(mount.Source!);
+        }
+
         var before = await GetTracesAsync();
 
         (
@@ -54,6 +62,7 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
                 "-f",
                 project.File,
                 "--yes",
+                "--allow-outside",
                 "--resolve-image",
                 "never",
                 "--timeout",

@@ -175,8 +175,7 @@ public sealed class ProjectContentTests
         Assert.Equal(["v1", "v1"], ReadPages(cluster));
 
         await cluster.RunAsync("stack rm shop --yes");
-        await cluster.SkipAsync(TimeSpan.FromHours(1));
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
 
         foreach (var folder in (string[])["registry/sha256", "project-files"])
             Assert.Empty(Directory.GetFileSystemEntries($"{cluster["one"].Settings.DataDirectory}/{folder}"));

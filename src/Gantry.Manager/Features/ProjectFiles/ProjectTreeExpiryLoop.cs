@@ -14,15 +14,18 @@ internal sealed class ProjectTreeExpiryLoop(
     ILogger<ProjectTreeExpiryLoop> log
 ) : LeaderLoop(time, log)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(5);
+    /// <summary>The time between two checks while the store keeps changing.</summary>
+    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
 
     protected override async Task WatchAsync(CancellationToken leadership)
     {
         while (true)
         {
-            await Task.Delay(Interval, Time, leadership);
-            if (FindUnused(store.Current).Count > 0)
+            var state = store.Current;
+            if (FindUnused(state).Count > 0)
                 leases.Collect(await store.UpdateAsync(RemoveUnused, leadership));
+            await store.WaitForChangeAsync(state.Revision, leadership);
+            await Task.Delay(Interval, Time, leadership);
         }
     }
 
