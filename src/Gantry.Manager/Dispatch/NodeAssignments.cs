@@ -1,4 +1,3 @@
-using Gantry.Manager.Orchestration.Reconcile;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
@@ -82,7 +81,7 @@ internal sealed record NodeAssignments(
         var assigned = ApplyPreStartDecision(ToAssignment(task, revision, service), task);
         return assigned with
         {
-            Container = ProjectVolumeReconciler.WithNewestTrees(
+            Container = ProjectVolumeRules.WithNewestTrees(
                 state,
                 task.Stack,
                 ExpandVolumeNames(assigned.Container, task)
@@ -307,7 +306,7 @@ internal sealed record NodeAssignments(
 
     // A database that is stopped in its first import or in a crash recovery may later start with part of its data.
     private static TimeSpan? FindStartTimeout(ServiceTask task, Service? service) =>
-        task is { Run: null, InServiceSince: null } && service is not null && StorageSharing.NeedsHandover(service)
+        task is { Run: null, InServiceSince: null } && service is not null && StorageSharing.HasOwnData(service)
             ? service.Release.EffectiveDeadline
             : null;
 

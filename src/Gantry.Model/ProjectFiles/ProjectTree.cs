@@ -1,5 +1,5 @@
+using System.Text.Json;
 using Gantry.Model.Images;
-using Gantry.Model.Wire;
 
 namespace Gantry.Model.ProjectFiles;
 
@@ -16,11 +16,11 @@ public sealed record ProjectTree(IReadOnlyList<ProjectFile> Files)
     /// <exception cref="InvalidDataException">The tree is invalid.</exception>
     public static ProjectTree FromBytes(byte[] json)
     {
-        var tree = JsonWithoutDefaults.Read<ProjectTree>(json);
+        var tree = JsonSerializer.Deserialize(json, ProjectTreeJsonContext.Default.ProjectTree) ?? new([]);
         return tree.Validate() is { } problem ? throw new InvalidDataException(problem) : tree;
     }
 
-    public byte[] ToBytes() => JsonWithoutDefaults.WriteBytes(this);
+    public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, ProjectTreeJsonContext.Default.ProjectTree);
 
     public string ComputeDigest() => ProjectFile.ComputeDigest(ToBytes());
 

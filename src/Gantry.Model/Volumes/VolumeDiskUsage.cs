@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Model.Volumes;
 

@@ -5,6 +5,7 @@ using Gantry.Model.Networks;
 using Gantry.Model.Wire;
 using Gantry.Nodes.Platform;
 using Gantry.Nodes.Settings;
+using Gantry.Worker.Concurrency;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Imports;

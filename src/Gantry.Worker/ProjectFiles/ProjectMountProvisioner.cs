@@ -3,10 +3,10 @@ using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
+using Gantry.Worker.Concurrency;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
-using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes;
 using Gantry.Worker.Volumes.Files;
 using Mount = Gantry.Model.Services.Mount;
@@ -157,7 +157,14 @@ internal sealed class ProjectMountProvisioner(IEngine engine, NodeVolumeProvisio
                 AwaitedTasks = [.. users.Select(user => GantryObjectLabels.FindTaskId(user.Labels)).OfType<TaskId>()],
             };
         return
-            await volumes.Transfers.TryRunAsync(mount.Source!, () => volume.FillAsync(cache, mount.Tree!, isFile, ct))
+            await volumes.Transfers.TryRunAsync(mount.Source!, () =>
+                volume.FillAsync(
+                    mount.Tree!,
+                    isFile,
+                    (parent, name) => cache.CopyAsync(mount.Tree!, parent, name, ct),
+                    ct
+                )
+            )
                 is { } problem
             ? new($"{mount.ProjectPath} cannot get its files yet. {problem}")
             : null;

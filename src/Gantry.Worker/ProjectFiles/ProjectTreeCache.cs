@@ -3,7 +3,7 @@ using Gantry.Model.Files;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Wire;
-using Gantry.Worker.Tasks;
+using Gantry.Worker.Concurrency;
 using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.ProjectFiles;

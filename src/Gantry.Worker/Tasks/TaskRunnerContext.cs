@@ -1,4 +1,5 @@
 using Gantry.Model.Tasks;
+using Gantry.Worker.Concurrency;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Networking;

@@ -2,7 +2,6 @@ using Gantry.Model.ProjectFiles;
 using Gantry.Model.Volumes;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
-using Gantry.Worker.ProjectFiles;
 using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.Volumes;

@@ -1,7 +1,7 @@
 using Gantry.Cli.Output;
 using Gantry.Tests.Cluster.Simulation;
 using Gantry.Tests.Testing;
-using Gantry.Worker.ProjectFiles;
+using Gantry.Worker.Volumes;
 
 namespace Gantry.Tests.Cluster;
 

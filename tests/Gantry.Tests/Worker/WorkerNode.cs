@@ -6,6 +6,7 @@ using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 using Gantry.Tests.Testing;
 using Gantry.Tests.Worker.Docker.Simulated;
+using Gantry.Worker.Concurrency;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;

@@ -72,11 +72,11 @@ internal sealed class ProjectMountResolver(
             );
         if (request.InPlace is { } name && state.Nodes.All(node => node.Name != name))
             _problems.Add($"--in-place: there is no node '{name}'. List the nodes with 'gantry node ls'.");
-        _problems.AddRange(
+        _warnings.AddRange(
             from outer in groups
             from inner in groups
             where outer.Surrounds(inner) && (outer.IsWritable || inner.IsWritable)
-            select $"{inner.Root} lies in {outer.Root}, and one of them is writable. Write both paths so that they start with {outer.Root}."
+            select $"{inner.Root} lies in '{outer.Root}', but they become separate copies. To share the files, start both paths with '{outer.Root}'."
         );
     }
 

@@ -1,5 +1,4 @@
 using Gantry.Manager.Orchestration.Planning;
-using Gantry.Manager.Orchestration.Reconcile;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;

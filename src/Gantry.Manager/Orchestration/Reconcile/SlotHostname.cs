@@ -20,7 +20,7 @@ internal static class SlotHostname
     /// <returns>The hostname of the slot's next task; null to leave it to the file or the engine.</returns>
     public static string? Find(Snapshot state, Service service, SlotTasks slot)
     {
-        if (!StorageSharing.NeedsHandover(service) || !CanSet(service.Container))
+        if (!StorageSharing.HasOwnData(service) || !CanSet(service.Container))
             return null;
 
         var name = $"{service.Stack}-{service.Name}-{(object?)slot.Node?.Value.Shown ?? slot.Slot}"

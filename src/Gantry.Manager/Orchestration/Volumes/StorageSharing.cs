@@ -43,6 +43,14 @@ internal static class StorageSharing
             )
         );
 
+    /// <summary>Whether each task writes to a volume or a folder that is its alone. A socket of the node is no data.</summary>
+    public static bool HasOwnData(Service service) =>
+        NeedsHandover(service)
+        && (
+            FindExclusiveReason(service) is not null
+            || service.Container.Mounts.Any(m => m is { Type: MountType.Bind, ReadOnly: false } && !IsSystemPath(m))
+        );
+
     /// <summary>Returns the full names of the named volumes that the service can write to.</summary>
     public static IEnumerable<string> GetWritableVolumes(ServiceSpec service) =>
         service
@@ -85,7 +93,7 @@ internal static class StorageSharing
         where !stack.Volumes.Any(volume => volume.IsLocal && spec.Container.MountsVolume(volume.Name))
         from mount in spec.Container.Mounts
         where mount is { Type: MountType.Bind, ReadOnly: false, CreateHostPath: true }
-        where !SystemPaths.Any(path => $"{mount.Source}/".StartsWith(path, StringComparison.Ordinal))
+        where !IsSystemPath(mount)
         select $"{stack.Name}_{spec.Name} writes to {mount.Source} of its node, and starts with an empty folder if it moves to another one. "
             + "Use a volume or a placement constraint. If all nodes have the folder, set `bind.create_host_path: false`.";
 
@@ -126,6 +134,9 @@ internal static class StorageSharing
             ]
             : [];
     }
+
+    private static bool IsSystemPath(Mount mount) =>
+        SystemPaths.Any(path => $"{mount.Source}/".StartsWith(path, StringComparison.Ordinal));
 
     private static bool IsRunning(ServiceSpec spec) => !spec.Mode.IsJob && (spec.Mode.IsGlobal || spec.Replicas > 0);
 

@@ -7,6 +7,7 @@ using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Hosting;
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Certificates;
@@ -189,6 +190,7 @@ public sealed class SimultaneousOperationTests : IDisposable
             .AddSingleton(ids)
             .AddSingleton(time)
             .AddSingleton(streams)
+            .AddSingleton(new BlobStore(Path.GetTempPath(), time))
             .AddSingleton(authority)
             .AddSingleton(new DataKeyCipher(new byte[32]))
             .AddSingleton<Func<IReadOnlyList<string>>>(() => [])

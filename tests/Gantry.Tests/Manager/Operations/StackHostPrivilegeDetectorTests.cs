@@ -31,7 +31,7 @@ public sealed class StackHostPrivilegeDetectorTests
             { Web("volumes: ['/etc/..//:/h']"), "services.web.volumes: / of the node" },
             { Web("volumes: [{type: bind, source: /proc, target: /h}]"), "services.web.volumes: /proc of the node" },
             { Web("volumes: ['~/x:/h']"), "services.web.volumes: /home/ann/x of the node" },
-            { Web("volumes: ['./x:/h']"), "services.web.volumes: /project/x of the node" },
+            { Web("volumes: ['./x:/h:rslave']"), "services.web.volumes: /project/x of the node" },
             {
                 "services: {base: {image: a, volumes: ['/etc:/h']}, web: {extends: base}}",
                 "services.web.volumes: /etc of the node"

@@ -457,7 +457,8 @@ public sealed class AttackTests
                 silent.Add($"{route}");
         }
 
-        Assert.Empty(silent.Except(NothingToDo));
+        // Uploaded chunks have no effect until a deploy, which records its event.
+        Assert.Empty(silent.Except([.. NothingToDo, "POST /v1/stacks/{name}/chunks"]));
     }
 
     /// <summary>S50: denied requests are recorded too.</summary>

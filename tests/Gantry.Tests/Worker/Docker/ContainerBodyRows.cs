@@ -547,6 +547,16 @@ internal static class ContainerBodyRows
         ("preStop.workingDir", """{"preStop":[{"command":["a"],"workingDir":"/x"}]}""", "{}"),
         ("preStop.privileged", """{"preStop":[{"command":["a"],"privileged":true}]}""", "{}"),
         ("preStop.environment", """{"preStop":[{"command":["a"],"environment":{"A":"1"}}]}""", "{}"),
+        (
+            "mounts.projectPath",
+            """{"mounts":[{"type":"tmpfs","target":"/t","projectPath":"x"}]}""",
+            """{"HostConfig":{"Tmpfs":{"/t":""}}}"""
+        ),
+        (
+            "mounts.tree",
+            """{"mounts":[{"type":"tmpfs","target":"/t","tree":"x"}]}""",
+            """{"HostConfig":{"Tmpfs":{"/t":""}}}"""
+        ),
         ("builtImage", """{"builtImage":"sha256:1"}""", "{}"),
     ];
 }

@@ -1,4 +1,5 @@
 using Gantry.Manager.Orchestration.Reconcile;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;

@@ -1,5 +1,5 @@
-using Gantry.Manager.Orchestration.Reconcile;
 using Gantry.Manager.Orchestration.Schedule;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;

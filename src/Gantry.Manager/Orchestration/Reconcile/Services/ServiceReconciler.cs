@@ -2,6 +2,7 @@ using Gantry.Manager.Orchestration.Reconcile.Jobs;
 using Gantry.Manager.Orchestration.Reconcile.Moves;
 using Gantry.Manager.Orchestration.Reconcile.Restarts;
 using Gantry.Manager.Orchestration.Reconcile.Rollouts;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;

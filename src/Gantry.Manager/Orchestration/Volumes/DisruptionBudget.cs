@@ -1,11 +1,10 @@
-using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
 
-namespace Gantry.Manager.Orchestration.Reconcile;
+namespace Gantry.Manager.Orchestration.Volumes;
 
 /// <summary>
 /// How many slots of a service may be out of service while its tasks are moved or updated: as many as an update may replace at a

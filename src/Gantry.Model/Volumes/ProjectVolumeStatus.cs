@@ -1,4 +1,4 @@
-namespace Gantry.Model.ProjectFiles;
+namespace Gantry.Model.Volumes;
 
 /// <summary>How the volume of a writable relative mount relates to the files of its project.</summary>
 /// <param name="Tree">The digest of the files that were last delivered to it; null if none were.</param>

@@ -1,6 +1,6 @@
 using System.Threading.Channels;
 
-namespace Gantry.Worker.Tasks;
+namespace Gantry.Worker.Concurrency;
 
 /// <summary>Limits how many callers do something at once. They get their turns in the order of their calls.</summary>
 internal sealed class ConcurrencyGate(int atOnce)

@@ -1,10 +1,9 @@
 using System.Globalization;
 using Gantry.Model.Files;
-using Gantry.Model.ProjectFiles;
-using Gantry.Worker.Volumes;
+using Gantry.Model.Volumes;
 using Gantry.Worker.Volumes.Files;
 
-namespace Gantry.Worker.ProjectFiles;
+namespace Gantry.Worker.Volumes;
 
 /// <summary>The files in the volume of a writable relative mount. Its methods block, and throw <see cref="IOException"/>.</summary>
 /// <remarks>
@@ -48,13 +47,14 @@ internal sealed class ProjectVolume(VolumeFolder folder)
     }
 
     /// <summary>Replaces all files in one step, unless the volume has data. No container may use it meanwhile.</summary>
-    public async Task FillAsync(ProjectTreeCache cache, string tree, bool isFile, CancellationToken ct)
+    /// <param name="write">Gets a folder and a name, and writes the tree as that entry.</param>
+    public async Task FillAsync(string tree, bool isFile, Func<string, string, Task> write, CancellationToken ct)
     {
         using var parent = FolderHandle.Open(_parent);
         var (writer, draft) = (new FolderWriter(parent), Path.Combine(_parent, DraftName));
         writer.Remove(DraftName);
         writer.Create(new FileEntry(DraftName, FileEntryType.Directory));
-        await (isFile ? cache.CopyAsync(tree, draft, FileName, ct) : cache.CopyAsync(tree, _parent, DraftName, ct));
+        await (isFile ? write(draft, FileName) : write(_parent, DraftName));
         await BlockingStream.RunAsync(
             Stream.Null,
             _ =>

@@ -1,0 +1,44 @@
+using Gantry.Manager.State;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Volumes;
+
+/// <summary>Which project files the volume of a writable relative mount should have. Pure.</summary>
+internal static class ProjectVolumeRules
+{
+    public static bool IsProjectVolume(Mount mount) => mount is { Type: MountType.Volume, ProjectPath: not null };
+
+    /// <summary>
+    /// Gives each such volume the files of the service that was deployed or rolled back last. With those of their own
+    /// revisions, two tasks would stop each other for ever.
+    /// </summary>
+    public static ContainerSpec WithNewestTrees(Snapshot state, string stack, ContainerSpec container) =>
+        container.Mounts.Any(IsProjectVolume)
+            ? container with
+            {
+                Mounts =
+                [
+                    .. container.Mounts.Select(mount =>
+                        IsProjectVolume(mount)
+                            ? mount with
+                            {
+                                Tree = FindNewestTree(state, stack, mount.Source),
+                            }
+                            : mount
+                    ),
+                ],
+            }
+            : container;
+
+    // The job that has failed a release keeps its new spec.
+    private static string? FindNewestTree(Snapshot state, string stack, string? volume) =>
+        (
+            from service in state.GetServices(stack)
+            where service is { IsRemoved: false, OneOffOf: null }
+            orderby service.FileSpec.Mode.IsJob
+                && state.FindStack(stack)?.Release?.Failure is not null, service.UpdatedAt descending
+            from mount in service.FileSpec.Container.Mounts
+            where mount.Source == volume
+            select mount.Tree
+        ).FirstOrDefault();
+}
