@@ -7,7 +7,7 @@ namespace Gantry.Worker.Volumes;
 
 /// <summary>The files in the volume of a writable relative mount. Its methods block, and throw <see cref="IOException"/>.</summary>
 /// <remarks>
-/// An extended attribute of the volume's root says what was delivered. Moves and backups carry it with the files, and
+/// An extended attribute of the volume's root says what was delivered. Moves carry it with the files, and
 /// containers can neither see nor set it.
 /// </remarks>
 internal sealed class ProjectVolume(VolumeFolder folder)
@@ -43,6 +43,16 @@ internal sealed class ProjectVolume(VolumeFolder folder)
         return new(
             delivery?.Tree,
             HasData: found is null || (delivery is not null && found.Value.Checksum != delivery.Value.Checksum)
+        );
+    }
+
+    /// <summary>Makes the files data, even if they are as they were delivered.</summary>
+    public void ForgetDelivery()
+    {
+        using var root = folder.OpenData();
+        root.WriteAttributes(
+            FolderHandle.Self,
+            root.ReadAttributes(FolderHandle.Self).FindAll(attribute => attribute.Name != Attribute)
         );
     }
 

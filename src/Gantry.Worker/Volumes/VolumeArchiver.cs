@@ -205,6 +205,7 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
         using var root = folder.OpenData();
         new FolderWriter(root).Clear();
         new FolderTarReader(archive).Extract(root, ct);
+        new ProjectVolume(folder).ForgetDelivery();
     }
 
     private async Task WriteByEngineAsync(string helper, string volume, Stream archive, CancellationToken ct)

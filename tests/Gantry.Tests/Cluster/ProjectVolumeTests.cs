@@ -87,6 +87,29 @@ public sealed class ProjectVolumeTests
         await cluster.RunAsync("stack rollback shop");
         await cluster.DeployAsync("shop", Compose(Folder, "sim:v2"));
         Assert.Equal("orders", GetDatabase(cluster).ReadFile(Rows));
+
+        await cluster.RunAsync("stack rm shop --yes");
+        await cluster.DeployAsync("shop", Compose(Folder), exitCode: ExitCode.Error);
+        await cluster.RunAsync("volume rm shop_project-files-2.data --yes");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        await cluster.DeployAsync("shop", Compose(Folder));
+        Assert.Equal("orders", GetDatabase(cluster).ReadFile(Rows));
+    }
+
+    [Fact]
+    public async Task Restored_files_are_data_even_if_no_container_had_changed_them()
+    {
+        await using var cluster = await StartAsync(Compose(Folder));
+        var arguments = $"shop_project-files.data {cluster.GetClientPath("backup.tar")}";
+        await cluster.RunAsync($"volume backup {arguments} --pause");
+        cluster.WriteFile("data/rows", "v2");
+        await cluster.DeployAsync("shop", Compose(Folder));
+
+        await cluster.RunAsync("stack stop shop");
+        await cluster.RunAsync($"volume restore {arguments} --yes");
+        await cluster.RunAsync("stack start shop");
+
+        Assert.Equal("v1", GetDatabase(cluster).ReadFile(Rows));
     }
 
     [Theory]
@@ -204,6 +227,14 @@ public sealed class ProjectVolumeTests
             (GetDatabase(cluster).Node.Name, GetDatabase(cluster).Resolve("/data"))
         );
         await cluster.RunAsync("plan shop --detailed-exitcode");
+
+        await cluster.DeployAsync("shop", Compose("./renamed:/data"), exitCode: ExitCode.Error);
+        await cluster.DeployAsync("shop", Compose("/tmp:/tmp"));
+        await cluster.DeployAsync("shop", Compose(Folder));
+        Assert.Equal(
+            ("two", cluster.GetClientPath("data")),
+            (GetDatabase(cluster).Node.Name, GetDatabase(cluster).Resolve("/data"))
+        );
     }
 
     [Fact]

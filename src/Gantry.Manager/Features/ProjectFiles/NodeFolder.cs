@@ -21,11 +21,32 @@ internal sealed record NodeFolder(string Path, string? Node)
     /// Finds the path that the stack mounts now for these sources: after an import, a deploy with <c>--in-place</c>, or
     /// one by a version that did not send files. That deploy may have come from another checkout. Pure.
     /// </summary>
-    public static NodeFolder? FindMounted(Snapshot state, string stack, ProjectMountGroup sources)
+    /// <param name="includesEarlier">Also finds a mount that was removed in a stored revision.</param>
+    public static NodeFolder? FindMounted(Snapshot state, string stack, ProjectMountGroup sources, bool includesEarlier)
+    {
+        var current = state
+            .GetServices(stack)
+            .Where(service => service is { IsRemoved: false, OneOffOf: null })
+            .Select(service => service.Spec);
+        return state
+            .GetRevisions(stack)
+            .Where(_ => includesEarlier)
+            .Reverse()
+            .Select(revision => revision.Services)
+            .Prepend(current)
+            .Select(services => FindIn(state, stack, services, sources))
+            .FirstOrDefault(folder => folder is not null);
+    }
+
+    private static NodeFolder? FindIn(
+        Snapshot state,
+        string stack,
+        IEnumerable<ServiceSpec> services,
+        ProjectMountGroup sources
+    )
     {
         var matches = (
-            from service in state.GetServices(stack)
-            where service is { IsRemoved: false, OneOffOf: null }
+            from service in services
             from old in service.Container.Mounts
             from use in sources.Uses
             where old.Type == MountType.Bind && IsSameSource(old, use.Mount, service.Name == use.Service.Name)
@@ -45,7 +66,9 @@ internal sealed record NodeFolder(string Path, string? Node)
             .SelectMany(spec => spec.Container.Mounts);
         return new NodeFolder(
             first.Root,
-            matches.SelectMany(match => GetNodes(state, match.Service)).Distinct().ToList() is [var only] ? only : null
+            matches.SelectMany(match => GetNodes(state, stack, match.Service)).Distinct().ToList() is [var only]
+                ? only
+                : null
         )
         {
             WasWritable = mounts
@@ -65,15 +88,15 @@ internal sealed record NodeFolder(string Path, string? Node)
             );
     }
 
-    private static List<string> GetNodes(Snapshot state, Service service) =>
-        service.Spec.Placement.Constraints.FirstOrDefault(text =>
-            text.StartsWith(ConstraintPrefix, StringComparison.Ordinal)
-        )
+    private static List<string> GetNodes(Snapshot state, string stack, ServiceSpec spec) =>
+        spec.Placement.Constraints.FirstOrDefault(text => text.StartsWith(ConstraintPrefix, StringComparison.Ordinal))
             is { } pin
             ? [pin[ConstraintPrefix.Length..].Trim()]
             :
             [
-                .. from task in state.GetTasks(service.Id)
+                .. from service in state.GetServices(stack)
+                where service.Name == spec.Name
+                from task in state.GetTasks(service.Id)
                 where task is { NodeId: not null, Observed.StartedAt: not null }
                 group task by task.Name into slot
                 select state.GetNodeName(slot.MaxBy(task => task.CreatedAt)!.NodeId!.Value),

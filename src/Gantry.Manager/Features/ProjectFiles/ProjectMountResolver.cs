@@ -60,7 +60,11 @@ internal sealed class ProjectMountResolver(
                     ],
                 };
         if (_problems.Count == 0 && !request.AllowEmptyVolumes)
+        {
             CheckAbandonedData(resolved);
+            CheckAbandonedFolders(resolved);
+        }
+
         return new(resolved, _trees, [.. _warnings.Distinct()], [.. _problems.Distinct()]);
     }
 
@@ -86,9 +90,10 @@ internal sealed class ProjectMountResolver(
         var (current, currentRoot) = FindVolume(group.Root);
         if (!isReplaced)
         {
-            if (TryUseNodeFolder(group))
+            if (TryUseNodeFolder(group, isNew: current is null && FindDeployed(group.Root) is null))
                 return;
             CheckNestedData(group.Root, current);
+            CheckAmbiguousData(group.Root, current);
             if (current is not null && MustKeep(group, current, currentRoot))
             {
                 KeepVolume(group, current, currentRoot);
@@ -104,9 +109,9 @@ internal sealed class ProjectMountResolver(
             FillVolume(group, CreateVolumeName(group.Root));
     }
 
-    private bool TryUseNodeFolder(ProjectMountGroup group)
+    private bool TryUseNodeFolder(ProjectMountGroup group, bool isNew)
     {
-        var folder = NodeFolder.FindMounted(state, stack.Name, group);
+        var folder = NodeFolder.FindMounted(state, stack.Name, group, includesEarlier: isNew);
         if (!group.IsWritable && folder is not { WasWritable: true } && FindSource(group.Root)?.Tree is not null)
         {
             if (folder is not null)
@@ -312,6 +317,30 @@ internal sealed class ProjectMountResolver(
             select $"Cannot mount {root}: a path in it has its data in volume {volume}. Mount only that path. To start without the data, deploy with --replace-files {root}. The volume is kept."
         );
 
+    // After --replace-files and a rollback, the newest volume is not the one that was in use.
+    private void CheckAmbiguousData(string root, ProjectVolumeName? current)
+    {
+        var same = volumes.Keys.Where(volume => volume.Key == current?.Key).OrderBy(volume => volume.Number).ToList();
+        if (
+            current is not null
+            && !IsMounted(current)
+            && same.Exists(volume => volume != current && MayHaveData(volume))
+        )
+            _problems.Add(
+                $"Cannot mount {root}: it is unknown which volume has its current data: {string.Join(", ", same)}. Keep one, and remove the others with 'gantry volume rm'. 'gantry volume backup' saves their files."
+            );
+    }
+
+    private void CheckAbandonedFolders(StackSpec resolved) =>
+        _problems.AddRange(
+            from service in resolved.Services
+            from mount in service.Container.Mounts
+            where mount.ProjectPath is { } path && !_replaced.Any(root => ProjectPath.Contains(root, path))
+            from old in state.FindService(stack.Name, service.Name)?.Container.Mounts ?? []
+            where old is { Type: MountType.Bind, ReadOnly: false } && old.Target == mount.Target
+            select $"{stack.Name}_{service.Name} would start without its data at {mount.Target}, which is in {old.Source} of its node. To keep the data, mount that path. To use the project's files, deploy with --replace-files {mount.ProjectPath}."
+        );
+
     // The source was renamed, the compose file has moved, or the mount has become one of another kind.
     private void CheckAbandonedData(StackSpec resolved) =>
         _problems.AddRange(
@@ -327,7 +356,7 @@ internal sealed class ProjectMountResolver(
             where
                 mount.Target == old.Mount.Target
                 && (service.Name == old.Service || state.FindService(stack.Name, service.Name) is null)
-            select $"{stack.Name}_{service.Name} would start without its data at {mount.Target}, which is in volume {volume}. To keep the data, mount {old.Mount.ProjectPath} or a volume with `name: {volume}` there. To go on without it, repeat the command with --allow-empty-volumes."
+            select $"{stack.Name}_{service.Name} would start without its data at {mount.Target}, which is in volume {volume}. To keep the data, mount {old.Mount.ProjectPath} there without --in-place, or a volume with `name: {volume}`. To go on without it, repeat the command with --allow-empty-volumes."
         );
 
     private ServiceSpec Rewrite(ServiceSpec service) =>

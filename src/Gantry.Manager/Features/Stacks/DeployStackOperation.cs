@@ -13,6 +13,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Wire;
@@ -182,7 +183,10 @@ internal sealed class DeployStackOperation(
             .. StorageSharing.FindWarnings(spec),
             .. StorageSharing.FindHostFolderWarnings(tx.State, spec),
             .. StorageSharing.FindOtherWriterWarnings(tx.State, spec),
-            .. VolumeSwitchFinder.Find(tx.State, spec, request.Prune).Select(change => change.Describe()),
+            .. VolumeSwitchFinder
+                .Find(tx.State, spec, request.Prune)
+                .Where(MayHideData)
+                .Select(change => change.Describe()),
         ];
         StoreDependencies(context, spec, request);
         var next = StackHostPrivilegeDetector.WithPlain(
@@ -254,6 +258,10 @@ internal sealed class DeployStackOperation(
             Warnings = [.. replaced, .. warnings],
         };
     }
+
+    // A deploy replaces the volume of a relative mount with project files only if it has no data, or on request.
+    private static bool MayHideData(VolumeSwitch change) =>
+        change.Replacement?.Type != MountType.Project || ProjectVolumeName.Parse(change.Source) is null;
 
     private void StoreDependencies(ChangeContext context, StackSpec spec, PreparedStackDeployment request)
     {
