@@ -29,7 +29,8 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
             )
                 await WriteAsync(http, bare);
         }
-        catch (OperationCanceledException) when (http.RequestAborted.IsCancellationRequested)
+        catch (Exception ex)
+            when (ex is OperationCanceledException or IOException && http.RequestAborted.IsCancellationRequested)
         {
             // The client has disconnected: there is nobody to respond to.
             if (!http.Response.HasStarted)
