@@ -36,14 +36,14 @@ internal static class MountRows
         new(
             "volumes[].bind.create_host_path",
             "main",
-            "volumes: [{type: bind, source: ./absent, target: /absent, bind: {create_host_path: true}}]",
+            "volumes: [{type: bind, source: /@FOLDER/absent, target: /absent, bind: {create_host_path: true}}]",
             "! stat -c %F @FOLDER/absent",
             "directory"
         ),
         new(
             "volumes[].bind.propagation",
             "main",
-            "volumes: [{type: bind, source: ./made, target: /private, bind: {propagation: private}}]",
+            "volumes: [{type: bind, source: /@FOLDER/made, target: /private, bind: {propagation: private}}]",
             "{{range .Mounts}}{{if eq .Destination \"/private\"}}{{.Propagation}}{{end}}{{end}}",
             "private"
         ),
@@ -57,7 +57,7 @@ internal static class MountRows
         new(
             "volumes[].bind.selinux",
             "main",
-            "volumes: [{type: bind, source: ./made, target: /labelled, bind: {selinux: Z}}]",
+            "volumes: [{type: bind, source: /@FOLDER/made, target: /labelled, bind: {selinux: Z}}]",
             "{{range .Mounts}}{{if eq .Destination \"/labelled\"}}{{.Mode}}{{end}}{{end}}",
             "rw,Z"
         ),

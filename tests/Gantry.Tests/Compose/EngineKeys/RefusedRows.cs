@@ -34,7 +34,7 @@ internal static class RefusedRows
         new(
             "volumes[].bind.create_host_path",
             "bound",
-            "volumes: [{type: bind, source: ./nowhere, target: /x, bind: {create_host_path: false}}]",
+            "volumes: [{type: bind, source: /nowhere, target: /x, bind: {create_host_path: false}}]",
             "bind source path does not exist"
         ),
         new(
