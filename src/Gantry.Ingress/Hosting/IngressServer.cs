@@ -7,8 +7,10 @@ using Gantry.Model.Ingress;
 using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
@@ -59,6 +61,15 @@ public sealed partial class IngressServer(
             time
         );
         var http3 = Http3Listener.CreateForSocket(sockets.Https, folder, time, _log);
+        open.Use(
+            (context, next) =>
+            {
+                // Clients move to the successor, which gets the new routes.
+                if (finished.IsCancellationRequested)
+                    context.Features.GetRequiredFeature<IConnectionLifetimeNotificationFeature>().RequestClose();
+                return next(context);
+            }
+        );
         open.Run(http3 is null ? _handler.HandleAsync : http3.WithAltSvcHeader(_handler.HandleAsync));
         await LoadSavedConfigurationAsync(finished);
 

@@ -17,6 +17,12 @@ internal sealed class InheritedSocketListenerFactory(ILoggerFactory logs, TimePr
 {
     private static readonly TimeSpan RetryDelay = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>
+    /// How long a stopping server waits for the next request on its open connections. Kestrel then closes those without
+    /// one, and clients do not retry if that was a new connection.
+    /// </summary>
+    private static readonly TimeSpan RequestGracePeriod = TimeSpan.FromSeconds(5);
+
     private readonly SocketConnectionContextFactory _connections = new(
         new SocketConnectionFactoryOptions(),
         logs.CreateLogger<InheritedSocketListenerFactory>()
@@ -46,6 +52,8 @@ internal sealed class InheritedSocketListenerFactory(ILoggerFactory logs, TimePr
         private readonly CancellationTokenSource _unbound = new();
         private readonly TaskCompletionSource _isIdle = new(TaskCreationOptions.RunContinuationsAsynchronously);
 
+        private int _openConnections;
+
         public EndPoint EndPoint => endpoint;
 
         public async ValueTask<ConnectionContext?> AcceptAsync(CancellationToken cancellationToken = default)
@@ -56,7 +64,10 @@ internal sealed class InheritedSocketListenerFactory(ILoggerFactory logs, TimePr
                 {
                     var accepted = await socket.AcceptAsync(_unbound.Token);
                     accepted.NoDelay = true;
-                    return connections.Create(accepted);
+                    var connection = connections.Create(accepted);
+                    Interlocked.Increment(ref _openConnections);
+                    connection.ConnectionClosed.Register(() => Interlocked.Decrement(ref _openConnections));
+                    return connection;
                 }
                 catch (OperationCanceledException)
                 {
@@ -86,6 +97,10 @@ internal sealed class InheritedSocketListenerFactory(ILoggerFactory logs, TimePr
             await _unbound.CancelAsync();
             await _isIdle.Task.WaitAsync(cancellationToken);
             socket.Dispose();
+
+            var start = time.GetTimestamp();
+            while (Volatile.Read(ref _openConnections) > 0 && time.GetElapsedTime(start) < RequestGracePeriod)
+                await Task.Delay(RetryDelay, time, cancellationToken);
         }
 
         public ValueTask DisposeAsync()

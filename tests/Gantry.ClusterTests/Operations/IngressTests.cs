@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Quic;
 using System.Net.Sockets;
+using System.Text;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Ingress;
@@ -52,6 +53,32 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         await shared.Process.StartAgainAsync(Ct);
 
         Assert.Equal("v1", answer);
+    }
+
+    [Fact]
+    public async Task A_process_that_is_replaced_answers_the_connections_that_it_has_accepted()
+    {
+        (await DeployAsync("v1")).Expect(0);
+        await WaitUntilAnsweredAsync("v1");
+        var folder = await FolderAsync();
+        var oldSocket = folder.GetSocketPath(GetProcess(folder));
+        using var client = new TcpClient();
+        await client.ConnectAsync(IPAddress.Loopback, shared.Process.Ingress.Port, Ct);
+
+        await HostTool.RunAsync(Ct, "kill", "-HUP", $"{folder.Keeper}");
+        await shared.Process.WaitUntilAsync(
+            _ => Task.FromResult(!File.Exists(oldSocket)),
+            Eventually.WaitTimeout,
+            "the old process stops",
+            Ct
+        );
+        await WaitUntilAnsweredAsync("v1");
+        await client
+            .GetStream()
+            .WriteAsync(Encoding.ASCII.GetBytes($"GET / HTTP/1.1\r\nHost: {_stack}.test\r\n\r\n"), Ct);
+
+        using var reader = new StreamReader(client.GetStream());
+        Assert.Matches("(?s)^HTTP/1.1 200 .*Connection: close", await reader.ReadToEndAsync(Ct));
     }
 
     [Fact]
