@@ -46,7 +46,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
         if (
             store.Outage is not null
             && store.Begin() is var trial
-            && Register(trial, hello) is var node
+            && Register(trial, hello with { Process = trial.State.Find(hello.NodeId)?.WorkerProcess }) is var node
             && trial.IsEmpty
         )
             return node;
@@ -73,6 +73,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
             Mesh = hello.Mesh,
             HasNoWorker = false,
             Version = hello.Version,
+            WorkerProcess = hello.Process,
         };
         if (node.State is NodeState.Unknown or NodeState.Incompatible)
         {

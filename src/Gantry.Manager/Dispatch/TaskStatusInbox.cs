@@ -124,11 +124,11 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
                 continue;
             }
 
-            // Workers repeat their last reports in every new session.
-            if (report.Observed.At == task.Observed.At && report.Observed.HasSameContent(task.Observed))
+            var process = tx.Base.Find(node)?.WorkerProcess;
+            if (IsRepeated(task, report.Observed, process))
                 continue;
 
-            var next = ApplyStatus(task, report.Observed, now);
+            var next = ApplyStatus(task, report.Observed, now) with { ReportedBy = process };
             tx.Put(next);
             Pin(tx, task, report.Observed);
             if (CreateRestartEvent(task, next, now) is { } restarted)
@@ -141,6 +141,10 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
 
         return ignored;
     }
+
+    // Workers repeat their last reports in every new session.
+    private static bool IsRepeated(ServiceTask task, ObservedTaskStatus observed, string? process) =>
+        task.ReportedBy == process && observed.At == task.Observed.At && observed.HasSameContent(task.Observed);
 
     private async Task LogIgnoredAsync(Task<IReadOnlyList<IgnoredReport>> stored)
     {

@@ -81,13 +81,17 @@ internal sealed class WorkerSessions(
         )
             throw await RejectDuplicateWorkerAsync(worker, hello, ct);
 
-        heartbeats.RecordStart(hello.NodeId);
+        // A silent node must not become ready before its record shows that its worker has restarted. Any other node must
+        // have a heartbeat by the time that it is stored as ready.
+        if (store.Current.Find(hello.NodeId) is { } known && !ServingTaskSelector.IsSilent(known))
+            heartbeats.RecordHeartbeat(hello.NodeId);
         _registered.AddOrUpdate(
             hello.NodeId,
             _ => new WorkerInstance(hello),
             (_, before) => before.IsAnother(hello) ? new WorkerInstance(hello) : before
         );
         var node = await nodeUpdater.RegisterAsync(hello, ct);
+        heartbeats.RecordStart(hello.NodeId);
         var state = store.Current;
         var (addresses, promotion) = _announced[node.Id] = (managers(), FindPromotion(node.Id));
         return new WorkerHelloResponse(

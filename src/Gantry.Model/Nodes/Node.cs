@@ -1,6 +1,8 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
+using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
 
 namespace Gantry.Model.Nodes;
@@ -28,6 +30,10 @@ public sealed record Node(
 
     /// <summary>The version of Gantry that it runs. Null if it is too old to report it.</summary>
     public string? Version { get; init; }
+
+    /// <summary>A random value that changes at each start of its worker. Null until the worker has sent one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? WorkerProcess { get; init; }
 
     public IReadOnlyDictionary<string, string> Labels
     {
@@ -165,6 +171,12 @@ public sealed record Node(
     public bool IsSteady => State == NodeState.Ready && SettledAt is null;
 
     public bool TakesTasks => IsSteady && Availability == NodeAvailability.Active;
+
+    /// <summary>
+    /// Whether the status of its task is current. After a reboot, a node is ready before it has inspected its containers.
+    /// </summary>
+    public bool HasConfirmed(ServiceTask task) =>
+        State == NodeState.Ready && task.ReportedBy == WorkerProcess && !task.Observed.HasExited;
 
     public Node WithoutWorker() => this with { HasNoWorker = true, Problem = "runs no tasks (--no-worker)" };
 }

@@ -47,6 +47,10 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsPaused { get; init; }
 
+    /// <summary>The process of a running task has ended. Its final state follows, unless the worker restarts it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasExited { get; init; }
+
     public TaskHealth Health { get; init; }
 
     /// <summary>The tasks that must stop before a volume of this one can get new project files; null if there are none.</summary>

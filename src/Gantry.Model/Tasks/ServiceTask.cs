@@ -91,6 +91,10 @@ public sealed record ServiceTask(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Hostname { get; init; }
 
+    /// <summary>The <see cref="Nodes.Node.WorkerProcess"/> that last reported on the task.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ReportedBy { get; init; }
+
     /// <summary>The state of tasks, services and stacks that restart again and again.</summary>
     public const string CrashLoop = "crash loop";
 
@@ -128,7 +132,8 @@ public sealed record ServiceTask(
 
     /// <summary>May be sent traffic.</summary>
     public bool IsInService =>
-        IsLive && Observed.State == TaskState.Running && Observed.Health is (TaskHealth.None or TaskHealth.Healthy);
+        IsLive
+        && Observed is { State: TaskState.Running, HasExited: false, Health: TaskHealth.None or TaskHealth.Healthy };
 
     /// <summary>Whether the task receives traffic.</summary>
     /// <param name="onlyRevision">The service's <see cref="Services.Service.ServingRevision"/>.</param>

@@ -272,7 +272,7 @@ internal sealed partial class TaskRunner(
     private void ReportExit()
     {
         _isExitReported = true;
-        Report(_observed with { Addresses = [], At = time.GetUtcNow() }, isUrgent: true);
+        Report(_observed with { Addresses = [], HasExited = true, At = time.GetUtcNow() }, isUrgent: true);
     }
 
     private async Task<bool> ApplyStateAsync(TaskRunnerStep.ReportState report, CancellationToken ct)
@@ -361,6 +361,7 @@ internal sealed partial class TaskRunner(
             // The engine notices later than the kernel.
             _container =
                 found.Phase == ContainerPhase.Running && found.Pid == _endedPid ? found with { Addresses = [] } : found;
+            _isExitReported &= found.Phase != ContainerPhase.Running || found.Pid == _endedPid;
         }
         catch (EngineException ex) when (ex.IsNotFound)
         {
@@ -558,7 +559,13 @@ internal sealed partial class TaskRunner(
 
     private ObservedTaskStatus BuildStatus(TaskRunnerStep.ReportState report)
     {
-        var observed = _observed with { State = report.State, Message = report.Message, LastOutput = _lastOutput };
+        var observed = _observed with
+        {
+            State = report.State,
+            Message = report.Message,
+            LastOutput = _lastOutput,
+            HasExited = _isExitReported && report.State == TaskState.Running,
+        };
         if (_container is not { } view)
             return observed;
 

@@ -27,6 +27,8 @@ public sealed class QuorumTests
             StringComparison.Ordinal
         );
 
+        // The node sends heartbeats before it has found out that its container is gone.
+        node.Engine.Gate.Duration = _ => TimeSpan.FromMilliseconds(300);
         await node.StartAsync();
         await cluster.RunAsync("deployment watch q");
         Assert.Equal(3, cluster.ListContainerIds().Except(before).Count());

@@ -17,9 +17,11 @@ internal static class WorkerSimulator
     {
         foreach (var task in tasks)
         {
-            var answers = task.NodeId is { } node && tx.State.Find(node) is { State: NodeState.Ready };
-            if (answers && task.State >= TaskState.Assigned && !task.Observed.IsContainerGone)
-                tx.Put(AdvanceTask(tx.State, task, now));
+            if (
+                task is { NodeId: { } id, State: >= TaskState.Assigned, Observed.IsContainerGone: false }
+                && tx.State.Find(id) is { State: NodeState.Ready } node
+            )
+                tx.Put(AdvanceTask(tx.State, task, now) with { ReportedBy = node.WorkerProcess });
         }
 
         foreach (
@@ -70,7 +72,7 @@ internal static class WorkerSimulator
             ? task
             : task with
             {
-                Observed = task.Observed with { State = TaskState.Running, Health = health },
+                Observed = task.Observed with { State = TaskState.Running, Health = health, HasExited = false },
                 InServiceSince = task.InServiceSince ?? now - SimulatedUptime,
             };
     }

@@ -77,6 +77,6 @@ internal sealed class DisruptionBudget(Snapshot state, Service service)
 
     private static bool IsStaying(Snapshot state, ServiceTask task) =>
         task.NodeId is { } node
-        && state.Find(node) is { State: NodeState.Ready }
+        && state.Find(node)?.HasConfirmed(task) == true
         && !state.GetUses(task).Any(use => VolumeHomeDecision.MustStop(state, use, task, node));
 }

@@ -74,7 +74,7 @@ internal static class LostTaskReconciler
             && !LostTaskRetentionReason.IsStartedMigration(context.Tx.State, service, task)
         )
             HandleMissingTask(context, service, task, node, since);
-        else if (node.State == NodeState.Ready && task is { IsLost: true, Desired: <= DesiredTaskState.Running })
+        else if (node.HasConfirmed(task) && task is { IsLost: true, Desired: <= DesiredTaskState.Running })
             HandleReturnedTask(context, service, task, node);
     }
 
