@@ -1,6 +1,7 @@
 using Gantry.Model.Threading;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
+using Gantry.Worker.Docker.Wire;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -61,13 +62,7 @@ internal sealed partial class EngineWatcher(
                 context.Networks.Forget();
                 await tasks.PostAsync(new NodeTaskReconcilerMessage.Resync(), ct);
                 await foreach (var engineEvent in context.Engine.WatchEventsAsync(filter, since: null, ct))
-                {
-                    if (
-                        IsStateChange(engineEvent.Action)
-                        && GantryObjectLabels.FindTaskId(engineEvent.Actor.Attributes) is { } id
-                    )
-                        await tasks.PostAsync(new NodeTaskReconcilerMessage.ContainerChanged(id), ct);
-                }
+                    await HandleAsync(engineEvent, ct);
             }
             catch (EngineException ex) when (!ct.IsCancellationRequested)
             {
@@ -83,6 +78,16 @@ internal sealed partial class EngineWatcher(
             _lost++;
             await Task.Delay(ReconnectDelay, time, ct);
         }
+    }
+
+    private async Task HandleAsync(EngineEvent engineEvent, CancellationToken ct)
+    {
+        if (GantryObjectLabels.FindTaskId(engineEvent.Actor.Attributes) is not { } id)
+            return;
+        if (engineEvent.Action == "kill")
+            tasks.Find(id)?.Interruption.RecordSignal(engineEvent.Actor.Attributes.GetValueOrDefault("signal"));
+        else if (IsStateChange(engineEvent.Action))
+            await tasks.PostAsync(new NodeTaskReconcilerMessage.ContainerChanged(id), ct);
     }
 
     private void Become(string? problem)

@@ -30,7 +30,7 @@ internal sealed class LocalRestarter(IEngine engine, TimeProvider time)
         _addresses is not null
         && container.Phase == ContainerPhase.Exited
         && task is { Desired: DesiredTaskState.Running, LocalRestartPolicy: { } policy }
-        && (policy.Condition == RestartCondition.Any || container.ExitCode != 0);
+        && (policy.Condition == RestartCondition.Any || container.ExitCode != 0 || container.IsInterrupted);
 
     /// <returns>Whether the policy's delay is over; null if it allows no further attempt.</returns>
     public bool? IsDue(AssignedTask task, ObservedTaskContainer exited)

@@ -56,6 +56,8 @@ internal sealed partial class TaskRunner(
 
     public TaskId Id => _desired.Id;
 
+    public InterruptionDetector Interruption { get; } = new(context.Engine);
+
     public AssignedTask Wanted => _desired;
 
     /// <summary>The last known state of the container. Written only by the runner's own loop.</summary>
@@ -250,6 +252,7 @@ internal sealed partial class TaskRunner(
             await context.ProjectMounts.BeginStartAsync(desired, isRestart: true, ct);
             await _restarter.PrepareAsync(desired, exited, ct);
             LogRestarting(desired.ContainerName, reason);
+            Interruption.RecordRestart();
 
             // Set before the start, which can succeed although its request fails.
             _observed = _observed with { LocalRestarts = new((_observed.LocalRestarts?.Count ?? 0) + 1, reason) };
@@ -352,16 +355,9 @@ internal sealed partial class TaskRunner(
         try
         {
             var found = ObservedTaskContainer.From(await context.Engine.Containers.InspectAsync(ContainerKey, ct));
-            _hadProcess = found.Phase == ContainerPhase.Running && HasProcess(found);
-            if (found.Phase == ContainerPhase.Running)
-                _restarter.RecordRunning(found);
-            if (_hadProcess)
-                WatchProcess(found.Pid);
-
-            // The engine notices later than the kernel.
-            _container =
-                found.Phase == ContainerPhase.Running && found.Pid == _endedPid ? found with { Addresses = [] } : found;
-            _isExitReported &= found.Phase != ContainerPhase.Running || found.Pid == _endedPid;
+            if (_desired.Desired == DesiredTaskState.Running && !_observed.State.IsTerminal())
+                found = found with { IsInterrupted = await Interruption.IsInterruptedAsync(found, ct) };
+            Observe(found);
         }
         catch (EngineException ex) when (ex.IsNotFound)
         {
@@ -372,6 +368,22 @@ internal sealed partial class TaskRunner(
             _isStale = true;
             throw;
         }
+    }
+
+    private void Observe(ObservedTaskContainer found)
+    {
+        var isRunning = found.Phase == ContainerPhase.Running;
+        _hadProcess = isRunning && HasProcess(found);
+        if (isRunning)
+            _restarter.RecordRunning(found);
+        if (_hadProcess)
+            WatchProcess(found.Pid);
+
+        // The engine notices later than the kernel.
+        var hasEnded = isRunning && found.Pid == _endedPid;
+        _container = hasEnded ? found with { Addresses = [] } : found;
+        if (isRunning && !hasEnded)
+            _isExitReported = false;
     }
 
     private bool HasProcess(ObservedTaskContainer observed) =>

@@ -59,6 +59,10 @@ internal abstract record TaskRunnerStep
                 new ReportState(TaskState.Ready, "Ready to start."),
             { Phase: ContainerPhase.Created } => new Start(),
             { Phase: ContainerPhase.Running } => new ReportState(TaskState.Running, "Running."),
+            { IsInterrupted: true } => new ReportState(
+                TaskState.Failed,
+                "Stopped outside of Gantry, by a signal or a shutdown of Docker."
+            ),
             { ExitCode: 0 } => new ReportState(TaskState.Complete, "Exited with code 0."),
             { OomKilled: true, ExitCode: var code } => new ReportState(
                 TaskState.Failed,

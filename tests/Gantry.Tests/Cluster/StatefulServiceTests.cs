@@ -115,6 +115,37 @@ public sealed class StatefulServiceTests
         Assert.Contains("only copy of the data of volume shop_data", refused.Error, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("signal", 1)]
+    [InlineData("reboot", 1)]
+    [InlineData("reload", 0)]
+    [InlineData("worker restart", 0)]
+    public async Task Exit_code_0_is_a_completion_unless_the_container_was_stopped(string cause, int running)
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose("sim:stops-after-1s", "restart: on-failure"));
+        var db = cluster.RunningContainers().Single();
+        var isWatched = cause is "signal" or "reload";
+
+        await (
+            isWatched
+                ? db.Node.Engine.Containers.KillAsync(
+                    db.Id,
+                    cause == "signal" ? "15" : "1",
+                    TestContext.Current.CancellationToken
+                )
+                : db.Node.StopAsync()
+        );
+        db.Exit(0);
+        if (cause == "reboot")
+            db.Node.PowerOff();
+        if (!isWatched)
+            await db.Node.StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
+
+        Assert.Equal(running, cluster.RunningContainers().Count);
+    }
+
     private static string Compose(string image, string more = "") =>
         $"services: {{db: {{image: '{image}', volumes: ['data:/data'], {more}}}}}\nvolumes: {{data: }}";
 }

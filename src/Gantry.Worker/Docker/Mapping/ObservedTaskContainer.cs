@@ -17,6 +17,9 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
 
     public bool OomKilled { get; init; }
 
+    /// <summary>It has exited with code 0 only because a user or the shutdown of the engine stopped it.</summary>
+    public bool IsInterrupted { get; init; }
+
     /// <summary>Why the container's start failed; null if it did not fail.</summary>
     public string? Error { get; init; }
 

@@ -141,7 +141,16 @@ internal sealed class SimulatedEngine : IEngine
         }
     }
 
-    public void ComeUp() => Gate.ComeUp();
+    public void ComeUp()
+    {
+        lock (_state.Lock)
+        {
+            if (!_state.Containers.Exists(container => container.IsRunning))
+                _state.Network("bridge")!.Created = _state.Time.GetUtcNow();
+        }
+
+        Gate.ComeUp();
+    }
 
     /// <summary>Works even while the engine is down.</summary>
     public List<ContainerDetails> ListContainers()

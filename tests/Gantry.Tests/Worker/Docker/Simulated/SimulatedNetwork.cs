@@ -12,6 +12,8 @@ internal sealed class SimulatedNetwork(string id, CreateNetworkRequest body, IPN
 
     public string Id => id;
 
+    public DateTimeOffset Created { get; set; } = created;
+
     public CreateNetworkRequest Body => body;
 
     public IPNetwork Subnet => subnet;
@@ -47,7 +49,7 @@ internal sealed class SimulatedNetwork(string id, CreateNetworkRequest body, IPN
         {
             Id = id,
             Name = body.Name,
-            Created = created,
+            Created = Created,
             Scope = "local",
             Driver = body.Driver ?? "bridge",
             Internal = body.Internal is true,

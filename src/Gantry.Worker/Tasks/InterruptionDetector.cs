@@ -1,0 +1,35 @@
+using Gantry.Worker.Docker;
+using Gantry.Worker.Docker.Mapping;
+
+namespace Gantry.Worker.Tasks;
+
+/// <summary>Tells a container that was stopped from one that has finished its work. Both may exit with code 0.</summary>
+internal sealed class InterruptionDetector(IEngine engine)
+{
+    /// <summary>SIGHUP, SIGUSR1 and SIGUSR2 tell a program to reload its files.</summary>
+    private static readonly string[] ReloadSignals = ["1", "10", "12"];
+
+    private volatile bool _isSignalled;
+
+    /// <summary>Records a <c>kill</c> event of the engine. Thread-safe.</summary>
+    public void RecordSignal(string? number) => _isSignalled |= !ReloadSignals.Contains(number);
+
+    public void RecordRestart() => _isSignalled = false;
+
+    public async Task<bool> IsInterruptedAsync(ObservedTaskContainer container, CancellationToken ct) =>
+        container is { Phase: ContainerPhase.Exited, ExitCode: 0 }
+        && (_isSignalled || await FindEngineStartAsync(ct) > container.StartedAt);
+
+    // Events do not survive a restart of the engine. It creates its default network anew, unless containers kept running.
+    private async Task<DateTimeOffset?> FindEngineStartAsync(CancellationToken ct)
+    {
+        try
+        {
+            return (await engine.Networks.InspectAsync("bridge", ct)).Created;
+        }
+        catch (EngineException ex) when (ex.IsNotFound)
+        {
+            return null;
+        }
+    }
+}
