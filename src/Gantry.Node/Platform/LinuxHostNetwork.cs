@@ -37,6 +37,8 @@ internal sealed class LinuxHostNetwork(TimeProvider time, ILoggerFactory logs) :
 
     public int CountConnections(int pid) => InboundConnectionCounter.Count(pid);
 
+    public bool IsListening(int pid) => InboundConnectionCounter.IsListening(pid);
+
     public bool ForgetEndedConnections(IEnumerable<TaskAddress> container) => ConntrackTable.ForgetEnded(container);
 
     public bool IsAnyConnecting(IReadOnlySet<IPAddress> containers) => ConntrackTable.IsAnyConnecting(containers);

@@ -127,7 +127,7 @@ internal sealed class WorkerComponents : IDisposable
             images,
             networks,
             volumes,
-            new ProbeRunner(engine, time),
+            new ProbeRunner(engine, time) { IsListening = network.IsListening },
             new TaskStatusOutbox(),
             new ConcurrencyGate(StartsPerCore * Environment.ProcessorCount),
             Identity

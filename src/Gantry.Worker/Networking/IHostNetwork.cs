@@ -36,6 +36,9 @@ internal interface IHostNetwork
     /// <summary>Counts the connections that others have open to the container of this process.</summary>
     int CountConnections(int pid);
 
+    /// <summary>Whether the container of this process listens on a TCP port.</summary>
+    bool IsListening(int pid);
+
     /// <inheritdoc cref="ConntrackTable.ForgetEnded"/>
     bool ForgetEndedConnections(IEnumerable<TaskAddress> container);
 

@@ -15,6 +15,10 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
+    /// <summary>The default <c>start_interval</c> of Engine 25 and later.</summary>
+    private static readonly TimeSpan StartInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan ListenPollInterval = TimeSpan.FromMilliseconds(100);
+
     // A new connection each time: an open one does not prove that the server still accepts connections. No proxy, and
     // redirects are not followed, because they may lead to something other than this container.
     private readonly HttpClient _http = new(
@@ -33,6 +37,20 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
     };
 
     private readonly CommandProbe _commands = new(engine, time);
+
+    /// <inheritdoc cref="Networking.IHostNetwork.IsListening"/>
+    public Func<int, bool> IsListening { private get; init; } = static _ => true;
+
+    /// <summary>
+    /// Waits until a new container listens on a port, or for a few seconds. A check that comes before the program can break
+    /// it: RabbitMQ's creates the cookie file as root.
+    /// </summary>
+    public async Task WaitForStartAsync(ObservedTaskContainer container, CancellationToken ct)
+    {
+        var start = time.GetTimestamp();
+        while (time.GetElapsedTime(start) < StartInterval && (container.SharesNetwork || !IsListening(container.Pid)))
+            await Task.Delay(ListenPollInterval, time, ct);
+    }
 
     /// <param name="address">The container's address in its service's network; null while it has none.</param>
     public async Task<ProbeResult> RunAsync(

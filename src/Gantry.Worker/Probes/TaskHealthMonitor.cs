@@ -50,7 +50,7 @@ internal sealed class TaskHealthMonitor(ProbeRunner probeRunner, TimeProvider ti
             && (check.Interval > ShortInterval || GetKnownHealth(task)?.Health != TaskHealth.Starting)
         )
         {
-            _interim ??= new TaskProbeMonitor(probeRunner, time, GetKnownHealth(task));
+            _interim ??= new TaskProbeMonitor(probeRunner, time, GetKnownHealth(task)) { IsAheadOfEngine = true };
             await _interim.FollowAsync([check], task, container, onChanged, ct);
             Result = _interim.Result is { } result
                 ? result with
@@ -70,11 +70,11 @@ internal sealed class TaskHealthMonitor(ProbeRunner probeRunner, TimeProvider ti
         }
     }
 
-    /// <summary>Whether <see cref="GetHealth"/> will change with time alone.</summary>
+    /// <summary>Whether <see cref="ApplyStartTimeout"/> will change with time alone.</summary>
     public bool IsDeferringFailure { get; private set; }
 
     /// <summary>Returns the health to report, given <see cref="AssignedTask.StartTimeout"/>.</summary>
-    public TaskHealth GetHealth(TaskHealth found, AssignedTask task, ObservedTaskContainer container)
+    public TaskHealth ApplyStartTimeout(TaskHealth found, AssignedTask task, ObservedTaskContainer container)
     {
         IsDeferringFailure =
             found == TaskHealth.Unhealthy

@@ -30,6 +30,9 @@ internal sealed class TaskProbeMonitor(ProbeRunner probeRunner, TimeProvider tim
     /// <summary>Null if there is no result yet; the previous process's last result still applies then.</summary>
     public ProbeSummary? Result => _result;
 
+    /// <summary>The probe was written for the engine, which would not run it right after the start.</summary>
+    public bool IsAheadOfEngine { private get; init; }
+
     /// <summary>
     /// Starts probing when the container runs, and stops when it ends or is about to be stopped. Idempotent.
     /// </summary>
@@ -92,6 +95,8 @@ internal sealed class TaskProbeMonitor(ProbeRunner probeRunner, TimeProvider tim
 
         async Task RunProbeLoopAsync(HealthProbe probe, int index, CancellationToken token)
         {
+            if (IsAheadOfEngine && _result?.Health == TaskHealth.Starting)
+                await probeRunner.WaitForStartAsync(container, token);
             while (!token.IsCancellationRequested)
             {
                 var pauses = Volatile.Read(ref _pauses);

@@ -23,21 +23,31 @@ internal static class InboundConnectionCounter
     private const int Ipv4HexLength = 8;
 
     /// <returns>0 if the process cannot be seen.</returns>
-    public static int Count(int pid) =>
-        pid <= 0 ? 0 : CountInTable([.. Read($"/proc/{pid}/net/tcp"), .. Read($"/proc/{pid}/net/tcp6")]);
+    public static int Count(int pid) => CountInTable(ReadTables(pid));
+
+    /// <summary>Whether others can connect to some TCP port of the container. The engine's resolver does not count.</summary>
+    public static bool IsListening(int pid) =>
+        Parse(ReadTables(pid)).Exists(s => s[3] == Listening && !IsLoopback(s[1]));
 
     /// <param name="table">Lines such as <c>0: 0100007F:1F90 00000000:0000 0A …</c>; the heading is ignored.</param>
     public static int CountInTable(IEnumerable<string> table)
     {
-        var sockets = table
-            .Select(line => line.Split(' ', 5, StringSplitOptions.RemoveEmptyEntries))
-            .Where(fields => fields.Length > 3)
-            .ToList();
+        var sockets = Parse(table);
         var listening = sockets.Where(s => s[3] == Listening).Select(s => ParsePort(s[1])).ToHashSet();
         return sockets.Count(s =>
             !ClosedStates.Contains(s[3]) && listening.Contains(ParsePort(s[1])) && !IsLoopback(s[2])
         );
     }
+
+    private static List<string[]> Parse(IEnumerable<string> table) =>
+        [
+            .. table
+                .Select(line => line.Split(' ', 5, StringSplitOptions.RemoveEmptyEntries))
+                .Where(fields => fields.Length > 3),
+        ];
+
+    private static string[] ReadTables(int pid) =>
+        pid <= 0 ? [] : [.. Read($"/proc/{pid}/net/tcp"), .. Read($"/proc/{pid}/net/tcp6")];
 
     private static string[] Read(string path)
     {

@@ -324,7 +324,8 @@ internal sealed partial class TaskRunner(
             return;
         if (
             report.State == TaskState.Failed
-            || _probes.GetHealth(_probes.Result?.Health ?? observed.Health, _desired, observed) == TaskHealth.Unhealthy
+            || _probes.ApplyStartTimeout(_probes.Result?.Health ?? observed.Health, _desired, observed)
+                == TaskHealth.Unhealthy
         )
             _lastOutput = await ContainerOutputTailReader.ReadAsync(
                 context.Engine,
@@ -587,7 +588,7 @@ internal sealed partial class TaskRunner(
         var health = _probes.Result ?? new ProbeSummary(observed.Health, observed.HealthOutput);
         return view.Describe(observed) with
         {
-            Health = _probes.GetHealth(health.Health, _desired, view),
+            Health = _probes.ApplyStartTimeout(health.Health, _desired, view),
             IsHealthProvisional = _probes.IsProvisional,
             HealthOutput = health.Output ?? observed.HealthOutput,
             IsPublished = context.Published.Contains(view.Addresses) ?? _desired.Observed == TaskState.Running,

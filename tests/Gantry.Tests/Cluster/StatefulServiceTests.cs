@@ -1,5 +1,6 @@
 using Gantry.Cli.Output;
 using Gantry.Tests.Cluster.Simulation;
+using Gantry.Tests.Worker.Docker.Simulated;
 
 namespace Gantry.Tests.Cluster;
 
@@ -144,6 +145,25 @@ public sealed class StatefulServiceTests
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
 
         Assert.Equal(running, cluster.RunningContainers().Count);
+    }
+
+    [Theory]
+    [InlineData(true, 0.5)]
+    [InlineData(false, 2)]
+    public async Task The_first_health_check_waits_for_a_listening_port_or_five_seconds(bool listens, double seconds)
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var checks = 0;
+        cluster.AddImage("db", _ => new SimulatedImage { Exec = _ => new(0, $"{++checks}") });
+        cluster["one"].Kernel.AreContainersListening = false;
+
+        await cluster.DeployAsync("shop", Compose("db", "healthcheck: {test: ping}"), "--detach");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(4));
+        Assert.Equal(0, checks);
+
+        cluster["one"].Kernel.AreContainersListening = listens;
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(seconds));
+        Assert.Equal(1, checks);
     }
 
     private static string Compose(string image, string more = "") =>

@@ -18,6 +18,11 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
 {
     public DesiredNftablesRuleset Rules { get; private set; } = new([], []);
 
+    /// <summary>The connections that clients hold to each container.</summary>
+    public int Connections { get; set; }
+
+    public bool AreContainersListening { get; set; } = true;
+
     public bool SupportsIpv6 => false;
 
     public string? Ipv6Problem => null;
@@ -43,7 +48,9 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
     public Task<ListeningPorts> ReadListeningPortsAsync(CancellationToken ct) =>
         ListeningPorts.ReadAsync(procFolder, ct);
 
-    public int CountConnections(int pid) => 0;
+    public int CountConnections(int pid) => Connections;
+
+    public bool IsListening(int pid) => AreContainersListening;
 
     public bool ForgetEndedConnections(IEnumerable<TaskAddress> container) => false;
 

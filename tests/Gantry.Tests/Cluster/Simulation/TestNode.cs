@@ -78,6 +78,8 @@ internal sealed class TestNode : IAsyncDisposable
 
     public SimulatedEngine Engine { get; }
 
+    public SimulatedHostNetwork Kernel => _kernel ?? throw new InvalidOperationException($"{Name} is off.");
+
     /// <summary>The messages that Gantry has logged on this machine, in all its runs.</summary>
     public ConcurrentQueue<string> Log { get; } = [];
 
