@@ -98,7 +98,7 @@ internal sealed record NodeAssignments(
             LocalRestarts = task.Observed.LocalRestarts,
             KeepsAnonymousVolumes = task.Run is null,
             NeedsExclusiveStorage = service is not null && StorageSharing.NeedsHandover(service),
-            DrainFor = assigned.DrainFor is not null && IsLosingVolume(state, task) ? null : assigned.DrainFor,
+            DrainFor = GetDrainTimeout(state, task, service),
         };
     }
 
@@ -384,9 +384,11 @@ internal sealed record NodeAssignments(
         task.Hostname is null ? container : container with { Hostname = task.Hostname };
 
     // Do not drain if the stack is being removed or stopped, or if the task is unhealthy and serves no traffic.
-    private static TimeSpan? GetDrainTimeout(ServiceTask task, Service? service) =>
+    private static TimeSpan? GetDrainTimeout(Snapshot state, ServiceTask task, Service? service) =>
         task is { Desired: DesiredTaskState.Shutdown, HasEnded: false, Observed.Health: not TaskHealth.Unhealthy }
         && service is { IsRemoved: false, IsStopped: false }
+        && !IsLosingVolume(state, task)
+        && !ServingTaskSelector.SkipsDrain(state, task)
             ? service.Release.EffectiveDrain
             : null;
 
@@ -411,7 +413,7 @@ internal sealed record NodeAssignments(
         )
         {
             StopAfter = service?.Spec.NodeLoss?.StopAfter,
-            DrainFor = GetDrainTimeout(task, service),
+
             AwaitsClient = service?.AwaitsClient == true,
             ImageContent = revision.ImageContent,
         };

@@ -19,8 +19,19 @@ internal static class ServingTaskSelector
         var confirmed = ServiceTask.FilterServing(tasks.Where(t => IsConfirmed(state, t)), onlyRevision);
         return confirmed.Count > 0
             ? confirmed
-            : tasks.FindAll(t => IsWanted(state, t) && (t with { LostAt = null }).IsServing(onlyRevision));
+            : tasks.FindAll(t =>
+                (IsWanted(state, t) || IsInStopHook(state, t))
+                && (t with { LostAt = null, Desired = DesiredTaskState.Running }).IsServing(onlyRevision)
+            );
     }
+
+    /// <summary>
+    /// Whether a stopping task takes clients until its stop signal, because they have no other replica to go to. The
+    /// connections of a pool never close, so a drain would only prolong the outage.
+    /// </summary>
+    public static bool SkipsDrain(Snapshot state, ServiceTask task) =>
+        state.Find(task.ServiceId) is { WantedReplicas: > 0, Release.Drain: null }
+        && !state.GetTasks(task.ServiceId).Any(other => other is { IsLive: true, State: TaskState.Running });
 
     /// <summary>
     /// Whether the node has missed its heartbeats, so that the state of its tasks may be out of date.
@@ -43,6 +54,12 @@ internal static class ServingTaskSelector
                 .GetTasks(task.ServiceId)
                 .Any(t => t.Slot == task.Slot && t is { IsLive: true, State: >= TaskState.Starting })
         );
+
+    // Without a hook, the signal comes before any node could withdraw the task.
+    private static bool IsInStopHook(Snapshot state, ServiceTask task) =>
+        task is { Desired: DesiredTaskState.Shutdown, IsOver: false }
+        && state.FindRevision(task.ServiceId, task.Revision) is { Container.PreStop.Count: > 0 }
+        && SkipsDrain(state, task);
 
     private static Node? FindNode(Snapshot state, ServiceTask task) => task.NodeId is { } id ? state.Find(id) : null;
 }

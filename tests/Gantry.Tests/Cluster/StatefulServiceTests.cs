@@ -166,6 +166,21 @@ public sealed class StatefulServiceTests
         Assert.Equal(1, checks);
     }
 
+    [Theory]
+    [InlineData("", "sim:v2")]
+    [InlineData("x-gantry: {release: {drain: 5s}}", "sim:v1")]
+    public async Task The_last_replica_waits_for_open_connections_only_on_request(string setting, string image)
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose("sim:v1", setting));
+        cluster["one"].Kernel.Connections = 1;
+
+        await cluster.DeployAsync("shop", Compose("sim:v2", setting), "--detach");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        Assert.Equal(image, cluster.RunningContainers().Single().Details.Config.Image);
+    }
+
     private static string Compose(string image, string more = "") =>
         $"services: {{db: {{image: '{image}', volumes: ['data:/data'], {more}}}}}\nvolumes: {{data: }}";
 }
