@@ -12,7 +12,7 @@ public sealed class ComposeProjectReader(EngineInventory engine)
     private const string ProjectLabel = "com.docker.compose.project";
     private const string ServiceLabel = "com.docker.compose.service";
     private const string SecretFolder = "/run/secrets/";
-    private const int ShortIdLength = 12;
+
     private const int MaxPathsShown = 5;
 
     private static readonly string[] DisposableFolders =
@@ -205,7 +205,7 @@ public sealed class ComposeProjectReader(EngineInventory engine)
             .ToList();
         if (files.Count > 0)
             service.Warn(
-                $"Files outside its volumes stay in the old container: {string.Join(", ", files.Take(MaxPathsShown))}{(files.Count > MaxPathsShown ? $" and {files.Count - MaxPathsShown} more" : "")}. See 'docker diff {service.Containers[0].Id[..ShortIdLength]}'."
+                $"Files outside its volumes stay in the old container: {string.Join(", ", files.Take(MaxPathsShown))}{(files.Count > MaxPathsShown ? $" and {files.Count - MaxPathsShown} more" : "")}. See 'docker diff {service.Containers[0].ShortId}'."
             );
     }
 
@@ -258,7 +258,7 @@ public sealed class ComposeProjectReader(EngineInventory engine)
         service.Definition.SetText(
             "hostname",
             hasOwnNetwork && service.Definition["uts"] is null ? hostname : "",
-            container.Id[..ShortIdLength]
+            container.ShortId
         );
 
         // The name that Compose generates is kept only if a container may connect to it.
@@ -284,7 +284,7 @@ public sealed class ComposeProjectReader(EngineInventory engine)
                 service,
                 engine.FindObject("Networks", "Name", network)
                     ?? new JsonObject { ["Name"] = network, ["Driver"] = "bridge" },
-                endpoint.GetTexts("Aliases").Except([name, container.Id[..ShortIdLength]])
+                endpoint.GetTexts("Aliases").Except([name, container.ShortId])
             );
             if (
                 endpoint.GetText("IPAMConfig.IPv4Address") + endpoint.GetText("IPAMConfig.IPv6Address") is

@@ -10,6 +10,9 @@ public sealed record SourceContainer(EngineInventory Engine, JsonNode Json)
 {
     public string Id => Json.GetText("Id");
 
+    /// <summary>The beginning of its ID, which is also its default hostname.</summary>
+    public string ShortId => Id[..12];
+
     public bool IsRunning => Json.IsTrue("State.Running");
 
     public string ImageId => Json.GetText("Image");

@@ -21,6 +21,10 @@ public sealed record StackImport(
     IReadOnlyList<UnnamedVolume> UnnamedVolumes
 )
 {
+    /// <summary>The hostnames that the engine gave the containers with data, by <c>STACK_SERVICE.SLOT</c>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? Hostnames { get; init; }
+
     /// <summary>Of the operations that have imported it.</summary>
     public int Batch { get; init; }
 

@@ -18,20 +18,27 @@ internal sealed class ContainerAddressAllocator(IEngine engine)
     /// the last.
     /// </summary>
     private readonly Dictionary<IPNetwork, UInt128> _next = [];
+    private readonly SlotAddressSelector _slots = new();
 
     /// <returns>
-    /// The attachment with addresses of its own where the network has fixed ones or blocks, otherwise unchanged.
+    /// The attachment with addresses of its own where the network has fixed ones or blocks, or the slot has data;
+    /// otherwise unchanged.
     /// </returns>
     /// <exception cref="SubnetUnavailableException">All addresses of the node's blocks are in use.</exception>
     public async Task<NetworkAttachment> ChooseAsync(
+        AssignedTask task,
         NetworkAttachment attachment,
         AssignedNetwork network,
         CancellationToken ct
     )
     {
-        if (network is { FixedAddresses: [], Blocks: [], Ipv6Subnet: null } or { Spec.External: true })
+        if (
+            network.Spec.External
+            || (network is { FixedAddresses: [], Blocks: [], Ipv6Subnet: null } && !task.NeedsExclusiveStorage)
+        )
             return attachment;
-        var endpoints = (await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct))
+        var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
+        var endpoints = containers
             .Where(c => c.State != "exited")
             .Select(c => c.NetworkSettings?.Networks.GetValueOrDefault(attachment.Network))
             .OfType<EndpointSettings>();
@@ -43,7 +50,9 @@ internal sealed class ContainerAddressAllocator(IEngine engine)
             .ToList();
         return attachment with
         {
-            Ipv4Address = attachment.Ipv4Address ?? AllocateIpv4(network, taken),
+            Ipv4Address = attachment.Ipv4Address
+                ?? (task.NeedsExclusiveStorage ? _slots.Select(task, network, containers) : null)
+                ?? AllocateIpv4(network, taken),
             Ipv6Address = attachment.Ipv6Address ?? await AllocateIpv6Async(network, taken, ct),
         };
     }

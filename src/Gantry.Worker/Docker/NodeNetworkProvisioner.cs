@@ -194,17 +194,14 @@ internal sealed class NodeNetworkProvisioner(
         }
     }
 
-    /// <returns>The attachments with an address of their own on networks where others are fixed.</returns>
-    public async Task<IReadOnlyList<NetworkAttachment>> AssignAddressesAsync(
-        IReadOnlyList<NetworkAttachment> attachments,
-        CancellationToken ct
-    )
+    /// <returns>The task's networks, with the addresses that the engine must not choose.</returns>
+    public async Task<IReadOnlyList<NetworkAttachment>> AssignAddressesAsync(AssignedTask task, CancellationToken ct)
     {
-        var addressed = new List<NetworkAttachment>(attachments.Count);
-        foreach (var attachment in attachments)
+        var addressed = new List<NetworkAttachment>();
+        foreach (var attachment in task.Container.Networks)
             addressed.Add(
                 _assigned.GetValueOrDefault(attachment.Network) is { } network
-                    ? await _addresses.ChooseAsync(attachment, network, ct)
+                    ? await _addresses.ChooseAsync(task, attachment, network, ct)
                     : attachment
             );
         return addressed;

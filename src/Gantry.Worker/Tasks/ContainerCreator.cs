@@ -20,7 +20,7 @@ internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogge
         CancellationToken ct
     )
     {
-        var networks = await context.Networks.AssignAddressesAsync(task.Container.Networks, ct);
+        var networks = await context.Networks.AssignAddressesAsync(task, ct);
         task = task with { Container = task.Container with { Networks = networks } };
         var body = ContainerCreateRequestBuilder.Build(task, context.ClusterId, image, GetResolvers(task)) with
         {

@@ -181,6 +181,27 @@ public sealed class StatefulServiceTests
         Assert.Equal(image, cluster.RunningContainers().Single().Details.Config.Image);
     }
 
+    [Fact]
+    public async Task A_slot_with_a_volume_keeps_its_address_although_others_start_before_it()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var compose = Compose("sim:v1", "}, web: {image: 'sim:v1', deploy: {replicas: 0}");
+        await cluster.DeployAsync("shop", compose);
+
+        await cluster.RunAsync("service restart shop_db");
+        await cluster.RunAsync("service scale shop_db=0");
+        await cluster.RunAsync("service scale shop_web=3");
+        cluster["one"].Kill();
+        await cluster["one"].StartAsync();
+        await cluster.RunAsync("service scale shop_db=1");
+
+        var starts = cluster.History.Where(container => container is { Service: "shop_db", IsRunning: true });
+        Assert.Equal(
+            3,
+            Assert.Single(starts.CountBy(db => db.Details.NetworkSettings.Networks["shop_default"].IpAddress!)).Value
+        );
+    }
+
     private static string Compose(string image, string more = "") =>
         $"services: {{db: {{image: '{image}', volumes: ['data:/data'], {more}}}}}\nvolumes: {{data: }}";
 }

@@ -70,6 +70,18 @@ public sealed class SwarmImportTests
         AssertRunsInSwarm(cluster);
     }
 
+    [Fact]
+    public async Task A_database_keeps_the_hostname_that_its_data_knows()
+    {
+        await using var cluster = await StartAsync();
+        var original = cluster.RunningContainers().Single();
+
+        await cluster.RunAsync(Import);
+        await cluster.RunAsync("service restart shop_db");
+
+        Assert.Equal(original.Id[..12], cluster.RunningContainers().Single().Details.Config.Hostname);
+    }
+
     private static void AssertRunsInSwarm(TestCluster cluster)
     {
         var container = Assert.Single(cluster.RunningContainers());

@@ -59,7 +59,10 @@ internal sealed class ImportPlanner(
             ],
             [.. FindNamedVolumes(), .. _unnamed.Select(volume => new ImportedVolume(volume.Target, volume.NodeId))],
             _unnamed
-        );
+        )
+        {
+            Hostnames = FindHostnames(),
+        };
         foreach (var shared in _unnamed.GroupBy(volume => volume.Name).Where(same => same.Count() > 1))
             _problems.Add(
                 $"{string.Join(" and ", shared.Select(volume => $"{volume.Stack}_{volume.Service}").Distinct())} share the unnamed volume at {shared.First().Path}. Give it a name first."
@@ -74,6 +77,19 @@ internal sealed class ImportPlanner(
         );
         return new PlannedImport(summary, record, secrets, networks, configs, labels);
     }
+
+    private Dictionary<string, string> FindHostnames() =>
+        (
+            from service in _services
+            from slot in service.Containers.Index()
+            where slot.Item.IsStateful && service.Definition["hostname"] is null
+            select (
+                $"{service.FullName}.{(service.IsGlobal ? $"{slot.Item.Engine.Node.Id}" : $"{slot.Index + 1}")}",
+                slot.Item.ShortId
+            )
+        )
+            .DistinctBy(slot => slot.Item1)
+            .ToDictionary();
 
     private IEnumerable<IGrouping<string, SourceStack>> FindShared(string section) =>
         [

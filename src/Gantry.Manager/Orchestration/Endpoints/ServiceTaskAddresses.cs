@@ -56,7 +56,10 @@ internal sealed class ServiceTaskAddresses
                 Add(networks, task, published.Name);
         }
 
-        if (state.Find(service)?.FileSpec.Container.Hostname is not null)
+        if (
+            state.Find(service)?.FileSpec.Container.Hostname is not null
+            || state.GetTasks(service).Any(t => t.Hostname is not null)
+        )
             AddHostnames(networks, state, service, [.. servingTasks.Select(t => t.Id)], publishedNodes);
         return new ServiceTaskAddresses(
             tasks,
@@ -137,7 +140,7 @@ internal sealed class ServiceTaskAddresses
                     nodes[node].Name
                 )
             )
-            : "";
+            : task.Hostname ?? "";
 
     /// <summary>Returns the addresses, ordered by slot, or by node for a global service.</summary>
     public IReadOnlyList<ReplicaAddress> GetAddresses(string network) =>

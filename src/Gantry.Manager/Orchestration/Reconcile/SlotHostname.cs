@@ -1,5 +1,6 @@
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
+using Gantry.Model.Importing;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 
@@ -20,7 +21,12 @@ internal static class SlotHostname
     /// <returns>The hostname of the slot's next task; null to leave it to the file or the engine.</returns>
     public static string? Find(Snapshot state, Service service, SlotTasks slot)
     {
-        if (!StorageSharing.HasOwnData(service) || !CanSet(service.Container))
+        // Until a first task has run, it is unknown whether the image has a volume.
+        var imported = FindImported(state, service, slot);
+        if (
+            !(StorageSharing.HasOwnData(service) || (imported is not null && slot.Tasks.Count == 0))
+            || !CanSet(service.Container)
+        )
             return null;
 
         var name = $"{service.Stack}-{service.Name}-{(object?)slot.Node?.Value.Shown ?? slot.Slot}"
@@ -28,8 +34,17 @@ internal static class SlotHostname
             .Replace('.', '-');
         return slot.Tasks.Select(task => task.Hostname ?? FindEngineHostname(state, task))
             .LastOrDefault(known => known is not null)
+            ?? imported
             ?? name[Math.Max(0, name.Length - MaxLength)..].TrimStart('-');
     }
+
+    private static string? FindImported(Snapshot state, Service service, SlotTasks slot) =>
+        state
+            .GetAll<StackImport>()
+            .Select(import =>
+                import.Hostnames?.GetValueOrDefault($"{service.FullName}.{(object?)slot.Node ?? slot.Slot}")
+            )
+            .FirstOrDefault(name => name is not null);
 
     // Clients of the engine, such as CI runners, find their own container by the default hostname.
     private static bool CanSet(ContainerSpec container) =>
