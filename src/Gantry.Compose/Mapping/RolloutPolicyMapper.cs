@@ -38,6 +38,7 @@ internal static class RolloutPolicyMapper
             ["keep_old"] = static (d, v) => d.Value = d.Value with { KeepOld = v.ReadDuration() ?? default },
             ["pre_deploy"] = static (d, v) => d.PreDeploy = GantryExtensionMapper.ReadCommand(v),
             ["progress_deadline"] = static (d, v) => d.Value = d.Value with { ProgressDeadline = v.ReadDuration() },
+            ["quorum_group"] = static (d, v) => d.Value = d.Value with { QuorumGroup = v.ReadNonEmptyString() },
             ["rollback"] = static (d, v) =>
                 d.Value = v.TryChoice(RollbackScopes, out var scope) ? d.Value with { Rollback = scope } : d.Value,
             ["steps"] = static (d, v) => d.Value = d.Value with { Steps = [.. v.ReadItems().Select(ReadStep)] },

@@ -101,6 +101,7 @@ internal static class GantryExtensionWriter
         new JsonObject()
             .Add("drain", policy.Drain is not null, () => WriteDuration(policy.Drain!.Value))
             .Add("keep_old", policy.KeepOld > TimeSpan.Zero, () => WriteDuration(policy.KeepOld))
+            .Add("quorum_group", policy.QuorumGroup is not null, () => WriteText(policy.QuorumGroup!))
             .Add("progress_deadline", policy.ProgressDeadline is not null, () =>
                 WriteDuration(policy.ProgressDeadline!.Value)
             )

@@ -17,6 +17,7 @@ namespace Gantry.Model.Api;
 [JsonSerializable(typeof(ListResponse<NodeItem>))]
 [JsonSerializable(typeof(ListResponse<DrainBlockingTask>))]
 [JsonSerializable(typeof(ListResponse<RebalanceMove>))]
+[JsonSerializable(typeof(RebalanceResponse))]
 [JsonSerializable(typeof(ListResponse<NetworkItem>))]
 [JsonSerializable(typeof(ListResponse<VolumeItem>))]
 [JsonSerializable(typeof(ListResponse<ImageItem>))]

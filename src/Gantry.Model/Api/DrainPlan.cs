@@ -11,6 +11,9 @@ public sealed record DrainPlan(IReadOnlyList<DrainPlanVolume> Volumes, IReadOnly
 /// <param name="Problem">Why it cannot be moved; null if it can.</param>
 public sealed record DrainPlanVolume(string Name, IReadOnlyList<string> Services, string? Target, string? Problem)
 {
+    /// <summary>The volumes that move together, including this one.</summary>
+    public IReadOnlyList<string>? MovesWith { get; init; }
+
     /// <summary>Returns one sentence for display.</summary>
     public string Describe() =>
         $"Volume {Name} of {string.Join(", ", Services)} has its data on this node. {(Target is null ? Problem : $"It can be moved to {Target}.")}";

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
@@ -41,4 +42,8 @@ public sealed record NodeItem(
 
     /// <summary>How many tasks may use each of its GPUs at the same time. Null: one.</summary>
     public int? GpuSharing { get; init; }
+
+    /// <summary>What a change of the node puts at risk. Only in the response to that change.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? Warnings { get; init; }
 }

@@ -42,6 +42,10 @@ public sealed record RolloutPolicy
     /// </summary>
     public RollbackScope Rollback { get; init; }
 
+    /// <summary>Services of a stack that have the same name here share one disruption budget. Null: Gantry detects that.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? QuorumGroup { get; init; }
+
     public TimeSpan EffectiveDrain => Drain ?? TimeSpan.FromSeconds(5);
 
     public TimeSpan EffectiveDeadline => ProgressDeadline ?? TimeSpan.FromMinutes(10);
@@ -50,7 +54,7 @@ public sealed record RolloutPolicy
         other is not null
         && (Strategy, Drain, KeepOld, ProgressDeadline)
             == (other.Strategy, other.Drain, other.KeepOld, other.ProgressDeadline)
-        && Rollback == other.Rollback
+        && (Rollback, QuorumGroup) == (other.Rollback, other.QuorumGroup)
         && Steps.SequenceEqual(other.Steps);
 
     public override int GetHashCode() => HashCode.Combine(Strategy, Drain, KeepOld, ProgressDeadline, Steps.Count);

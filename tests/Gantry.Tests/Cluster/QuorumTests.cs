@@ -72,6 +72,89 @@ public sealed class QuorumTests
         Assert.Equal(["1 v2", "2 v2", "3 v2"], cluster.ListVersions());
     }
 
+    [Theory]
+    [InlineData("etcd1 etcd2 etcd3", "", 2)]
+    [InlineData("db-primary db-secondary1 db-secondary2", "", 2)]
+    [InlineData("east north west", "command: '--join=east:80'", 2)]
+    [InlineData("east north west", "x-gantry: {release: {quorum_group: kv}}", 2)]
+    [InlineData("east north west", "", 0)]
+    public async Task Services_of_one_store_take_turns_in_an_update_and_its_rollback(
+        string names,
+        string setting,
+        int fewest
+    )
+    {
+        await using var cluster = await StartUnwatchedAsync(ComposeServices("v1", names, setting));
+        List<int> healthy = [];
+        cluster.Stepped += () => healthy.Add(cluster.RunningContainers().Count(member => member.IsHealthy));
+
+        await cluster.DeployAsync("q", ComposeServices("v2", names, setting));
+        await cluster.DeployAsync(
+            "q",
+            ComposeServices("bad1", names, setting),
+            "--timeout 2m",
+            ExitCode.DeploymentFailed
+        );
+
+        Assert.Equal(fewest, healthy.Min());
+        Assert.Equal(["1 v2", "1 v2", "1 v2"], cluster.ListVersions());
+    }
+
+    [Fact]
+    public async Task A_new_member_does_not_wait_for_the_update_of_one_that_waits_for_it()
+    {
+        await using var cluster = await StartUnwatchedAsync(ComposeServices("v1", "m1 m2 m3"));
+
+        await cluster.DeployAsync(
+            "q",
+            ComposeServices("v2", "m1 m2 m3 m4").Replace("m4: {", "m4: {depends_on: [m1], ", StringComparison.Ordinal)
+        );
+
+        Assert.Equal(4, cluster.ListVersions().Count(version => version == "1 v2"));
+    }
+
+    [Fact]
+    public async Task A_plan_says_that_the_update_will_wait()
+    {
+        await using var cluster = await StartAsync();
+        GetMember(cluster, "3").Node.PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+
+        var plan = await cluster.DeployAsync("q", Compose("v2"), "--plan");
+
+        Assert.Contains("while q_m.3 is out of service", plan.Out, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(false, "q_m.3 q_m.2 q_m.1")]
+    [InlineData(true, "q_m3.1 q_m2.1 q_m1.1")]
+    public async Task A_stack_stops_its_members_one_after_the_other(bool areServices, string order)
+    {
+        await using var cluster = await StartUnwatchedAsync(
+            areServices ? ComposeServices("v1", "m1 m2 m3") : Compose("v1")
+        );
+
+        await cluster.RunAsync("stack stop q");
+
+        var ended = cluster
+            .History.Where(member => !member.IsRunning)
+            .DistinctBy(member => member.Details.State.FinishedAt);
+        Assert.Equal(order.Split(' '), ended.Select(member => $"{member.Service}.{member.Slot}"));
+    }
+
+    [Fact]
+    public async Task Commands_warn_while_two_of_three_members_share_a_node()
+    {
+        await using var cluster = await StartAsync();
+
+        foreach (var command in (string[])["node drain two --move-volumes", "node uncordon two", "rebalance"])
+            Assert.Contains(
+                "To separate them: gantry volume move q-",
+                (await cluster.RunAsync(command)).Error,
+                StringComparison.Ordinal
+            );
+    }
+
     private static string Compose(string version, string role = "worker") =>
         $$$"""
             services:
@@ -86,18 +169,34 @@ public sealed class QuorumTests
     private static TestContainer GetMember(TestCluster cluster, string slot) =>
         cluster.RunningContainers().Single(member => member.Slot == slot);
 
+    private static string ComposeServices(string version, string names, string setting = "") =>
+        "services:"
+        + string.Concat(
+            names
+                .Split(' ')
+                .Select(name =>
+                    $"\n  {name}: {{image: member, environment: {{VERSION: {version}, SLOT: '1'}}, volumes: [/d], {setting}}}"
+                )
+        );
+
     private static async Task<TestCluster> StartAsync()
+    {
+        var cluster = await StartUnwatchedAsync(Compose("v1"));
+        cluster.Stepped += () => Assert.InRange(cluster.RunningContainers().Count(member => member.IsHealthy), 2, 3);
+        return cluster;
+    }
+
+    private static async Task<TestCluster> StartUnwatchedAsync(string compose)
     {
         var cluster = await TestCluster.StartAsync(nodes: 4);
         cluster.AddImage("member", variables =>
             SimulatedImage.FromReference(
                 variables["VERSION"] == $"bad{variables["SLOT"]}"
                     ? "sim:healthy-after-8s.exit-1-after-1s"
-                    : "sim:healthy-after-8s"
+                    : "sim:healthy-after-8s.stops-after-1s"
             )!
         );
-        await cluster.DeployAsync("q", Compose("v1"));
-        cluster.Stepped += () => Assert.InRange(cluster.RunningContainers().Count(member => member.IsHealthy), 2, 3);
+        await cluster.DeployAsync("q", compose);
         return cluster;
     }
 }

@@ -106,14 +106,20 @@ public sealed class StatefulServiceTests
     }
 
     [Fact]
-    public async Task The_refusal_to_remove_a_live_node_names_its_data()
+    public async Task The_removal_of_a_live_node_names_its_data_and_its_containers()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 2);
         await cluster.DeployAsync("shop", Compose("sim:v1", "deploy: {placement: {constraints: [node.name == two]}}"));
 
         var refused = await cluster.RunAsync("node rm two", ExitCode.Error);
 
-        Assert.Contains("only copy of the data of volume shop_data", refused.Error, StringComparison.Ordinal);
+        var planned = await cluster.RunAsync("node rm two --force --dry-run");
+        var forced = await cluster.RunAsync("node rm two --force");
+
+        Assert.All([refused, planned, forced], run =>
+            Assert.Contains("only copy of the data of volume shop_data", run.Error, StringComparison.Ordinal)
+        );
+        Assert.Contains("gantry worker uninstall", forced.Error, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -475,6 +475,11 @@ internal static class ComposeKeyRows
             "\"command\":[\"./migrate\",\"up\"]"
         ),
         (
+            "services.*.x-gantry.release.quorum_group",
+            "x-gantry: {release: {quorum_group: kv}}",
+            "\"quorumGroup\":\"kv\""
+        ),
+        (
             "services.*.x-gantry.release.progress_deadline",
             "x-gantry: {release: {progress_deadline: 2m}}",
             "\"release\":{\"progressDeadline\":\"00:02:00\"}"

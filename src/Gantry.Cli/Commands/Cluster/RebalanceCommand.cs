@@ -30,19 +30,25 @@ internal static class RebalanceCommand
             {
                 var listPrinter = context.CreateListPrinter(TaskMoveTableDefinition.Create());
                 var request = new RebalanceRequest(context.Get(moves), context.Get(perService));
-                var list = await context.Api.CallAsync(
+                var (items, revision, warnings) = await context.Api.CallAsync(
                     ApiRequest.Post(
                         context.BuildChangePath("rebalance"),
                         request,
                         ApiJsonContext.Default.RebalanceRequest
                     ),
-                    ApiJsonContext.Default.ListResponseRebalanceMove,
+                    ApiJsonContext.Default.RebalanceResponse,
                     ct
                 );
-                if (list.Items.Count == 0 && context.GetOutputFormat() is OutputFormat.Table)
-                    context.Printer.WriteLine("The cluster is already balanced: no tasks need to be moved.");
+                foreach (var warning in warnings ?? [])
+                    context.Printer.WriteWarning(warning);
+                if (items.Count == 0 && context.GetOutputFormat() is OutputFormat.Table)
+                    context.Printer.WriteLine(
+                        warnings is [_, ..]
+                            ? "No task can be moved without its data."
+                            : "The cluster is already balanced: no tasks need to be moved."
+                    );
                 else
-                    listPrinter.Print(list);
+                    listPrinter.Print(new(items, revision));
                 return ExitCode.Ok;
             });
     }

@@ -59,12 +59,22 @@ internal static class NodeCommands
         );
     }
 
-    public static void Print(CommandContext context, NodeItem item) =>
+    /// <param name="state">What the node is now; null for its settings.</param>
+    public static void Print(CommandContext context, NodeItem item, string? state = null)
+    {
+        PrintWarnings(context, item);
         context.Printer.WriteLine(
             context.IsQuiet
                 ? item.Id.ToString()
-                : $"{item.Name} {(context.IsDryRun ? "would be" : "is")} {DescribeSettings(item)}."
+                : $"{item.Name} {(context.IsDryRun ? "would be" : "is")} {state ?? DescribeSettings(item)}."
         );
+    }
+
+    public static void PrintWarnings(CommandContext context, NodeItem item)
+    {
+        foreach (var warning in item.Warnings ?? [])
+            context.Printer.WriteWarning(warning);
+    }
 
     private static Command CreateLs(SharedArguments shared)
     {

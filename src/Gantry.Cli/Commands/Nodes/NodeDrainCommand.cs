@@ -58,6 +58,7 @@ internal static class NodeDrainCommand
                     return ExitCode.Ok;
                 }
 
+                NodeCommands.PrintWarnings(context, item);
                 return await WaitAsync(context, item, limit, ct);
             });
     }
@@ -123,6 +124,7 @@ internal static class NodeDrainCommand
                     and var exitCode
             )
                 return exitCode;
+            done.UnionWith(volume.MovesWith ?? []);
             plan = await GetPlanAsync(context, node, ct);
         }
 

@@ -37,7 +37,7 @@ internal static class NodeRemovalCommands
                         ApiJsonContext.Default.NodeItem,
                         ct
                     );
-                    Print(context, removed, "removed");
+                    NodeCommands.Print(context, removed, "removed");
                     return ExitCode.Ok;
                 },
                 ct
@@ -63,17 +63,10 @@ internal static class NodeRemovalCommands
                             ApiJsonContext.Default.NodeItem,
                             ct
                         );
-                        Print(context, lost, "down");
+                        NodeCommands.Print(context, lost, "down");
                         return ExitCode.Ok;
                     },
                     ct
                 ));
     }
-
-    private static void Print(CommandContext context, NodeItem node, string description) =>
-        context.Printer.WriteLine(
-            context.IsQuiet
-                ? node.Id.ToString()
-                : $"{node.Name} {(context.IsDryRun ? "would be" : "is")} {description}."
-        );
 }

@@ -1,5 +1,6 @@
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning.Rebalancing;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -20,7 +21,7 @@ internal sealed class RebalanceRoutes(StateStore store, RebalanceTasksOperation 
             )
             {
                 Request = typeof(RebalanceRequest),
-                Response = typeof(ListResponse<RebalanceMove>),
+                Response = typeof(RebalanceResponse),
             },
             request => RebalanceAsync(request)
         );
@@ -41,8 +42,12 @@ internal sealed class RebalanceRoutes(StateStore store, RebalanceTasksOperation 
             .. plan.UnderWay.Select(m => ToItem(m, isUnderWay: true)),
             .. plan.Moves.Select(m => ToItem(m, isUnderWay: false)),
         ];
-        var list = new ListResponse<RebalanceMove>(moves, store.Current.Revision.ToString());
-        return ApiResponse.FromJson(list, ApiJsonContext.Default.ListResponseRebalanceMove);
+        var response = new RebalanceResponse(
+            moves,
+            $"{store.Current.Revision}",
+            [.. QuorumGroup.FindPlacementWarnings(store.Current)]
+        );
+        return ApiResponse.FromJson(response, ApiJsonContext.Default.RebalanceResponse);
     }
 
     private static RebalanceMove ToItem(PlannedMove move, bool isUnderWay) =>

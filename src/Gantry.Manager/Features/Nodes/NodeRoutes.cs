@@ -1,4 +1,5 @@
 using Gantry.Manager.Operations;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -86,20 +87,7 @@ internal sealed class NodeRoutes(
                 ],
                 Response = typeof(NodeItem),
             },
-            async request =>
-                ToResponse(
-                    request,
-                    ChangeResponseMapper.GetResultOrThrow(
-                        await removeNode.RunAsync(
-                            ResolveNodeId(request),
-                            request.Http.GetQueryFlag("force"),
-                            GetPrecondition(request),
-                            request.Actor,
-                            request.IsDryRun,
-                            request.Aborted
-                        )
-                    )
-                )
+            request => RemoveAsync(request)
         );
     }
 
@@ -121,8 +109,25 @@ internal sealed class NodeRoutes(
                     request.IsDryRun,
                     request.Aborted
                 )
+            ),
+            [.. QuorumGroup.FindPlacementWarnings(store.Current)]
+        );
+
+    private async Task<ApiResponse> RemoveAsync(MutatingApiRequest request)
+    {
+        var before = store.Current;
+        var node = ChangeResponseMapper.GetResultOrThrow(
+            await removeNode.RunAsync(
+                ResolveNodeId(request),
+                request.Http.GetQueryFlag("force"),
+                GetPrecondition(request),
+                request.Actor,
+                request.IsDryRun,
+                request.Aborted
             )
         );
+        return ToResponse(request, node, [.. RemoveNodeOperation.FindWarnings(before, node)]);
+    }
 
     private NodeId? FindCurrentNode(HttpContext http) =>
         http.Features.Get<ForwardedByFeature>()?.Node ?? server.NodeId();
@@ -130,9 +135,12 @@ internal sealed class NodeRoutes(
     private NodeId ResolveNodeId(MutatingApiRequest request) =>
         store.Current.ResolveNode(request.Http.GetRouteText("node")).Id;
 
-    private ApiResponse ToResponse(MutatingApiRequest request, Node node) =>
+    private ApiResponse ToResponse(MutatingApiRequest request, Node node, List<string>? warnings = null) =>
         ApiResponse.FromJson(
-            NodeItemMapper.ToItem(store.Current, node, FindCurrentNode(request.Http), usages),
+            NodeItemMapper.ToItem(store.Current, node, FindCurrentNode(request.Http), usages) with
+            {
+                Warnings = warnings is [] ? null : warnings,
+            },
             ApiJsonContext.Default.NodeItem
         );
 

@@ -64,6 +64,15 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
         return new ObjectChangeOutcome<Node>.Succeeded(node);
     }
 
+    /// <summary>Returns what the removal of a node leaves behind.</summary>
+    public static IEnumerable<string> FindWarnings(Snapshot state, Node node)
+    {
+        if (FindVolumeData(state, node) is var (loss, _))
+            yield return $"{loss} To get the data back, join the machine again.";
+        if (node.State != NodeState.Down && state.CountReservingTasks(node.Id) > 0)
+            yield return $"The containers on {node.Name} keep running beside their replacements. Stop the worker there, and run 'gantry worker uninstall'.";
+    }
+
     /// <returns>What would be lost, and how to proceed; null when nothing would be.</returns>
     private static string? WouldLose(Snapshot state, Node node)
     {
@@ -78,10 +87,16 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
             : $"Node {node.Name} is not down and may still run tasks. Drain it first with 'gantry node drain {node.Name}'. {rest}";
     }
 
-    private static string? DescribeVolumeData(Snapshot state, Node node)
+    private static string? DescribeVolumeData(Snapshot state, Node node) =>
+        FindVolumeData(state, node) is var (loss, fix) ? $"{loss} {fix}, or retry with --force." : null;
+
+    private static (string Loss, string Fix)? FindVolumeData(Snapshot state, Node node)
     {
         if (state.Volumes.FirstOrDefault(v => v.Spec.SharedOn == node.Name) is { } shared)
-            return $"Node {node.Name} has the only copy of the data of shared volume {shared.Name}. Back the volume up and remove it first, or retry with --force.";
+            return (
+                $"Node {node.Name} has the only copy of the data of shared volume {shared.Name}.",
+                "Back the volume up and remove it first"
+            );
 
         var volumes = state
             .Volumes.Where(v =>
@@ -93,6 +108,9 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
             return null;
         var (noun, pronoun) = volumes.Count == 1 ? ("volume", "it") : ("volumes", "them");
         var more = volumes.Count > MaxVolumesShown ? $" and {volumes.Count - MaxVolumesShown} more" : "";
-        return $"Node {node.Name} has the only copy of the data of {noun} {string.Join(", ", volumes.Take(MaxVolumesShown))}{more}: after the removal, services that use {pronoun} wait until you restore a backup or reset {pronoun}. Move the data first with 'gantry volume move', or retry with --force.";
+        return (
+            $"Node {node.Name} has the only copy of the data of {noun} {string.Join(", ", volumes.Take(MaxVolumesShown))}{more}: after the removal, services that use {pronoun} wait until you restore a backup or reset {pronoun}.",
+            "Move the data first with 'gantry volume move'"
+        );
     }
 }

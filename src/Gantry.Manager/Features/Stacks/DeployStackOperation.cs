@@ -181,6 +181,7 @@ internal sealed class DeployStackOperation(
             .. ignoredKeys,
             .. NetworkAndVolumeDriftDetector.GetWarnings(tx.State, spec),
             .. StorageSharing.FindWarnings(spec),
+            .. DisruptionBudget.FindWarnings(tx.State, spec),
             .. StorageSharing.FindHostFolderWarnings(tx.State, spec),
             .. StorageSharing.FindOtherWriterWarnings(tx.State, spec),
             .. VolumeSwitchFinder

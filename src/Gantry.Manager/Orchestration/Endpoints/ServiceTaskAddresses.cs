@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
@@ -50,7 +51,7 @@ internal sealed class ServiceTaskAddresses
 
         var networks = new Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>>();
         var servingTasks = ServingTaskSelector.Select(state, service, serving);
-        foreach (var task in servingTasks)
+        foreach (var task in servingTasks.Count > 0 ? servingTasks : FindFormingMembers(state, service))
         {
             if (task.NodeId is { } node && publishedNodes.TryGetValue(node, out var published))
                 Add(networks, task, published.Name);
@@ -68,6 +69,18 @@ internal sealed class ServiceTaskAddresses
             networks.ToDictionary(n => n.Key, n => n.Value.ReuseIfEqual(before?._networks.GetValueOrDefault(n.Key)))
         );
     }
+
+    // The health check of a clustered store passes only after its members have reached each other.
+    private static List<ServiceTask> FindFormingMembers(Snapshot state, ServiceId id) =>
+        state
+            .GetTasks(id)
+            .Where(t => t is { IsLive: true, State: TaskState.Running, Observed.Health: TaskHealth.Starting })
+            .ToList()
+            is [_, ..] starting
+        && state.Find(id) is { ServingRevision: null } service
+        && QuorumGroup.NeedsPeersToStart(state, service)
+            ? starting
+            : [];
 
     private static void Add(
         Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks,

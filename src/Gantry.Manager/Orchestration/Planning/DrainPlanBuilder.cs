@@ -31,7 +31,10 @@ internal static class DrainPlanBuilder
                 [.. uses.Select(use => use.Service.FullName).Distinct().Order(StringComparer.Ordinal)],
                 target?.Name,
                 target is null ? problem ?? DescribeNoTarget(state, node, plan) : null
-            ),
+            )
+            {
+                MovesWith = plan.Volumes.ConvertAll(volume => volume.Name),
+            },
         ];
 
     private static string DescribeNoTarget(Snapshot state, Node node, VolumeMovePlan plan) =>

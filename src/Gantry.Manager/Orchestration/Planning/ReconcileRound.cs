@@ -5,6 +5,7 @@ using Gantry.Manager.Orchestration.Reconcile.Rollouts;
 using Gantry.Manager.Orchestration.Reconcile.Services;
 using Gantry.Manager.Orchestration.Reconcile.Stacks;
 using Gantry.Manager.Orchestration.Schedule;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
@@ -117,6 +118,14 @@ internal static class ReconcileRound
             && state.GetTasks(service.Id).Any(t => t.CreatedAt >= service.UpdatedAt && (t.HasFailed || t.HasCompleted))
         );
 
+    private static bool MayWaitFor(Snapshot state, Service service, Service other) =>
+        ExclusiveResourceHandover.IsNeededBy(state, service)
+        || IsTiedByRelease(state, service, other)
+        || (
+            service.FileSpec.Container.Mounts.Count + service.ImageVolumePaths.Count > 0
+            && QuorumGroup.MayBePeers(service, other)
+        );
+
     // A node may now fit, because a service that this one depends on for its placement has moved there.
     private static bool HasLeaderIn(Snapshot state, Service service, SortedSet<ServiceId> moved) =>
         service.Spec.Placement.Affinities.Any(a =>
@@ -145,13 +154,7 @@ internal static class ReconcileRound
                     && dependency.Restart
                 )
                     movers.Enqueue(dependent);
-                else if (
-                    !ids.Contains(dependent.Id)
-                    && (
-                        ExclusiveResourceHandover.IsNeededBy(state, dependent)
-                        || IsTiedByRelease(state, dependent, moved)
-                    )
-                )
+                else if (!ids.Contains(dependent.Id) && MayWaitFor(state, dependent, moved))
                     ids.Add(dependent.Id);
             }
         }

@@ -71,11 +71,12 @@ internal sealed class VolumeMovePlan
             .FirstOrDefault();
     }
 
-    /// <returns>The eligible node with the most free disk space, or null if there is none.</returns>
+    /// <returns>The eligible node with the fewest members of the same store, then the most free disk space; null if there is none.</returns>
     public Node? FindBestTarget() =>
         _state
             .Nodes.Where(node => FindProblem(node) is null)
-            .OrderByDescending(node => node.Facts.DiskBytes - node.Usage.DiskUsedBytes)
+            .OrderBy(node => Uses.Sum(use => QuorumGroup.CountOnNode(_state, use.Service, node.Id)))
+            .ThenByDescending(node => node.Facts.DiskBytes - node.Usage.DiskUsedBytes)
             .ThenBy(node => node.Name, StringComparer.Ordinal)
             .FirstOrDefault();
 

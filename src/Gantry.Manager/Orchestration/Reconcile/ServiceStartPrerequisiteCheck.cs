@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;
@@ -87,9 +88,14 @@ internal static class ServiceStartPrerequisiteCheck
     ) =>
         condition != DependencyCondition.CompletedSuccessfully
         && (other.Rollout is not null || other.IsHalted)
-        && HasRun(state, service)
+        && (HasRun(state, service) || IsMissedBy(state, service, other))
             ? state.GetTasks(other.Id).Where(t => t.IsLive)
             : SlotTasks.GetCurrentTasks(state, other);
+
+    // The update of the other member waits until this one is back.
+    private static bool IsMissedBy(Snapshot state, Service service, Service other) =>
+        state.GetTasks(service.Id).Count(t => t.IsInService) < service.WantedReplicas
+        && QuorumGroup.Find(state, other).Exists(member => member.Id == service.Id);
 
     private static bool HasRun(Snapshot state, Service service) =>
         service.Rollout is null

@@ -1,8 +1,10 @@
 using Gantry.Manager.State;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
+using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
+using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Orchestration.Volumes;
 
@@ -23,20 +25,33 @@ internal sealed class DisruptionBudget(Snapshot state, Service service)
     public static int GetMaxUnavailable(Service service) =>
         service.UpdatePolicy.Parallelism is > 0 and var max ? max : int.MaxValue;
 
-    /// <summary>Whether each of several replicas has data of its own, so that they may form a quorum.</summary>
-    public static bool HasMembers(Service service) =>
-        service is { FileSpec.Mode: ServiceMode.Replicated, WantedReplicas: > 1 }
-        && StorageSharing.FindExclusiveReason(service) is not null;
-
     /// <returns>Why this member must not be stopped now, for display; null if it may.</returns>
     public static string? FindWaitReason(Snapshot state, ServiceTask task) =>
         task.IsInService
         && state.Find(task.ServiceId) is { } service
-        && HasMembers(service)
-        && GetUnavailableSlots(state, service).Where(slot => slot != task.Slot).ToList() is var down
+        && QuorumGroup.Find(state, service).Count > 0
+        && GetUnavailableSlots(state, service).Where(slot => slot != task.Name).ToList() is var down
         && down.Count >= GetMaxUnavailable(service)
-            ? $"{task.Name} is not stopped while {string.Join(", ", down.Select(slot => $"{service.FullName}.{slot}"))} {(down.Count == 1 ? "is" : "are")} out of service"
+            ? $"{task.Name} is not stopped while {string.Join(", ", down)} {(down.Count == 1 ? "is" : "are")} out of service"
             : null;
+
+    /// <returns>Why the update of a service cannot stop its next member, for display; null if it can.</returns>
+    public static string? FindWaitReason(Snapshot state, Service service) =>
+        state.GetTasks(service.Id).FirstOrDefault(t => t.IsInService && t.Revision != service.Revision) is { } old
+            ? FindWaitReason(state, old)
+            : null;
+
+    /// <summary>Returns a warning for each service whose members a deploy of this stack could not stop now.</summary>
+    public static IEnumerable<string> FindWarnings(Snapshot state, StackSpec stack) =>
+        from spec in stack.Services
+        let service = state.FindService(stack.Name, spec.Name)
+        where service is not null
+        from task in state.GetTasks(service.Id).Where(t => t.IsInService).Take(1)
+        let reason = FindWaitReason(state, task)
+        where
+            reason is not null
+            && CanonicalJson.ComputeHash(spec.Container) != CanonicalJson.ComputeHash(service.FileSpec.Container)
+        select $"The update has to wait: {reason}. To allow more at a time, raise update_config.parallelism.";
 
     /// <returns>Why the tasks on the volumes of a move must not be stopped now, for display; null if they may.</returns>
     public static string? FindWaitReason(Snapshot state, VolumeMove move) =>
@@ -45,16 +60,19 @@ internal sealed class DisruptionBudget(Snapshot state, Service service)
             .Select(task => FindWaitReason(state, task))
             .FirstOrDefault(reason => reason is not null);
 
-    /// <summary>Slots that have no task in service. A member also counts if its node is silent, or its volume is leaving.</summary>
-    public static IEnumerable<int> GetUnavailableSlots(Snapshot state, Service service)
+    /// <summary>
+    /// Returns the names of the slots without a task in service, in the whole <see cref="QuorumGroup"/>. A member also counts
+    /// if its node is silent, or its volume is leaving.
+    /// </summary>
+    public static IEnumerable<string> GetUnavailableSlots(Snapshot state, Service service)
     {
-        var hasMembers = HasMembers(service);
-        var serving = state
-            .GetTasks(service.Id)
-            .Where(t => t.IsInService && (!hasMembers || IsStaying(state, t)))
-            .Select(t => t.Slot)
-            .ToHashSet();
-        return Enumerable.Range(1, service.WantedReplicas).Where(slot => !serving.Contains(slot));
+        var members = QuorumGroup.Find(state, service);
+        return from member in members.DefaultIfEmpty(service)
+            let serving = state
+                .GetTasks(member.Id)
+                .Where(t => t.IsInService && (members.Count == 0 || IsStaying(state, t)))
+            from slot in Enumerable.Range(1, member.WantedReplicas).Except(serving.Select(t => t.Slot))
+            select $"{member.FullName}.{slot}";
     }
 
     /// <summary>

@@ -116,13 +116,12 @@ internal static class DrainBlockerFinder
     private static string DescribeDisruptionWait(Snapshot state, Service service)
     {
         var missing = DisruptionBudget.GetUnavailableSlots(state, service).ToList();
+        var total = QuorumGroup.Find(state, service).DefaultIfEmpty(service).Sum(member => member.WantedReplicas);
         var max = DisruptionBudget.GetMaxUnavailable(service);
         if (missing.Count < max)
             return "";
-        var named =
-            string.Join(", ", missing.Take(MaxSlotsShown).Select(slot => $"{service.FullName}.{slot}"))
-            + (missing.Count > MaxSlotsShown ? ", …" : "");
-        return $" It keeps running: {missing.Count} of {service.WantedReplicas} {(missing.Count == 1 ? "is" : "are")} already unavailable ({named}), and at most {max} may be.";
+        var named = string.Join(", ", missing.Take(MaxSlotsShown)) + (missing.Count > MaxSlotsShown ? ", …" : "");
+        return $" It keeps running: {missing.Count} of {total} {(missing.Count == 1 ? "is" : "are")} already unavailable ({named}), and at most {max} may be.";
     }
 
     private static bool HasNoPlace(ServiceTask task) => task.Observed.Message != TaskStatusMessages.NoNodeYet;

@@ -331,8 +331,7 @@ internal static class DeploymentProgressRecorder
     }
 
     private static string? AddWaitingMember(Snapshot state, Service service, string? reason) =>
-        state.GetTasks(service.Id).FirstOrDefault(t => t.IsInService && t.Revision != service.Revision) is { } old
-        && DisruptionBudget.FindWaitReason(state, old) is { } waiting
+        DisruptionBudget.FindWaitReason(state, service) is { } waiting
             ? (reason is null ? waiting : $"{waiting}; {reason}")
             : reason;
 

@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
@@ -129,7 +130,9 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
         )
             return null;
         var last = slots.Max(s => s.FindCurrent(service.Revision)?.InServiceSince);
-        var since = new[] { progressAt, stuck.CreatedAt, last ?? progressAt }.Max();
+        var peers = QuorumGroup.Find(context.Tx.State, service).Where(peer => peer.Id != service.Id);
+        var lastPeer = peers.SelectMany(peer => context.Tx.State.GetTasks(peer.Id)).Max(t => t.InServiceSince);
+        var since = new[] { progressAt, stuck.CreatedAt, last, lastPeer }.Max()!.Value;
         var end = since + service.Release.EffectiveDeadline;
         if (end > context.Now)
         {

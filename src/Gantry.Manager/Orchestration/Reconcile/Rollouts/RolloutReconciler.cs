@@ -70,8 +70,13 @@ internal static class RolloutReconciler
         bool canStart
     )
     {
-        if (context.IsPlan || !DisruptionBudget.HasMembers(service))
+        if (context.IsPlan || QuorumGroup.Find(context.Tx.State, service) is not [_, ..] group)
             return slots;
+
+        var arePeersStable = group
+            .Where(peer => peer.Id != service.Id)
+            .SelectMany(peer => context.Tx.State.GetTasks(peer.Id))
+            .All(task => !task.IsInService || IsStable(context, task, TaskStabilityCheck.MinStableTime));
 
         var budget = new DisruptionBudget(context.Tx.State, service);
         List<SlotTasks> turns = [.. slots.Where(slot => slot.FindOld(service.Revision) is null)];
@@ -89,7 +94,7 @@ internal static class RolloutReconciler
                     canStart,
                     isTrusted: false
                 );
-            else if (budget.TryReserveStop(old))
+            else if (arePeersStable && budget.TryReserveStop(old))
                 turns.Add(slot);
         }
 

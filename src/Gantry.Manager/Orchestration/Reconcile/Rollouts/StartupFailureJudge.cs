@@ -1,4 +1,5 @@
 using Gantry.Manager.Orchestration.Reconcile.Restarts;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
@@ -96,6 +97,7 @@ internal sealed class StartupFailureJudge(ReconcileContext context, Service serv
         if (
             other.IsHalted
             || other.Rollout is { IsPaused: true }
+            || IsWaitingMember(state, other)
             || ServiceStartPrerequisiteCheck.GetWaitReason(state, other) is not null
         )
             return false;
@@ -103,6 +105,10 @@ internal sealed class StartupFailureJudge(ReconcileContext context, Service serv
             ? JobRunQueries.FindFinalFailure(state, other) is null
             : CanComeUp(state, other, lastUpAt);
     }
+
+    private bool IsWaitingMember(Snapshot state, Service other) =>
+        QuorumGroup.Find(state, other).Exists(member => member.Id == service.Id)
+        && DisruptionBudget.FindWaitReason(state, other) is not null;
 
     private bool CanComeUp(Snapshot state, Service other, DateTimeOffset? lastUpAt)
     {

@@ -43,14 +43,9 @@ internal static class ServiceReconciler
             .Select(key => present.Remove(key, out var known) ? known : new SlotTasks(key.Slot, key.Node, []))
             .ToList();
 
-        // The remaining slots are surplus. Stop the highest first: scaling from 5 to 3 must leave slots 1 to 3, because
-        // templates refer to slot numbers.
-        foreach (var surplus in present.Values.OrderByDescending(s => s.Slot))
-        {
-            if (context.Tx.IsFull)
-                return;
-            StopAll(context, surplus);
-        }
+        StopSurplus(context, service, present.Values);
+        if (context.Tx.IsFull)
+            return;
 
         var canStart = ServiceStartPrerequisiteCheck.GetWaitReason(context.Tx.State, service) is null;
         var budget = new Lazy<DisruptionBudget>(() => new DisruptionBudget(context.Tx.State, service));
@@ -87,10 +82,17 @@ internal static class ServiceReconciler
             : context.NodesFor(service).Select(node => (0, (NodeId?)node));
     }
 
-    private static void StopAll(ReconcileContext context, SlotTasks slot)
+    // Stop the highest first: scaling from 5 to 3 must leave slots 1 to 3, because templates refer to slot numbers.
+    private static void StopSurplus(ReconcileContext context, Service service, IEnumerable<SlotTasks> slots)
     {
+        var waiting = context.IsPlan ? [] : MemberStopOrder.FindWaiting(context.Tx.State, service);
+        var tasks = slots
+            .OrderByDescending(slot => slot.Slot)
+            .TakeWhile(_ => !context.Tx.IsFull)
+            .SelectMany(slot => slot.Tasks);
+
         // Mark ended tasks as stopped too, so that their outcome is ignored if the slot is used again.
-        foreach (var task in slot.Tasks.Where(t => !t.IsStopRequested))
+        foreach (var task in tasks.Where(t => !waiting.Contains(t.Id)))
             context.Stop(task);
     }
 
