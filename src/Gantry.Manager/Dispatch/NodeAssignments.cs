@@ -403,7 +403,7 @@ internal sealed record NodeAssignments(
             task.Stack,
             task.Service,
             task.ServiceId,
-            task.Slot,
+            service?.OneOffSlot ?? task.Slot,
             task.Revision,
             revision.Hash,
             ResolveImage(revision, service),

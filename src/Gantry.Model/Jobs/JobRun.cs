@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 
 namespace Gantry.Model.Jobs;
@@ -43,6 +44,10 @@ public sealed record JobRun(
 
     /// <summary>Who requested it; null for the cluster itself.</summary>
     public string? CreatedBy { get; init; }
+
+    /// <summary>Which data a one-off command mounts, if there was a choice. Only in the response that creates it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Notice { get; init; }
 
     public bool HasFinished => State is not (JobRunState.Queued or JobRunState.Running);
 

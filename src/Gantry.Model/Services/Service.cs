@@ -75,6 +75,9 @@ public sealed record Service(
     /// </summary>
     public string? OneOffOf { get; init; }
 
+    /// <summary>The replica of <see cref="OneOffOf"/> whose volumes the command mounts; null for the first.</summary>
+    public int? OneOffSlot { get; init; }
+
     /// <summary>
     /// The container of this one command starts once a client has attached to it, so that none of its output is missed.
     /// </summary>

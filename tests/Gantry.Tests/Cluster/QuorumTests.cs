@@ -155,6 +155,26 @@ public sealed class QuorumTests
             );
     }
 
+    [Theory]
+    [InlineData("own:/d", 0)]
+    [InlineData("/d", 0)]
+    [InlineData("data:/d", 1)]
+    public async Task A_command_runs_on_the_volume_of_the_member_that_it_names(string mount, int perNode)
+    {
+        await using var cluster = await StartUnwatchedAsync(
+            $"services: {{m: {{image: 'sim:v1', volumes: ['{mount}'], deploy: {{replicas: 3, placement: {{max_replicas_per_node: {perNode}}}}}}}}}\n"
+                + "volumes: {data: , own: {name: 'q-{{.Task.Slot}}'}}"
+        );
+        var file = GetMember(cluster, "2").GetPath("log");
+        await cluster.RunAsync("service scale q_m=0");
+
+        await cluster.RunAsync("run -d q_m.4 repair", ExitCode.Error);
+        await cluster.RunAsync("run -d q_m.2 repair");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(3));
+
+        Assert.Equal(file, cluster.RunningContainers().Single().GetPath("log"));
+    }
+
     private static string Compose(string version, string role = "worker") =>
         $$$"""
             services:

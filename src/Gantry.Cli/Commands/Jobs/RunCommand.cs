@@ -1,7 +1,9 @@
 using System.CommandLine;
+using System.Globalization;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
+using Gantry.Model.Jobs;
 
 namespace Gantry.Cli.Commands.Jobs;
 
@@ -30,7 +32,7 @@ internal static class RunCommand
         };
         return new Command(
             "run",
-            "Run a command in a new container with the image and settings of a service, and exit with the exit code of the command"
+            "Run a command in a new container with the image and settings of a service, and exit with the exit code of the command. SERVICE.N mounts the volumes of replica N"
         )
             .With(interactive, tty, detach, service, words)
             .WithAction(shared, async (context, ct) =>
@@ -47,20 +49,45 @@ internal static class RunCommand
                     exec is not null,
                     AwaitsClient: exec is null && !context.Get(detach)
                 );
-                var run = await context.Api.CallAsync(
-                    ApiRequest.Post(
-                        ApiPathBuilder.Build("services", context.Get(service), "run-once"),
-                        request,
-                        ApiJsonContext.Default.OneOffCommandRequest
-                    ),
-                    ApiJsonContext.Default.JobRun,
-                    ct
-                );
+                var run = await CreateAsync(context, context.Get(service), request, ct);
+                if (run.Notice is { } notice)
+                    context.Printer.WriteNote(notice);
                 if (!context.Get(detach))
                     return await new OneOffCommandMonitor(context, run).FollowAsync(exec, ct);
                 context.Printer.WriteLine($"{run.Stack}_{run.Service}");
                 return ExitCode.Ok;
             });
+    }
+
+    // The name of a service may end in a number too.
+    private static async Task<JobRun> CreateAsync(
+        CommandContext context,
+        string name,
+        OneOffCommandRequest request,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            return await context.Api.CallAsync(
+                ApiRequest.Post(
+                    ApiPathBuilder.Build("services", name, "run-once"),
+                    request,
+                    ApiJsonContext.Default.OneOffCommandRequest
+                ),
+                ApiJsonContext.Default.JobRun,
+                ct
+            );
+        }
+        catch (CliException ex)
+            when (ex.ExitCode == ExitCode.NotFound
+                && request.Slot is null
+                && name.LastIndexOf('.') is > 0 and var dot
+                && int.TryParse(name[(dot + 1)..], CultureInfo.InvariantCulture, out var slot)
+            )
+        {
+            return await CreateAsync(context, name[..dot], request with { Slot = slot }, ct);
+        }
     }
 
     /// <returns>

@@ -1,10 +1,12 @@
 using Gantry.Manager.Operations;
+using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;
+using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.Jobs;
 
@@ -55,12 +57,8 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
             return new ObjectChangeOutcome<JobRun>.NotFound("The service was removed.");
         if (condition.Check(tx.State, service) is { } conflict)
             return new ObjectChangeOutcome<JobRun>.PreconditionFailed(conflict);
-        if (service.IsStopped)
-            return new ObjectChangeOutcome<JobRun>.Rejected(
-                $"Service '{service.FullName}' is stopped. Start it with 'gantry stack start {service.Stack}'."
-            );
-        if (request.Command.Count == 0 && !request.IsOpen)
-            return new ObjectChangeOutcome<JobRun>.Rejected("There is no command to run.");
+        if (FindProblem(service, request) is { } problem)
+            return new ObjectChangeOutcome<JobRun>.Rejected(problem);
 
         var own = context.Ids.CreateServiceId();
         var spec = BuildSpec(service, $"{service.Name}-run-{own.Value.Shown}", request);
@@ -68,6 +66,7 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
             new Service(own, service.Stack, spec, ServiceOverrides.None, 0, context.Now, context.Now)
             {
                 OneOffOf = service.Name,
+                OneOffSlot = request.Slot,
                 AwaitsClient = request.AwaitsClient,
             },
             context.Now
@@ -97,8 +96,49 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
             created.Stack,
             created.Name
         );
-        return new ObjectChangeOutcome<JobRun>.Succeeded(run);
+        return new ObjectChangeOutcome<JobRun>.Succeeded(
+            run with
+            {
+                Notice = request.Slot is null ? DescribeDefaultSlot(service) : null,
+            }
+        );
     }
+
+    private static string? FindProblem(Service service, OneOffCommandRequest request)
+    {
+        if (service.IsStopped)
+            return $"Service '{service.FullName}' is stopped. Start it with 'gantry stack start {service.Stack}'.";
+        var slots = service.Spec.Mode.IsGlobal ? 0 : Math.Max(service.FileSpec.Replicas, service.Spec.Replicas);
+        if (request.Slot < 1 || request.Slot > slots)
+            return $"Service '{service.FullName}' has no replica {request.Slot}. List its tasks with 'gantry service ps {service.FullName}'.";
+        return request.Command.Count == 0 && !request.IsOpen ? "There is no command to run." : null;
+    }
+
+    private static string? DescribeDefaultSlot(Service service) =>
+        VolumePlacementRules.HasPerSlotRules(service, service.Container)
+        && Math.Max(service.FileSpec.Replicas, service.Spec.Replicas) > 1
+            ? $"The command gets the named volumes of {service.FullName}.1. For all volumes of a replica, run it in {service.FullName}.N."
+            : null;
+
+    private static List<Mount> GetSlotMounts(Service service, int slot) =>
+        [
+            .. service
+                .GetAnonymousPaths(service.Container)
+                .Select(path => new Mount(
+                    MountType.Volume,
+                    AnonymousVolume.GetNameTemplate(service.FullName, path),
+                    path
+                ))
+                .UnionBy(service.Container.Mounts, mount => mount.Target.TrimEnd('/'))
+                .Select(mount =>
+                    mount is { Type: MountType.Volume, Source: { } name }
+                        ? mount with
+                        {
+                            Source = VolumeNameTemplate.Expand(name, slot, node: null),
+                        }
+                        : mount
+                ),
+        ];
 
     private static ServiceSpec BuildSpec(Service service, string name, OneOffCommandRequest request)
     {
@@ -107,6 +147,7 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
         {
             Command = request.IsOpen ? SleepCommand : request.Command,
             HealthCheck = new HealthCheck(["NONE"]),
+            Mounts = request.Slot is { } slot ? GetSlotMounts(service, slot) : service.Container.Mounts,
             Probes = [],
             PreStart = [],
             HostPorts = [],

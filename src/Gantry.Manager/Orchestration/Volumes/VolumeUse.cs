@@ -22,9 +22,9 @@ internal sealed record VolumeUse(Service Service, int Slot, Volume Volume, bool 
         IsPerSlot && Service.Spec.Placement.MaxReplicasPerNode is > 0 and var limit ? limit : int.MaxValue;
 
     /// <summary>
-    /// The slot's entry in <see cref="VolumeHome.Slots"/>. A one-off command uses the copy of its service's first slot.
+    /// The slot's entry in <see cref="VolumeHome.Slots"/>. A one-off command uses the copy of a slot of its service.
     /// </summary>
-    public string Key => $"{KeyPrefix}{(IsPerSlot ? Slot : 1)}";
+    public string Key => $"{KeyPrefix}{(IsPerSlot ? Slot : Service.OneOffSlot ?? 1)}";
 
     /// <summary>The home to which the slot is tied; null if there is none yet.</summary>
     public VolumeHome? BoundHome =>
