@@ -10,4 +10,8 @@ namespace Gantry.Model.Services;
 public sealed record NodeLossPolicy(TimeSpan ReplaceAfter = default, bool Keeps = false, TimeSpan? StopAfter = null)
 {
     public static readonly NodeLossPolicy Default = new();
+
+    /// <summary>Returns <see cref="ReplaceAfter"/>; without it, the time until the old container has certainly stopped.</summary>
+    public TimeSpan GetReplacementDelay(TimeSpan stopGracePeriod) =>
+        ReplaceAfter > TimeSpan.Zero ? ReplaceAfter : StopAfter + stopGracePeriod ?? TimeSpan.Zero;
 }

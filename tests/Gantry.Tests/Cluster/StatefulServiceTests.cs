@@ -208,6 +208,22 @@ public sealed class StatefulServiceTests
         );
     }
 
+    [Fact]
+    public async Task With_stop_after_alone_a_service_never_runs_twice()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync(
+            "shop",
+            "services: {app: {image: 'sim:stops-after-9s', x-gantry: {node_loss: {stop_after: 15s}}, deploy: {placement: {constraints: [node.role == worker]}}}}"
+        );
+        var first = cluster.RunningContainers().Single();
+
+        first.Node.Disconnect();
+        await cluster.AdvanceUntilAsync(() => cluster.RunningContainers().Exists(app => app.Node != first.Node));
+
+        Assert.Single(cluster.RunningContainers());
+    }
+
     private static string Compose(string image, string more = "") =>
         $"services: {{db: {{image: '{image}', volumes: ['data:/data'], {more}}}}}\nvolumes: {{data: }}";
 }

@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Nodes;
@@ -95,7 +96,12 @@ internal static class LostTaskReconciler
             ) + OrphanTimeout,
             { Desired: > DesiredTaskState.Running } => since,
             _ => since
-                + (retentionReason is null ? service.Spec.NodeLoss?.ReplaceAfter ?? TimeSpan.Zero : OrphanTimeout),
+                + (
+                    retentionReason is null
+                        ? service.Spec.NodeLoss?.GetReplacementDelay(service.Container.EffectiveStopGracePeriod)
+                            ?? TimeSpan.Zero
+                        : OrphanTimeout
+                ),
         };
         if (due > context.Now)
             context.Schedule.Schedule(service.Id, due);
@@ -111,7 +117,9 @@ internal static class LostTaskReconciler
         context.RecordEvent(
             task,
             EventType.TaskLost,
-            $"{task.Name} is being replaced: node {node.Name} is unreachable."
+            context.Tx.State.GetUses(task).FirstOrDefault() is { } use
+                ? $"{task.Name} waits for node {node.Name}, which has its volume {use.Volume.Name} and is unreachable."
+                : $"{task.Name} is being replaced: node {node.Name} is unreachable."
         );
     }
 
