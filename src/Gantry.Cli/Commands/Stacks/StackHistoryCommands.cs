@@ -67,7 +67,7 @@ internal static class StackHistoryCommands
             Description = "Also run the pre_deploy commands, migrations and other one-time jobs of that revision",
         };
         return new Command("rollback", "Roll a stack back to an earlier revision, without canary steps or migrations")
-            .With(stack, revision, runJobs)
+            .With(stack, revision, runJobs, shared.Common.Yes)
             .WithChangeOptions(shared)
             .WithAction(shared, (context, ct) =>
                 new ChangeSubmitter(context).RunAsync(
