@@ -19,6 +19,18 @@ public sealed class FolderBackupStorage(string root) : IBackupStorage
     /// <summary>Returns the same folder for backups that must still fit when the others have filled the disk.</summary>
     public FolderBackupStorage WithSmallReserve() => new(root) { ReserveShare = 0.25 };
 
+    /// <summary>Deletes the files of writes that a crash has interrupted. No backup may be in progress.</summary>
+    public void RemovePartialFiles()
+    {
+        var options = new EnumerationOptions
+        {
+            RecurseSubdirectories = true,
+            AttributesToSkip = FileAttributes.ReparsePoint,
+        };
+        foreach (var file in Directory.Exists(root) ? Directory.GetFiles(root, PartialFile, options) : [])
+            File.Delete(file);
+    }
+
     public string GetLocation(string path) =>
         path.Split('/').Contains("..")
             ? throw new BackupException($"'{path}' is not a valid name for a backup.")

@@ -1,4 +1,5 @@
 using Gantry.Backup.Archive;
+using Gantry.Backup.Storage;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
 using Gantry.Model.Nodes;
@@ -43,6 +44,7 @@ internal sealed class NodeRunner(NodeRole command, ServerSettings settings, Node
             );
 
         Directory.CreateDirectory(settings.DataDirectory, OwnerOnly);
+        FolderBackupStorage.FromDataDirectory(settings.DataDirectory).RemovePartialFiles();
 
         await using var worker = new LocalWorker(settings, platform, ct);
         try

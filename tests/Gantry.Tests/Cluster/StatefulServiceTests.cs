@@ -212,9 +212,10 @@ public sealed class StatefulServiceTests
     public async Task With_stop_after_alone_a_service_never_runs_twice()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        cluster.AddImage("app", _ => new SimulatedImage { StopsAfter = TimeSpan.FromSeconds(9) });
         await cluster.DeployAsync(
             "shop",
-            "services: {app: {image: 'sim:stops-after-9s', x-gantry: {node_loss: {stop_after: 15s}}, deploy: {placement: {constraints: [node.role == worker]}}}}"
+            "services: {app: {image: app, x-gantry: {node_loss: {stop_after: 15s}}, deploy: {placement: {constraints: [node.role == worker]}}}}"
         );
         var first = cluster.RunningContainers().Single();
 
@@ -222,6 +223,20 @@ public sealed class StatefulServiceTests
         await cluster.AdvanceUntilAsync(() => cluster.RunningContainers().Exists(app => app.Node != first.Node));
 
         Assert.Single(cluster.RunningContainers());
+    }
+
+    [Fact]
+    public async Task A_start_deletes_what_a_power_cut_has_left_of_a_backup()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var folder = Directory.CreateDirectory($"{cluster["one"].Settings.DataDirectory}/backups/volume");
+        foreach (var name in (string[])[".partial", "complete"])
+            await File.Create($"{folder}/{name}").DisposeAsync();
+
+        cluster["one"].PowerOff();
+        await cluster["one"].StartAsync();
+
+        Assert.Equal("complete", Assert.Single(folder.GetFiles()).Name);
     }
 
     private static string Compose(string image, string more = "") =>
