@@ -59,4 +59,7 @@ public sealed record Mount(MountType Type, string? Source, string Target, bool R
     /// <summary>The digest of the project's files that it shows, or that its volume gets until a container changes it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Tree { get; init; }
+
+    /// <summary>Whether it mounts the volume of a writable relative source.</summary>
+    public bool IsProjectVolume() => this is { Type: MountType.Volume, ProjectPath: not null };
 }

@@ -137,10 +137,14 @@ internal sealed class WorkerComponents : IDisposable
                 platform.GetPath(TaskSecretFiles.GetFolder(firstId)),
                 (kind, name, version, ct) => managerClient.GetSecretAsync(Identity.Id, kind, name, version, ct)
             ),
-            Trees = new ProjectTreeCache(
-                Path.GetFullPath(Path.Combine(settings.DataDirectory, "project-files")),
-                ct => managerClient.OpenImageStreamAsync(Identity.Id, ct),
-                time
+            ProjectMounts = new ProjectMountProvisioner(
+                engine,
+                volumes,
+                new ProjectTreeCache(
+                    Path.GetFullPath(Path.Combine(settings.DataDirectory, "project-files")),
+                    ct => managerClient.OpenImageStreamAsync(Identity.Id, ct),
+                    time
+                )
             ),
             VolumeContents = new VolumeArchiver(engine, volumes, settings.DataDirectory, time),
             Published = published,

@@ -22,7 +22,8 @@ internal sealed class ProjectMountProvisioner(IEngine engine, NodeVolumeProvisio
     /// <summary>Where a container also mounts the volume of a single file, so that the engine knows that it is in use.</summary>
     private const string HiddenFolder = "/.gantry";
 
-    private readonly ConcurrencyGate _changes = new(1);
+    /// <summary>One gate for each stack. Only its tasks share these volumes.</summary>
+    private readonly ConcurrentDictionary<string, ConcurrencyGate> _changes = [];
 
     /// <summary>The tasks that may start, and that the engine may not list as running yet.</summary>
     private readonly ConcurrentDictionary<TaskId, ContainerSpec> _starting = [];
@@ -57,14 +58,12 @@ internal sealed class ProjectMountProvisioner(IEngine engine, NodeVolumeProvisio
     /// <param name="isRestart">Leaves the files as they are.</param>
     public async Task<StartCheck> BeginStartAsync(AssignedTask task, bool isRestart, CancellationToken ct)
     {
-        var mounts = task
-            .Container.Mounts.Where(mount => mount is { Type: MountType.Volume, ProjectPath: not null })
-            .ToList();
+        var mounts = task.Container.Mounts.Where(mount => mount.IsProjectVolume()).ToList();
         if (mounts.Count == 0)
             return new();
 
         var container = await engine.Containers.InspectAsync(task.ContainerName, ct);
-        using var turn = await _changes.AcquireAsync(ct);
+        using var turn = await GetGate(task.Stack).AcquireAsync(ct);
         List<string> warnings = [];
         foreach (var mount in mounts)
         {
@@ -114,6 +113,8 @@ internal sealed class ProjectMountProvisioner(IEngine engine, NodeVolumeProvisio
         && mount.Tree != volume.FindTree()
         && !(await BlockingStream.RunAsync(Stream.Null, _ => volume.GetStatus(ct), ct)).HasData;
 
+    private ConcurrencyGate GetGate(string stack) => _changes.GetOrAdd(stack, _ => new ConcurrencyGate(1));
+
     private async Task<List<Mount>> PrepareVolumeAsync(string stack, Mount mount, CancellationToken ct)
     {
         var details = await engine.Volumes.InspectAsync(mount.Source!, ct);
@@ -122,7 +123,7 @@ internal sealed class ProjectMountProvisioner(IEngine engine, NodeVolumeProvisio
 
         // Under the lock, because a volume that another task fills meanwhile would look changed.
         bool needsFiles;
-        using (await _changes.AcquireAsync(ct))
+        using (await GetGate(stack).AcquireAsync(ct))
         {
             needsFiles = await NeedsFilesAsync(volume, mount, ct);
             volume.ReserveLink();

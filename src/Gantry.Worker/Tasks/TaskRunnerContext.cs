@@ -31,10 +31,7 @@ internal sealed record TaskRunnerContext(
 {
     public required TaskSecretFiles Files { get; init; }
 
-    public required ProjectTreeCache Trees { private get; init; }
-
-    public ProjectMountProvisioner ProjectMounts =>
-        LazyInitializer.EnsureInitialized(ref field, () => new(Engine, Volumes, Trees));
+    public required ProjectMountProvisioner ProjectMounts { get; init; }
 
     public VolumeArchiver VolumeContents { get; init; } = new(Engine, Volumes, Path.GetTempPath(), TimeProvider.System);
 

@@ -40,22 +40,27 @@ internal sealed class RealWorker : IAsyncDisposable
             TimeProvider.System,
             NullLogger<NodeImagePuller>.Instance
         );
+        var volumes = new NodeVolumeProvisioner(engine, _cluster);
         Node = new TaskRunnerContext(
             engine,
             _cluster,
             images,
             new NodeNetworkProvisioner(engine, _cluster, UsedSubnetDetector.GetInterfaceRanges, _ => { }),
-            new NodeVolumeProvisioner(engine, _cluster),
+            volumes,
             new ProbeRunner(engine, TimeProvider.System),
             new TaskStatusOutbox(),
             new ConcurrencyGate(4),
             new WorkerIdentity(_ids.CreateNodeId(), "here", "127.0.0.1")
         )
         {
-            Trees = new ProjectTreeCache(
-                $"/run/gantry/trees/{_cluster}",
-                _ => Task.FromResult(Stream.Null),
-                TimeProvider.System
+            ProjectMounts = new ProjectMountProvisioner(
+                engine,
+                volumes,
+                new ProjectTreeCache(
+                    $"/run/gantry/trees/{_cluster}",
+                    _ => Task.FromResult(Stream.Null),
+                    TimeProvider.System
+                )
             ),
             Files = new TaskSecretFiles($"/run/gantry/files/{_cluster}", (_, _, _, _) =>
                 Task.FromResult<SecretValue?>(null)

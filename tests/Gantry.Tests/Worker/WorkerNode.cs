@@ -44,19 +44,24 @@ internal sealed class WorkerNode : IAsyncDisposable
             Time,
             NullLogger<NodeImagePuller>.Instance
         );
+        var volumes = new NodeVolumeProvisioner(Engine, Cluster);
         Node = new TaskRunnerContext(
             Engine,
             Cluster,
             images,
             new NodeNetworkProvisioner(Engine, Cluster, () => Interfaces, Learn),
-            new NodeVolumeProvisioner(Engine, Cluster),
+            volumes,
             new ProbeRunner(Engine, Time),
             new TaskStatusOutbox(),
             new ConcurrencyGate(4),
             new WorkerIdentity(IdGenerator.CreateSeeded(8).CreateNodeId(), "n1", "192.0.2.1")
         )
         {
-            Trees = new ProjectTreeCache($"{_files}-trees", _ => Task.FromResult(Stream.Null), TimeProvider.System),
+            ProjectMounts = new ProjectMountProvisioner(
+                Engine,
+                volumes,
+                new ProjectTreeCache($"{_files}-trees", _ => Task.FromResult(Stream.Null), TimeProvider.System)
+            ),
             Files = new TaskSecretFiles(_files, (kind, name, version, _) =>
                 Task.FromResult(
                     Secrets.GetValueOrDefault((kind, name, version)) is { } value ? new SecretValue(value) : null

@@ -1,4 +1,3 @@
-using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Model.Services;
 
 namespace Gantry.Manager.Orchestration.Reconcile;
@@ -9,7 +8,7 @@ internal static class ProjectVolumeReconciler
     /// <summary>Stops the tasks that a task of this service waits for. Their slots are filled again. Jobs may finish.</summary>
     public static void Apply(ReconcileContext context, Service service)
     {
-        if (!service.FileSpec.Container.Mounts.Any(ProjectVolumeRules.IsProjectVolume))
+        if (!service.FileSpec.Container.Mounts.Any(mount => mount.IsProjectVolume()))
             return;
 
         var state = context.Tx.State;

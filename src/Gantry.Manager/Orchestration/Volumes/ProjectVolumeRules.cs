@@ -6,20 +6,18 @@ namespace Gantry.Manager.Orchestration.Volumes;
 /// <summary>Which project files the volume of a writable relative mount should have. Pure.</summary>
 internal static class ProjectVolumeRules
 {
-    public static bool IsProjectVolume(Mount mount) => mount is { Type: MountType.Volume, ProjectPath: not null };
-
     /// <summary>
     /// Gives each such volume the files of the service that was deployed or rolled back last. With those of their own
     /// revisions, two tasks would stop each other for ever.
     /// </summary>
     public static ContainerSpec WithNewestTrees(Snapshot state, string stack, ContainerSpec container) =>
-        container.Mounts.Any(IsProjectVolume)
+        container.Mounts.Any(mount => mount.IsProjectVolume())
             ? container with
             {
                 Mounts =
                 [
                     .. container.Mounts.Select(mount =>
-                        IsProjectVolume(mount)
+                        mount.IsProjectVolume()
                             ? mount with
                             {
                                 Tree = FindNewestTree(state, stack, mount.Source),
