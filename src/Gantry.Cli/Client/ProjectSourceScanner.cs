@@ -10,30 +10,16 @@ namespace Gantry.Cli.Client;
 
 /// <summary>Reads the files and folders of this machine that a stack mounts by a relative path.</summary>
 /// <param name="folder">The project folder.</param>
-/// <param name="root">No source and no link may lead out of it. Null allows that.</param>
+/// <param name="boundary">No source and no link may lead out of it. Null allows that.</param>
 /// <param name="maxBytes">The limit for each source.</param>
-internal sealed class ProjectSourceScanner(string folder, string? root, long maxBytes)
+internal sealed class ProjectSourceScanner(string folder, ProjectBoundary? boundary, long maxBytes)
 {
     public const long DefaultMaxBytes = 256 << 20;
 
-    private const string GitFolder = ".git";
-    private const string InPlaceHint = "If this folder is on a node, deploy with --in-place NODE.";
     private const int ModeOnWindows = 0b111_101_101;
 
     private readonly ConcurrentDictionary<string, (string File, long Offset, int Bytes)> _chunks = [];
     private int _fileCount;
-
-    /// <summary>Returns the git checkout that contains the folder, or else the folder.</summary>
-    public static string FindRoot(string folder)
-    {
-        for (var parent = folder; parent is not null; parent = Path.GetDirectoryName(parent))
-        {
-            if (Path.Exists(Path.Combine(parent, GitFolder)))
-                return parent;
-        }
-
-        return folder;
-    }
 
     public List<ProjectSource> Scan(StackSpec stack, CancellationToken ct) =>
         [
@@ -125,7 +111,7 @@ internal sealed class ProjectSourceScanner(string folder, string? root, long max
                         and (IOException or UnauthorizedAccessException)
             )
         {
-            return new ProjectSource(path, Problem: $"{cause.Message} {InPlaceHint}");
+            return new ProjectSource(path, Problem: cause.Message);
         }
     }
 
@@ -155,7 +141,7 @@ internal sealed class ProjectSourceScanner(string folder, string? root, long max
         if (file.IsFolder)
             return ((DirectoryInfo)entry)
                 .EnumerateFileSystemInfos()
-                .Where(child => child.Name != GitFolder)
+                .Where(child => child.Name != ProjectBoundary.GitFolder)
                 .OrderBy(child => child.Name, StringComparer.Ordinal)
                 .SelectMany(child => List(child, $"{path}/{child.Name}".TrimStart('/')))
                 .Prepend((file, 0));
@@ -177,11 +163,7 @@ internal sealed class ProjectSourceScanner(string folder, string? root, long max
 
     private void ThrowIfOutside(string path, string subject)
     {
-        if (
-            root is not null
-            && !SymbolicLinkResolver.IsInside(root, path)
-            && SymbolicLinkResolver.Resolve(path) != SymbolicLinkResolver.Resolve(root)
-        )
+        if (boundary?.Contains(path) == false)
             throw new IOException(
                 $"{subject} leads out of the project. To allow that, pass --project-root FOLDER or --allow-outside."
             );

@@ -125,7 +125,7 @@ internal sealed class ReferencedFileReader(
         if (_read.TryGetValue(file.Path, out var known))
             return known;
         var full = Path.GetFullPath(file.Path, folder);
-        if (!allowsOutside && !SymbolicLinkResolver.IsInside(folder, full) && !IsInRepository(full))
+        if (!allowsOutside && !new ProjectBoundary(folder, find("HOME")).Contains(full))
         {
             throw new CliException(
                 ExitCode.Validation,
@@ -141,20 +141,6 @@ internal sealed class ReferencedFileReader(
                 await ComposeProjectFileReader.ReadAsync(DescribeKind(file.Kind), file.Path, full, ct)
             )
             : null;
-    }
-
-    // Excludes git's own files, where CI systems store tokens, and a home directory that is under version control.
-    private bool IsInRepository(string path)
-    {
-        var root = folder;
-        while (root is not null && !Path.Exists(Path.Combine(root, ".git")))
-            root = Path.GetDirectoryName(root);
-        return root is not null
-            && SymbolicLinkResolver.IsInside(root, path)
-            && !SymbolicLinkResolver.IsInside(Path.Combine(root, ".git"), path)
-            && !(
-                find("HOME") is { Length: > 0 } home && SymbolicLinkResolver.IsInside(root, Path.Combine(home, ".ssh"))
-            );
     }
 
     private static string DescribeKind(ReferencedFileKind kind) =>

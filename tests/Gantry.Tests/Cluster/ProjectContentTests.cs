@@ -119,6 +119,7 @@ public sealed class ProjectContentTests
     public async Task A_compose_file_in_a_subfolder_mounts_from_its_git_checkout()
     {
         await using var cluster = await StartAsync();
+        cluster.Client["HOME"] = "/nowhere";
         cluster.WriteFile(".git/HEAD", "");
         cluster.WriteFile("deploy/compose.yaml", Compose.Replace("./", "../", StringComparison.Ordinal));
 
@@ -179,6 +180,19 @@ public sealed class ProjectContentTests
 
         foreach (var folder in (string[])["registry/sha256", "project-files"])
             Assert.Empty(Directory.GetFileSystemEntries($"{cluster["one"].Settings.DataDirectory}/{folder}"));
+    }
+
+    [Fact]
+    public async Task The_files_of_git_are_not_part_of_the_project()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        cluster.WriteFile(".git/config", "");
+
+        await cluster.DeployAsync(
+            "shop",
+            "services: {web: {image: 'sim:v1', volumes: ['./.git/config:/config:ro']}}",
+            exitCode: ExitCode.Error
+        );
     }
 
     private static List<string> ReadPages(TestCluster cluster) =>

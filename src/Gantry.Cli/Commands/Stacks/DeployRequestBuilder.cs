@@ -76,10 +76,12 @@ internal sealed class DeployRequestBuilder(
         if (gathered is not { Reading: ComposeReadResult.ValidStack(var read, _), Bundle.ProjectDirectory: { } folder })
             return null;
 
-        var root = Path.GetFullPath(
-            context.Get(options.ProjectRoot) ?? ProjectSourceScanner.FindRoot(folder),
-            context.Environment.WorkingDirectory
-        );
+        var boundary = new ProjectBoundary(folder, context.Environment.Variable("HOME"))
+        {
+            Root = context.Get(options.ProjectRoot) is { } root
+                ? Path.GetFullPath(root, context.Environment.WorkingDirectory)
+                : null,
+        };
         var maxBytes = context.Get(options.MaxMountSize) is { } size
             ? ByteSizeParser.Parse(size)
                 ?? throw CliException.CreateUsageError(
@@ -87,7 +89,7 @@ internal sealed class DeployRequestBuilder(
                     "For example 512m or 2g."
                 )
             : ProjectSourceScanner.DefaultMaxBytes;
-        _scanner = new ProjectSourceScanner(folder, Source.AllowsOutside ? null : root, maxBytes);
+        _scanner = new ProjectSourceScanner(folder, Source.AllowsOutside ? null : boundary, maxBytes);
         return _scanner.Scan(read, ct) is [_, ..] sources ? sources : null;
     }
 

@@ -67,7 +67,7 @@ internal sealed class StackFileOptions
         new("--in-place")
         {
             Description =
-                "The project directory is on this node: mount writable and large paths from there, and keep their tasks there",
+                "Mount writable and oversized sources from the project directory on this node, instead of sending them",
             HelpName = "NODE",
         };
 

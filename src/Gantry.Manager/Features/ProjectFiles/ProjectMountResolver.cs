@@ -205,7 +205,7 @@ internal sealed class ProjectMountResolver(
 
         var reason = volumes[volume] is null
             ? $"the node of volume {volume} does not answer, and it may have data"
-            : $"a container has changed volume {volume}, so it is data";
+            : $"a container has changed volume {volume}";
         _warnings.Add(
             $"{group.Root} is not sent: {reason}. To start over with the project's files, deploy with --replace-files {group.Root}. The volume is kept."
         );
@@ -302,7 +302,7 @@ internal sealed class ProjectMountResolver(
         source switch
         {
             null => "The request does not contain its files. Deploy from the project's folder with 'gantry deploy'.",
-            { Problem: { } problem } => problem,
+            { Problem: { } problem } => $"{problem} If this folder is on a node, deploy with --in-place NODE.",
             { Tree: { } tree } => tree.Validate(),
             _ => mayBeMissing
                 ? null
