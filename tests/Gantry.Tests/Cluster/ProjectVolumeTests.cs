@@ -247,6 +247,37 @@ public sealed class ProjectVolumeTests
         Assert.Contains("writes to /srv/data of its node", plan.Out, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_rollback_to_a_read_only_mount_keeps_the_data()
+    {
+        await using var cluster = await StartAsync(Compose($"{Folder}:ro"));
+        await cluster.DeployAsync("shop", Compose(Folder));
+        GetDatabase(cluster).WriteFile(Rows, "orders");
+
+        await cluster.RunAsync("stack rollback shop -y");
+        await cluster.DeployAsync("shop", Compose(Folder));
+
+        Assert.Equal("orders", GetDatabase(cluster).ReadFile(Rows));
+    }
+
+    [Fact]
+    public async Task New_files_do_not_stop_all_members_of_a_store()
+    {
+        const string Members =
+            "services: {db: {image: 'sim:v1', volumes: [/own, './data:/data'], deploy: {replicas: 3}}}";
+        await using var cluster = await StartAsync(Members);
+        Assert.Contains(
+            "write to the same folder",
+            (await cluster.RunAsync("plan shop")).Out,
+            StringComparison.Ordinal
+        );
+        cluster.WriteFile("data/rows", "v2");
+
+        var refused = await cluster.DeployAsync("shop", Members, exitCode: ExitCode.Error);
+
+        Assert.Contains("gantry stack stop shop", refused.Error, StringComparison.Ordinal);
+    }
+
     private static string Compose(string mount, string image = "sim:runs", string more = "") =>
         $"services:\n  db: {{image: '{image}', volumes: ['{mount}'], {more}}}";
 

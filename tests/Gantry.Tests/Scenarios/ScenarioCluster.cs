@@ -353,17 +353,13 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             .Where(o => o != "run-jobs")
             .Select(o => (int?)int.Parse(o, CultureInfo.InvariantCulture))
             .FirstOrDefault();
-        var operation = new RollBackStackOperation(
-            new ControlOperationExecutor(_store, _ids, _time),
-            new StackAdmissionChecks([])
-        );
+
         var outcome = await _store.UpdateAsync(
             tx =>
-                operation.Apply(
+                RollBackStackOperation.Apply(
                     new ChangeContext(tx, new Actor("ana"), Now, _ids),
-                    stack,
-                    revision,
-                    options.Contains("run-jobs"),
+                    new StackAdmissionChecks([]),
+                    new(stack, revision, options.Contains("run-jobs"), []),
                     StackEtagPrecondition.None,
                     new Caller("ana", AccessLevel.Operate)
                 ),

@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
@@ -229,17 +230,21 @@ internal sealed class ProjectMountResolver(
         else if (tree is null && previous is not null)
             _warnings.Add($"{group.Root} does not exist. Volume {volume} keeps its files.");
         else if (tree != previous)
-            WarnOfRefresh(group, volume);
+            CheckRefresh(group, volume);
     }
 
-    private void WarnOfRefresh(ProjectMountGroup group, ProjectVolumeName volume)
+    private void CheckRefresh(ProjectMountGroup group, ProjectVolumeName volume)
     {
         var services = group.Uses.Select(use => use.Service).Distinct().ToList();
         if (MayHaveData(volume))
             _warnings.Add(
                 $"The node of volume {volume} does not answer. The volume gets the new files of {group.Root} only if no container has changed it."
             );
-        if (services.Sum(service => service.Replicas) > 1)
+        if (WouldStopQuorum(services))
+            _problems.Add(
+                $"All members of a clustered store would stop at the same time to get the new files of {group.Root}. Mount it with :ro everywhere, or run 'gantry stack stop {stack.Name}' first."
+            );
+        else if (services.Sum(service => service.Replicas) > 1)
             _warnings.Add(
                 $"All tasks that mount {group.Root} stop at the same time to get its new files. For a rolling update, mount it with :ro everywhere."
             );
@@ -249,8 +254,24 @@ internal sealed class ProjectMountResolver(
             );
     }
 
+    private bool WouldStopQuorum(List<ServiceSpec> users) =>
+        state
+            .GetServices(stack.Name)
+            .Where(service => users.Exists(user => user.Name == service.Name))
+            .Any(service =>
+                QuorumGroup
+                    .Find(state, service)
+                    .Where(member => users.Exists(user => user.Name == member.Name))
+                    .Sum(member => state.GetTasks(member.Id).Count(task => task.IsInService))
+                > DisruptionBudget.GetMaxUnavailable(service)
+            );
+
     private void MountVolume(ProjectMountGroup group, ProjectVolumeName volume, string root, string? tree)
     {
+        if (group.Uses.Any(use => use.Mount.SeLinux == "Z"))
+            _warnings.Add(
+                $"{group.Root} is in a volume, which gets the shared SELinux label (z) instead of a private one (Z)."
+            );
         foreach (var (_, mount) in group.Uses)
             _resolved[mount] = new Mount(MountType.Volume, $"{volume}", mount.Target, mount.ReadOnly)
             {
@@ -370,9 +391,11 @@ internal sealed class ProjectMountResolver(
             {
                 Constraints =
                 [
-                    .. service.Placement.Constraints.Union(
-                        _pins.Where(pin => pin.Service == service.Name).Select(pin => pin.Constraint)
-                    ),
+                    // The next deploy takes the node from the first constraint.
+                    .. _pins
+                        .Where(pin => pin.Service == service.Name)
+                        .Select(pin => pin.Constraint)
+                        .Union(service.Placement.Constraints),
                 ],
             },
         };

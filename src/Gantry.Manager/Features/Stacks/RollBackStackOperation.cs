@@ -1,3 +1,4 @@
+using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
@@ -5,6 +6,7 @@ using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Stacks;
@@ -13,7 +15,11 @@ namespace Gantry.Manager.Features.Stacks;
 /// Makes an earlier revision of a stack its newest one. Services go back at once, without canary steps. Files of the
 /// client are not needed.
 /// </summary>
-internal sealed class RollBackStackOperation(ControlOperationExecutor executor, StackAdmissionChecks checks)
+internal sealed class RollBackStackOperation(
+    ControlOperationExecutor executor,
+    StackAdmissionChecks checks,
+    VolumeCopyInspector volumes
+)
 {
     /// <param name="revision">
     /// The revision to restore. Null selects the last working revision before the current one.
@@ -29,8 +35,13 @@ internal sealed class RollBackStackOperation(ControlOperationExecutor executor, 
         CancellationToken ct
     )
     {
+        var found = await volumes.InspectProjectVolumesAsync(name, ct);
+        List<string> volumesWithData =
+        [
+            .. found.Where(volume => volume.Value is not { HasData: false }).Select(volume => $"{volume.Key}"),
+        ];
         var report = await executor.RunAsync(
-            context => Apply(context, name, revision, runsJobs, condition, caller),
+            context => Apply(context, checks, new(name, revision, runsJobs, volumesWithData), condition, caller),
             caller.Actor,
             dryRun,
             ct
@@ -38,15 +49,15 @@ internal sealed class RollBackStackOperation(ControlOperationExecutor executor, 
         return report with { Warnings = report.Outcome.Warnings };
     }
 
-    internal StackChangeOutcome Apply(
+    internal static StackChangeOutcome Apply(
         ChangeContext context,
-        string name,
-        int? revision,
-        bool runsJobs,
+        StackAdmissionChecks checks,
+        Request request,
         StackEtagPrecondition condition,
         Caller caller
     )
     {
+        var (name, revision, runsJobs, volumesWithData) = request;
         var state = context.Tx.State;
         if (state.FindStack(name) is not { IsRemoved: false } stack)
             return NotFoundErrors.CreateForStack(name);
@@ -63,6 +74,7 @@ internal sealed class RollBackStackOperation(ControlOperationExecutor executor, 
         if (number == stack.Revision)
             return context.ReportUnchanged(name, service: null, $"Stack '{name}' is already at revision {number}.");
 
+        earlier = KeepData(state, earlier, volumesWithData);
         var spec = new StackSpec(name, earlier.Services, earlier.Networks, earlier.Volumes);
         if (caller.CheckDeploy(state, spec) is { } forbidden)
             return forbidden;
@@ -105,6 +117,20 @@ internal sealed class RollBackStackOperation(ControlOperationExecutor executor, 
         return new StackChangeOutcome.DeploymentStarted(name, deployment.Id)
         {
             Warnings = [.. runsJobs ? [] : DescribeSkippedJobs(state, earlier), .. DescribeDataRisks(state, spec)],
+        };
+    }
+
+    private static StackRevision KeepData(Snapshot state, StackRevision target, IReadOnlyList<string> volumes)
+    {
+        List<ServiceSpec> services =
+        [
+            .. target.Services.Select(spec => ProjectVolumeRules.KeepData(state, target.Stack, spec, volumes)),
+        ];
+        var mounted = volumes.Where(volume => services.Exists(spec => spec.Container.MountsVolume(volume)));
+        return target with
+        {
+            Services = services,
+            Volumes = [.. target.Volumes.UnionBy(mounted.Select(name => new VolumeSpec(name)), volume => volume.Name)],
         };
     }
 
@@ -158,4 +184,8 @@ internal sealed class RollBackStackOperation(ControlOperationExecutor executor, 
         from grant in service.Container.GetGrants(kind)
         where state.FindSecret(kind, grant.Source, grant.Version) is null
         select $"Service '{service.Name}': version {grant.Version} of the {Model.Secrets.SecretKindNames.Format(kind)} {grant.Source} is no longer stored. Deploy the stack from its compose files instead.";
+
+    /// <summary>A rollback, with what the nodes have reported for it.</summary>
+    /// <param name="VolumesWithData">The volumes of relative mounts that a container may have changed.</param>
+    internal sealed record Request(string Stack, int? Revision, bool RunsJobs, IReadOnlyList<string> VolumesWithData);
 }

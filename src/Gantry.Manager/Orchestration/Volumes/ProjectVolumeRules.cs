@@ -28,6 +28,40 @@ internal static class ProjectVolumeRules
             }
             : container;
 
+    /// <summary>Keeps the volumes that may have data, where the target of a rollback mounts the project's files instead.</summary>
+    public static ServiceSpec KeepData(
+        Snapshot state,
+        string stack,
+        ServiceSpec target,
+        IReadOnlyCollection<string> volumesWithData
+    )
+    {
+        var kept = state
+            .GetServices(stack)
+            .SelectMany(service => service.Container.Mounts)
+            .Where(mount => volumesWithData.Contains(mount.Source))
+            .ToList();
+        return target with
+        {
+            Container = target.Container with
+            {
+                Mounts =
+                [
+                    .. target.Container.Mounts.Select(mount =>
+                        mount.Type == MountType.Project
+                        && kept.Find(other => other.ProjectPath == mount.ProjectPath) is { } volume
+                            ? volume with
+                            {
+                                Target = mount.Target,
+                                ReadOnly = true,
+                            }
+                            : mount
+                    ),
+                ],
+            },
+        };
+    }
+
     // The job that has failed a release keeps its new spec.
     private static string? FindNewestTree(Snapshot state, string stack, string? volume) =>
         (

@@ -109,12 +109,10 @@ internal static class StorageSharing
                     Placement.MaxReplicasPerNode: not 1,
                     Container.SidecarOf: null
                 }
-        where
-            !VolumeNameTemplate.IsTemplate(volume)
-            && findSpec(volume)?.IsLocal != false
-            && ProjectVolumeName.Parse(volume) is null
+        where !VolumeNameTemplate.IsTemplate(volume) && findSpec(volume)?.IsLocal != false
+
         select $"Several replicas of {service.FullName} write to the same folder: they share volume {volume}. This corrupts the data of a database. "
-            + $"For one volume for each replica, give it a name such as \"{volume}-{VolumeNameTemplate.Slot}\" in the compose file. If they only read it, mount it with :ro.";
+            + $"For one volume for each replica, {DescribeVolumePerSlot(volume)} in the compose file. If they only read it, mount it with :ro.";
 
     /// <summary>
     /// Returns a warning if the file asks for old and new tasks side by side, and their storage forbids that.
@@ -134,6 +132,11 @@ internal static class StorageSharing
             ]
             : [];
     }
+
+    private static string DescribeVolumePerSlot(string volume) =>
+        ProjectVolumeName.Parse(volume) is null
+            ? $"give it a name such as \"{volume}-{VolumeNameTemplate.Slot}\""
+            : $"mount a volume with a name such as \"data-{VolumeNameTemplate.Slot}\"";
 
     private static bool IsSystemPath(Mount mount) =>
         SystemPaths.Any(path => $"{mount.Source}/".StartsWith(path, StringComparison.Ordinal));
