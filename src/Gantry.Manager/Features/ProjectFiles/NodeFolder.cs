@@ -38,6 +38,12 @@ internal sealed record NodeFolder(string Path, string? Node)
             .FirstOrDefault(folder => folder is not null);
     }
 
+    /// <returns>The name of the only node that the service may run on; null if it has no such constraint.</returns>
+    public static string? FindPinnedNode(ServiceSpec spec) =>
+        spec
+            .Placement.Constraints.FirstOrDefault(text => text.StartsWith(ConstraintPrefix, StringComparison.Ordinal))
+            ?[ConstraintPrefix.Length..].Trim();
+
     private static NodeFolder? FindIn(
         Snapshot state,
         string stack,
@@ -88,10 +94,10 @@ internal sealed record NodeFolder(string Path, string? Node)
             );
     }
 
-    private static List<string> GetNodes(Snapshot state, string stack, ServiceSpec spec) =>
-        spec.Placement.Constraints.FirstOrDefault(text => text.StartsWith(ConstraintPrefix, StringComparison.Ordinal))
-            is { } pin
-            ? [pin[ConstraintPrefix.Length..].Trim()]
+    /// <summary>Returns the names of the nodes on which the slots of a service have run last.</summary>
+    public static List<string> GetNodes(Snapshot state, string stack, ServiceSpec spec) =>
+        FindPinnedNode(spec) is { } pinned
+            ? [pinned]
             :
             [
                 .. from service in state.GetServices(stack)

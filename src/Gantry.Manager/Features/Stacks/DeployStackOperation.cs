@@ -58,7 +58,7 @@ internal sealed class DeployStackOperation(
             return CreateRejectionReport(StackChangeOutcome.Rejected.FromProblems([.. project.Problems]), dryRun);
         read = read with { Stack = project.Stack };
         await volumes.RefreshHomelessAsync(read.Stack, ct);
-        if (caller.CheckDeploy(executor.State, read.Stack) is { } forbidden)
+        if (CheckAccess(caller, read.Stack) is { } forbidden)
             return CreateRejectionReport(forbidden, dryRun);
         request = UploadedImageSelector.WithoutRenamedImages(retained?.Revision, read.Stack, request);
         var problems = new List<string>();
@@ -91,6 +91,28 @@ internal sealed class DeployStackOperation(
             ct
         );
         return await files.CompleteAsync(report, project, ct);
+    }
+
+    private StackChangeOutcome.Forbidden? CheckAccess(Caller caller, StackSpec stack)
+    {
+        var state = executor.State;
+        var forbidden = caller.CheckDeploy(state, stack);
+        return
+            forbidden is not null
+            && state.GetRevisions(stack.Name).LastOrDefault() is { } deployed
+            && UploadedComposeReader.Read(stack.Name, DecryptBundle(deployed))
+                is ComposeReadOutcome.ParsedCompose written
+            ? (
+                caller with
+                {
+                    AllowRules =
+                    [
+                        .. caller.AllowRules,
+                        .. AdoptedFolderRules.Find(state, written.Stack, deployed.Services, stack),
+                    ],
+                }
+            ).CheckDeploy(state, stack)
+            : forbidden;
     }
 
     private async Task<ResolvedProjectMounts> ResolveMountsAsync(
