@@ -71,9 +71,10 @@ internal static class CaddyfileWriter
                 ("allow or deny", options.Allow.Count + options.Deny.Count > 0),
                 ("cors_origins", options.CorsOrigins.Count > 0),
                 ("forward_auth", options.ForwardAuth is not null),
-                ("basic_auth", options.BasicAuth is not null),
+                ("basic_auth", options.NeedsPassword()),
                 ("health", options.Health is not null),
                 ("rate_limit", options.RateLimit is not null),
+                ("redirect_regex", options.RedirectRegex is not null),
                 ("replace", options.Replace is not null),
             }
         )

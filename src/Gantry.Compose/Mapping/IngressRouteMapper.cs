@@ -23,7 +23,7 @@ internal static class IngressRouteMapper
 
     private static readonly Dictionary<string, bool> Protocols = new() { ["http"] = false, ["h2c"] = true };
 
-    private static readonly Dictionary<char, TimeSpan> Periods = new()
+    public static readonly Dictionary<char, TimeSpan> Periods = new()
     {
         ['s'] = TimeSpan.FromSeconds(1),
         ['m'] = TimeSpan.FromMinutes(1),
@@ -39,14 +39,12 @@ internal static class IngressRouteMapper
         }
     );
 
-    public static readonly ComposeKeyTable<ImmutableRecordBuilder<PathRewriteRule>> ReplaceTable = new(
-        "services.*.x-gantry.ingress[].replace",
-        new Dictionary<string, Action<ImmutableRecordBuilder<PathRewriteRule>, YamlValue>>
-        {
-            ["pattern"] = static (d, v) => d.Value = d.Value with { Pattern = ReadPattern(v) },
-            ["with"] = static (d, v) => d.Value = d.Value with { With = v.ReadString() ?? "" },
-        }
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<PathRewriteRule>> ReplaceTable = CreateRewriteTable(
+        "replace"
     );
+
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<PathRewriteRule>> RedirectRegexTable =
+        CreateRewriteTable("redirect_regex");
 
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<IngressHealthCheck>> HealthTable = new(
         "services.*.x-gantry.ingress[].health",
@@ -81,6 +79,7 @@ internal static class IngressRouteMapper
         {
             ["allow"] = static (d, v) => d.Value = d.Value with { Allow = [.. ReadRanges(v)] },
             ["basic_auth"] = static (d, v) => d.Value = d.Value with { BasicAuth = v.ReadNonEmptyString() },
+            ["basic_auth_users"] = static (d, v) => d.Value = d.Value with { BasicAuthUsers = ReadUsers(v) },
             ["compress"] = static (d, v) => d.Value = d.Value with { Compresses = v.ReadBool() ?? false },
             ["cors_origins"] = static (d, v) => d.Value = d.Value with { CorsOrigins = [.. v.ReadStringList()] },
             ["deny"] = static (d, v) => d.Value = d.Value with { Deny = [.. ReadRanges(v)] },
@@ -103,7 +102,9 @@ internal static class IngressRouteMapper
             ["rate_limit"] = static (d, v) => d.Value = d.Value with { RateLimit = ReadRate(v) },
             ["redirect"] = static (d, v) => d.Value = d.Value with { RedirectTo = ReadTarget(v) },
             ["redirect_permanent"] = static (d, v) => d.Value = d.Value with { IsPermanent = v.ReadBool() ?? false },
-            ["replace"] = static (d, v) => d.Value = d.Value with { Replace = ReadReplacement(v) },
+            ["redirect_regex"] = static (d, v) =>
+                d.Value = d.Value with { RedirectRegex = ReadReplacement(v, RedirectRegexTable) },
+            ["replace"] = static (d, v) => d.Value = d.Value with { Replace = ReadReplacement(v, ReplaceTable) },
             ["sticky"] = static (d, v) => d.Value = d.Value with { IsSticky = v.ReadBool() ?? false },
             ["strip_prefix"] = static (d, v) => d.Value = d.Value with { StripsPrefix = v.ReadBool() ?? false },
             ["tls"] = static (d, v) =>
@@ -124,6 +125,12 @@ internal static class IngressRouteMapper
                 builder.Value = builder.Value with { Hosts = [.. ReadHosts(item)] };
             else
                 Table.Read(item, builder);
+            if (builder.Value is { BasicAuth: not null, BasicAuthUsers: not null })
+                item.ReportError(
+                    "conflict",
+                    $"{item.Path} has both basic_auth and basic_auth_users.",
+                    "Remove one of them."
+                );
             service.Ingress.Add((builder.Value, item));
         }
     }
@@ -296,25 +303,62 @@ internal static class IngressRouteMapper
         return headers;
     }
 
-    private static string ReadPattern(YamlValue value)
+    /// <returns>Null if the text is a regular expression.</returns>
+    public static string? FindPatternError(string pattern)
     {
-        var pattern = value.ReadNonEmptyString() ?? "";
         try
         {
             _ = new Regex(pattern);
+            return null;
         }
         catch (ArgumentException ex)
         {
-            value.ReportError("bad_pattern", $"{value.Path} is not a regular expression: {ex.Message}");
+            return ex.Message;
         }
+    }
 
+    /// <summary>Whether the text has the form <c>NAME:HASH</c>, with a hash that the ingress can check.</summary>
+    public static bool IsUser(string text) =>
+        text.Split(':', 2) is [[_, ..], var hash]
+        && ((string[])["$2", "$apr1$", "{SHA}"]).Any(prefix => hash.StartsWith(prefix, StringComparison.Ordinal));
+
+    private static List<string> ReadUsers(YamlValue value)
+    {
+        List<string> users = [.. value.ReadStringList()];
+        if (!users.TrueForAll(IsUser))
+            value.ReportError(
+                "bad_user",
+                $"{value.Path} must be a list of NAME:HASH.",
+                "Create each with `htpasswd -nB NAME`, and write every $ as $$."
+            );
+        return users;
+    }
+
+    private static ComposeKeyTable<ImmutableRecordBuilder<PathRewriteRule>> CreateRewriteTable(string key) =>
+        new(
+            $"services.*.x-gantry.ingress[].{key}",
+            new Dictionary<string, Action<ImmutableRecordBuilder<PathRewriteRule>, YamlValue>>
+            {
+                ["pattern"] = static (d, v) => d.Value = d.Value with { Pattern = ReadPattern(v) },
+                ["with"] = static (d, v) => d.Value = d.Value with { With = v.ReadString() ?? "" },
+            }
+        );
+
+    private static string ReadPattern(YamlValue value)
+    {
+        var pattern = value.ReadNonEmptyString() ?? "";
+        if (FindPatternError(pattern) is { } error)
+            value.ReportError("bad_pattern", $"{value.Path} is not a regular expression: {error}");
         return pattern;
     }
 
-    private static PathRewriteRule? ReadReplacement(YamlValue value)
+    private static PathRewriteRule? ReadReplacement(
+        YamlValue value,
+        ComposeKeyTable<ImmutableRecordBuilder<PathRewriteRule>> table
+    )
     {
         var builder = new ImmutableRecordBuilder<PathRewriteRule>(new PathRewriteRule("", ""));
-        ReplaceTable.Read(value, builder);
+        table.Read(value, builder);
         if (builder.Value.Pattern.Length > 0)
             return builder.Value;
         value.ReportError(

@@ -45,6 +45,7 @@ internal static class SupportedComposeKeys
         IngressRouteMapper.HeadersTable,
         IngressRouteMapper.HealthTable,
         IngressRouteMapper.ReplaceTable,
+        IngressRouteMapper.RedirectRegexTable,
         IngressRouteMapper.TimeoutsTable,
         JobPolicyMapper.Table,
         NodeLossPolicyMapper.Table,

@@ -25,6 +25,7 @@ internal static class IngressRouteWriter
                         : route.BasicAuth!
                 )
             )
+            .Add("basic_auth_users", route.BasicAuthUsers is not null, () => WriteTexts(route.BasicAuthUsers!))
             .Add("compress", route.Compresses, () => true)
             .Add("cors_origins", route.CorsOrigins.Count > 0, () => WriteTexts(route.CorsOrigins))
             .Add("forward_auth", route.ForwardAuth is not null, () =>
@@ -61,17 +62,15 @@ internal static class IngressRouteWriter
             .Add("protocol", route.IsH2c, () => "h2c")
             .Add("redirect", route.RedirectTo is not null, () => WriteText(route.RedirectTo!))
             .Add("redirect_permanent", route.IsPermanent, () => true)
-            .Add("replace", route.Replace is not null, () =>
-                new JsonObject
-                {
-                    ["pattern"] = WriteText(route.Replace!.Pattern),
-                    ["with"] = WriteText(route.Replace.With),
-                }
-            )
+            .Add("redirect_regex", route.RedirectRegex is not null, () => ToJson(route.RedirectRegex!))
+            .Add("replace", route.Replace is not null, () => ToJson(route.Replace!))
             .Add("sticky", route.IsSticky, () => true)
             .Add("strip_prefix", route.StripsPrefix, () => true)
             .Add("timeouts", timeouts.Count > 0, () => timeouts);
     }
+
+    private static JsonObject ToJson(PathRewriteRule rule) =>
+        new() { ["pattern"] = WriteText(rule.Pattern), ["with"] = WriteText(rule.With) };
 
     private static string FormatRate(RateLimit limit) =>
         $"{limit.Requests}/{(limit.Per == TimeSpan.FromSeconds(1) ? 's' : limit.Per == TimeSpan.FromMinutes(1) ? 'm' : 'h')}";

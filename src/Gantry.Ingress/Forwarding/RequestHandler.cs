@@ -149,17 +149,29 @@ internal sealed class RequestHandler(
         )
             return CreateRedirect(
                 StatusCodes.Status308PermanentRedirect,
-                $"https://{GetHostName(request)}{(port == StandardHttpsPort ? "" : $":{port}")}{GetTarget()}"
+                $"https://{GetHostName(request)}{(port == StandardHttpsPort ? "" : $":{port}")}{RequestTarget.FromRequest(request.HttpContext)}"
             );
+        return FindRedirectTarget(request, rule) is { } to
+            ? CreateRedirect(
+                rule.IsPermanent ? StatusCodes.Status308PermanentRedirect : StatusCodes.Status307TemporaryRedirect,
+                to
+            )
+            : null;
+    }
+
+    private static string? FindRedirectTarget(HttpRequest request, IngressRoute rule)
+    {
+        if (
+            rule.RedirectRegex is { } regex
+            && $"{request.Scheme}://{request.Host}{RequestTarget.FromRequest(request.HttpContext)}" is var url
+            && RequestTarget.Replace(url, regex) is var replaced
+            && replaced != url
+        )
+            return replaced;
         if (rule.RedirectTo is not { } to)
             return null;
         var hasPath = to.IndexOf('/', to.IndexOf("://", StringComparison.Ordinal) + 3) >= 0;
-        return CreateRedirect(
-            rule.IsPermanent ? StatusCodes.Status308PermanentRedirect : StatusCodes.Status307TemporaryRedirect,
-            hasPath ? to : to + GetTarget()
-        );
-
-        string GetTarget() => $"{RequestTarget.FromRequest(request.HttpContext)}";
+        return hasPath ? to : to + RequestTarget.FromRequest(request.HttpContext);
     }
 
     private static DirectResponse CreateRedirect(int status, string location) =>

@@ -62,7 +62,10 @@ internal sealed class IngressRouteTableBuilder(TimeSpan drain, TimeProvider time
         RouteAccessCheck GetOrAddAccessCheck(IngressBackendService service, IngressRoute route)
         {
             var key = $"{service.FullName} {string.Join(' ', route.Claims)}";
-            var passwordFile = route.BasicAuth is { } secret ? passwords.GetValueOrDefault(secret) : null;
+            var passwordFile =
+                route.BasicAuth is { } secret ? passwords.GetValueOrDefault(secret)
+                : route.BasicAuthUsers is { } users ? new HtpasswdFile(string.Join('\n', users))
+                : null;
             return _accessChecks[key] =
                 accessChecks.GetValueOrDefault(key) is { } known && known.Matches(route, passwordFile)
                     ? known

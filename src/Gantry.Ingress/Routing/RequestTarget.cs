@@ -89,8 +89,8 @@ internal readonly record struct RequestTarget(string Path, string Query)
         return path[index..];
     }
 
-    // A pattern such as ^/café matches only the decoded path.
-    private static string Replace(string path, PathRewriteRule rule)
+    /// <summary>Applies a rule, also to the decoded path: a pattern such as <c>^/café</c> matches only that.</summary>
+    public static string Replace(string path, PathRewriteRule rule)
     {
         try
         {

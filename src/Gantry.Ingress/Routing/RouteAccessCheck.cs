@@ -54,7 +54,7 @@ internal sealed class RouteAccessCheck(IngressRoute rule, HtpasswdFile? password
                 "Retry-After",
                 $"{Math.Max(1, rule.RateLimit!.Per.TotalSeconds / 4):0}"
             );
-        if (rule.BasicAuth is not null && !await IsKnownUserAsync(http))
+        if (rule.NeedsPassword() && !await IsKnownUserAsync(http))
             return new DirectResponse(
                 StatusCodes.Status401Unauthorized,
                 "A user name and password are required.",

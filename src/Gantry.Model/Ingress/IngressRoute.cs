@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Ingress;
 
@@ -44,6 +45,10 @@ public sealed record IngressRoute(int Port)
     /// <summary>The redirect target. If it has no path, the request's path is kept.</summary>
     public string? RedirectTo { get; init; }
 
+    /// <summary>Redirects only the requests whose whole URL matches.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public PathRewriteRule? RedirectRegex { get; init; }
+
     /// <summary>The redirect may be remembered by clients.</summary>
     public bool IsPermanent { get; init; }
 
@@ -63,6 +68,10 @@ public sealed record IngressRoute(int Port)
 
     /// <summary>Full name of a secret with lines as written by <c>htpasswd</c>. Null: no password.</summary>
     public string? BasicAuth { get; init; }
+
+    /// <summary>Such lines themselves, instead of a secret. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? BasicAuthUsers { get; init; }
 
     /// <summary>Null: no other service is asked whether a request may pass.</summary>
     public ForwardAuthPolicy? ForwardAuth { get; init; }
@@ -133,8 +142,10 @@ public sealed record IngressRoute(int Port)
     /// <summary>Returns one of <see cref="Paths"/> without a star or slash at its end; empty for every path.</summary>
     public static string ToPrefix(string path) => path.TrimEnd('*').TrimEnd('/');
 
+    public bool NeedsPassword() => BasicAuth is not null || BasicAuthUsers is not null;
+
     /// <summary>Whether the route keeps some clients out.</summary>
-    public bool RestrictsAccess() => BasicAuth is not null || ForwardAuth is not null || Allow.Count + Deny.Count > 0;
+    public bool RestrictsAccess() => NeedsPassword() || ForwardAuth is not null || Allow.Count + Deny.Count > 0;
 }
 
 /// <summary>A pattern and replacement for rewriting request paths.</summary>

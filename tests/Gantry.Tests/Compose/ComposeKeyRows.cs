@@ -279,6 +279,11 @@ internal static class ComposeKeyRows
         ),
         ("services.*.x-gantry.ingress[].port", "x-gantry: {ingress: {port: 82}}", "\"ingress\":[{\"port\":82}]"),
         (
+            "services.*.x-gantry.ingress[].basic_auth_users",
+            "x-gantry: {ingress: {basic_auth_users: ['ana:{SHA}HASH'], port: 81}}",
+            "\"basicAuthUsers\":[\"ana:{SHA}HASH\"]"
+        ),
+        (
             "services.*.x-gantry.ingress[].compress",
             "x-gantry: {ingress: {compress: true, port: 81}}",
             "\"compresses\":true"
@@ -368,6 +373,21 @@ internal static class ComposeKeyRows
             "services.*.x-gantry.ingress[].redirect_permanent",
             "x-gantry: {ingress: {redirect: \"https://b.test\", redirect_permanent: true, port: 81}}",
             "\"isPermanent\":true"
+        ),
+        (
+            "services.*.x-gantry.ingress[].redirect_regex",
+            "x-gantry: {ingress: {redirect_regex: {pattern: /old, with: /new}, port: 81}}",
+            "\"redirectRegex\":{"
+        ),
+        (
+            "services.*.x-gantry.ingress[].redirect_regex.pattern",
+            "x-gantry: {ingress: {redirect_regex: {pattern: /old, with: /new}, port: 81}}",
+            "\"pattern\":\"/old\""
+        ),
+        (
+            "services.*.x-gantry.ingress[].redirect_regex.with",
+            "x-gantry: {ingress: {redirect_regex: {pattern: /old, with: /new}, port: 81}}",
+            "\"with\":\"/new\""
         ),
         (
             "services.*.x-gantry.ingress[].replace",

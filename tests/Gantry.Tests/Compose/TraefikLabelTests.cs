@@ -117,6 +117,39 @@ public sealed class TraefikLabelTests
         Assert.Equal((routes, 1), (web.Ingress.Count, web.Container.Labels.Count));
     }
 
+    [Theory]
+    [InlineData("addPrefix.prefix=/v1", "/v1/a/b")]
+    [InlineData("replacePath.path=/x", "/x")]
+    [InlineData("stripPrefix.prefixes=/z,/a", "/b")]
+    [InlineData("stripPrefixRegex.regex=/[a-z]", "/b")]
+    [InlineData("replacePathRegex.regex=^/a/(?P<rest>.*) replacePathRegex.replacement=/c/$${rest}", "/c/b")]
+    public void Middlewares_change_the_path(string options, string path) =>
+        Assert.Equal(path, RequestTarget.Replace("/a/b", ReadMiddleware(options).Replace!));
+
+    [Theory]
+    [InlineData("rateLimit.average=100 rateLimit.burst=50", 100, 1)]
+    [InlineData("rateLimit.average=10 rateLimit.burst=50", 600, 60)]
+    [InlineData("rateLimit.average=3 rateLimit.period=30", 6, 60)]
+    public void A_rate_limit_keeps_its_average_and_allows_its_burst(string options, int requests, int seconds) =>
+        Assert.Equal(new RateLimit(requests, TimeSpan.FromSeconds(seconds)), ReadMiddleware(options).RateLimit);
+
+    [Theory]
+    [InlineData("basicAuth.usersFile=/users")]
+    [InlineData("basicAuth.users=ana:plain")]
+    [InlineData("basicAuth.users=ana:{SHA}x basicAuth.headerField=X-User")]
+    public void A_password_check_that_cannot_be_honoured_closes_the_route(string options) =>
+        Assert.NotEmpty(ReadMiddleware(options).Deny);
+
+    /// <summary>Returns the route of a router with one middleware, whose options are separated by spaces.</summary>
+    internal static IngressRoute ReadMiddleware(string options) =>
+        Find(
+            Read(
+                [Open, "routers.all.middlewares=m", .. options.Split(' ').Select(option => $"middlewares.m.{option}")],
+                []
+            ),
+            "/"
+        );
+
     private static ComposeReadResult Read(string[] web, string[] other, string otherImage = "app")
     {
         var text = $"services: {{web: {Format("app", web)}, other: {Format(otherImage, other)}}}";

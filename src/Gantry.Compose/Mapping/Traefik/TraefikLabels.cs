@@ -1,3 +1,6 @@
+using System.Globalization;
+using Gantry.Compose.Values;
+
 namespace Gantry.Compose.Mapping.Traefik;
 
 /// <summary>
@@ -51,6 +54,16 @@ internal sealed class TraefikLabels
 
     public bool? ReadFlag() =>
         ReadText() is { Length: > 0 } text ? text.ToLowerInvariant() is "true" or "t" or "1" : null;
+
+    /// <returns>Null if the label is not a whole number of at least 0.</returns>
+    public long? ReadNumber(long fallback) =>
+        ReadText() is not { } text ? fallback
+        : long.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var number) ? number
+        : null;
+
+    /// <returns>Null if the label is neither a duration nor a number of seconds.</returns>
+    public TimeSpan? ReadDuration(string fallback) =>
+        DurationParser.Parse(ReadText() ?? fallback) ?? DurationParser.Parse($"{ReadText()}s");
 
     /// <summary>Counts these nodes, and all below them, as read.</summary>
     public void Skip(params string[] paths)

@@ -35,7 +35,7 @@ internal sealed class TraefikMiddlewareReader(IReadOnlyList<TraefikLabels> sourc
             : router with
             {
                 HasUnknownMiddleware = true,
-                Problem = $"Gantry does not support its middleware {Quote(reference)}",
+                Problem = $"Gantry does not support its middleware {Quote(reference)} with these options",
             };
     }
 
@@ -49,27 +49,78 @@ internal sealed class TraefikMiddlewareReader(IReadOnlyList<TraefikLabels> sourc
             return options["scheme"].ReadText() is "https" ? router with { RedirectsToHttps = true } : null;
         }
 
-        var route = type switch
+        // The ingress retries by itself. The others keep no client out, so their labels only cause warnings.
+        if (type is "retry")
+            options.Skip("attempts", "initialinterval");
+        if (type is "retry" or "circuitbreaker" or "contenttype" or "errors" or "inflightreq")
+            return router;
+        return ReadOptions(router, type, options) is { } route ? router with { Route = route } : null;
+    }
+
+    private static IngressRoute? ReadOptions(TraefikRouter router, string type, TraefikLabels options) =>
+        type switch
         {
+            "basicauth" => ReadBasicAuth(router.Route, options),
+            "buffering" => options["maxrequestbodybytes"].ReadNumber(0) is { } bytes
+                ? router.Route with
+                {
+                    MaxBodyBytes = bytes,
+                }
+                : null,
             "compress" => router.Route with { Compresses = options.ReadFlag() ?? true },
             "forwardauth" => ReadForwardAuth(router.Route, options),
             "headers" => TraefikHeadersReader.Read(router.Route, options),
             "ipallowlist" or "ipwhitelist" => ReadAllowList(router.Route, options),
-            "stripprefix" => ReadStripPrefix(router, options),
-            _ => null,
+            "ratelimit" => ReadRateLimit(router.Route, options),
+            _ => TraefikRewriteReader.Read(router, type, options),
         };
-        return route is null ? null : router with { Route = route };
+
+    // The ingress counts requests in a window. The shortest one that holds the burst gives the same average.
+    private static IngressRoute? ReadRateLimit(IngressRoute route, TraefikLabels options)
+    {
+        if (
+            route.RateLimit is not null
+            || options["average"].ReadNumber(0) is not { } average
+            || options["burst"].ReadNumber(1) is not { } burst
+            || options["period"].ReadDuration("1s") is not { Ticks: > 0 } period
+        )
+            return null;
+        var window = IngressRouteMapper.Periods.Values.FirstOrDefault(
+            span => average * (span / period) >= Math.Max(1, burst),
+            TimeSpan.FromHours(1)
+        );
+        return average == 0
+            ? route
+            : route with
+            {
+                RateLimit = new RateLimit(
+                    (int)Math.Clamp(Math.Round(average * (window / period)), 1, int.MaxValue),
+                    window
+                ),
+            };
     }
 
-    private static IngressRoute? ReadStripPrefix(TraefikRouter router, TraefikLabels options)
+    // A service that trusts headerField would take the user's name from the client.
+    private static IngressRoute? ReadBasicAuth(IngressRoute route, TraefikLabels options)
     {
-        var prefixes = options["prefixes"].ReadList().Select(IngressRoute.ToPrefix).ToHashSet();
-        return prefixes.SetEquals(router.Rules.Select(rule => IngressRoute.ToPrefix(rule.Path ?? "")))
-            ? router.Route with
-            {
-                StripsPrefix = true,
-            }
-            : null;
+        var users = options["users"].ReadList();
+        if (
+            route.NeedsPassword()
+            || users.Length == 0
+            || !users.All(IngressRouteMapper.IsUser)
+            || options["headerfield"].Exists
+        )
+            return null;
+        return route with
+        {
+            BasicAuthUsers = users,
+            RequestHeaders = options["removeheader"].ReadFlag() is true
+                ? new Dictionary<string, string>(route.RequestHeaders, StringComparer.OrdinalIgnoreCase)
+                {
+                    ["Authorization"] = "",
+                }
+                : route.RequestHeaders,
+        };
     }
 
     // Here and below, an option that is left out could let more clients in.
