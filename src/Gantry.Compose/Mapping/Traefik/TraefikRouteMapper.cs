@@ -12,7 +12,10 @@ internal sealed class TraefikRouteMapper(
     IReadOnlyDictionary<string, ServiceDeclaration> declarations
 )
 {
-    private const string ProblemCode = "traefik_label";
+    public const string ProblemCode = "traefik_label";
+
+    /// <summary>The code of a warning about requests that Traefik serves, and the ingress does not.</summary>
+    public const string LostRouteCode = "traefik_route";
 
     public List<ServiceSpec> AddRoutes()
     {
@@ -22,7 +25,16 @@ internal sealed class TraefikRouteMapper(
             )
             .Where(found => found.Labels.Exists && found.Labels["enable"].ReadFlag() != false)
             .ToList();
-        if (labelled.Count == 0 || services.Exists(IsTraefik))
+        var proxies = services.FindAll(service =>
+            (service.Replicas > 0 || service.Mode.IsGlobal) && IsTraefik(service)
+        );
+        foreach (var proxy in proxies.Where(proxy => proxy.Container.Command?.Any(SelectsSwarm) is true))
+            Warn(
+                proxy.Name,
+                "Traefik's Swarm provider finds no service of Gantry, so its sites answer 404.",
+                "Remove this service. The ingress reads Traefik's labels."
+            );
+        if (labelled.Count == 0 || proxies.Count > 0)
             return services;
 
         var all = labelled.ConvertAll(found => found.Labels);
@@ -41,6 +53,13 @@ internal sealed class TraefikRouteMapper(
         labelled.ForEach(found => WarnOfUnread(found.Service.Name, found.Labels));
         return services.ConvertAll(service => service with { Ingress = [.. service.Ingress, .. routes[service.Name]] });
     }
+
+    /// <summary>Whether an argument of Traefik enables the Swarm provider of version 1, 2 or 3.</summary>
+    public static bool SelectsSwarm(string argument) =>
+        (
+            argument.Contains("providers.swarm", StringComparison.OrdinalIgnoreCase)
+            || argument.Contains("docker.swarmmode", StringComparison.OrdinalIgnoreCase)
+        ) && !argument.EndsWith("=false", StringComparison.OrdinalIgnoreCase);
 
     // If the stack runs Traefik itself, the labels are meant for that Traefik, with entry points and middlewares that
     // only it knows.
@@ -62,7 +81,7 @@ internal sealed class TraefikRouteMapper(
                 claims.Count > 0
                     ? $"{subject} is closed, because {problem}. Requests to {string.Join(", ", claims)} get status 403."
                     : $"{subject} is ignored, because {problem}. Only the stack's other routes are served.";
-            Warn(router.Service, message, "Configure this route with x-gantry.ingress instead.");
+            Warn(router.Service, message, "Configure this route with x-gantry.ingress instead.", LostRouteCode);
         }
         else if (claims.Count == 0 && (router.ServesHttps || !serviceHasRoutes))
         {
@@ -75,12 +94,21 @@ internal sealed class TraefikRouteMapper(
         // These labels choose how Traefik reaches a container, which the ingress knows.
         labels.Skip("docker", "swarm");
         foreach (var label in labels.FindUnread())
-            Warn(service, $"Gantry does not support the Traefik label {Quote(label)} and ignores it.");
+            Warn(
+                service,
+                $"Gantry does not support the Traefik label {Quote(label)} and ignores it.",
+                code: DefinesRoute(label) ? LostRouteCode : ProblemCode
+            );
     }
 
-    private void Warn(string service, string message, string? hint = null)
+    // The rule of a TCP router or of Traefik 1, or a UDP router, which has none.
+    private static bool DefinesRoute(string label) =>
+        label.EndsWith(".rule", StringComparison.OrdinalIgnoreCase)
+        || label.StartsWith("traefik.udp.routers.", StringComparison.OrdinalIgnoreCase);
+
+    private void Warn(string service, string message, string? hint = null, string code = ProblemCode)
     {
         var value = declarations[service].Value;
-        value.Log.Warn(value.Position, ProblemCode, $"{value.Path}: {message}", hint);
+        value.Log.Warn(value.Position, code, $"{value.Path}: {message}", hint);
     }
 }

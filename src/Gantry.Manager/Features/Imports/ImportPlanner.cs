@@ -43,6 +43,8 @@ internal sealed class ImportPlanner(
                 service.Original = ImportPlacement.PinForUndo(service, origin);
         }
 
+        if (source == ImportSource.Swarm)
+            TraefikReplacement.Apply(stacks);
         var files = stacks.ConvertAll(Convert);
         var (secrets, labels) = (FindSecrets(), FindLabels());
         var record = new StackImport(
