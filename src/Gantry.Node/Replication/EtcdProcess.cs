@@ -21,7 +21,7 @@ internal sealed partial class EtcdProcess(string[] launcher, TimeProvider time) 
         EtcdSettings.FromSocket(folder.GetPath(ManagerFolder.SocketName), timeout);
 
     // The kernel kills etcd when the thread that has started it ends, so that cannot be a thread of the pool.
-    public Task<string> RunAsync(EtcdLaunch launch, CancellationToken ct) =>
+    public Task<string?> RunAsync(EtcdLaunch launch, CancellationToken ct) =>
         Task.Factory.StartNew(
             () => Run(launch, ct),
             CancellationToken.None,
@@ -29,7 +29,7 @@ internal sealed partial class EtcdProcess(string[] launcher, TimeProvider time) 
             TaskScheduler.Default
         );
 
-    private string Run(EtcdLaunch launch, CancellationToken ct)
+    private string? Run(EtcdLaunch launch, CancellationToken ct)
     {
         try
         {
@@ -46,7 +46,7 @@ internal sealed partial class EtcdProcess(string[] launcher, TimeProvider time) 
             }
 
             process.WaitForExit();
-            return reason ?? $"exit code {process.ExitCode}";
+            return process.ExitCode == 0 ? null : reason ?? $"exit code {process.ExitCode}";
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or Win32Exception)
         {

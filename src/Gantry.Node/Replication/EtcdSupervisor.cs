@@ -91,8 +91,9 @@ internal sealed partial class EtcdSupervisor : IManagerEtcd
     {
         while (true)
         {
-            var failure = $"etcd has stopped: {await program.RunAsync(_launch, ct)}";
-            if (failure != _failure && !ct.IsCancellationRequested)
+            var reason = await program.RunAsync(_launch, ct);
+            var failure = $"etcd has stopped: {reason ?? "exit code 0"}";
+            if (reason is not null && failure != _failure && !ct.IsCancellationRequested)
                 LogFailed(failure);
             _failure = failure;
             _status = new EtcdMemberStatus(Problem: failure);

@@ -14,6 +14,6 @@ internal interface IEtcdProgram
     EtcdSettings GetClientSettings(ManagerFolder folder, TimeSpan timeout);
 
     /// <summary>Runs a member until it ends. Cancellation kills it.</summary>
-    /// <returns>Why it has ended.</returns>
-    Task<string> RunAsync(EtcdLaunch launch, CancellationToken ct);
+    /// <returns>Why it has failed; null if it has ended in order, as it does after its removal.</returns>
+    Task<string?> RunAsync(EtcdLaunch launch, CancellationToken ct);
 }

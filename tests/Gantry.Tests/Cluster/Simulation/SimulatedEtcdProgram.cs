@@ -17,7 +17,7 @@ internal sealed class SimulatedEtcdProgram(SimulatedEtcd etcd, SimulatedTranspor
             Invoker = new Invoker(request => etcd.Serve(folder, request)),
         };
 
-    public async Task<string> RunAsync(EtcdLaunch launch, CancellationToken ct)
+    public async Task<string?> RunAsync(EtcdLaunch launch, CancellationToken ct)
     {
         await etcd.RunAsync(launch, host, ct);
         return "killed";
