@@ -75,8 +75,11 @@ public sealed class ProbeRunnerTests : IDisposable
     public async Task A_tcp_probe_passes_when_the_port_is_listening()
     {
         Assert.True((await ProbeAsync(new HealthProbe(HealthProbeType.Tcp, Port))).HasPassed);
-        var port = Port;
-        _listener.Stop();
+
+        // A closed listener would live on in the child processes that other tests are starting.
+        using var unused = new Socket(AddressFamily.InterNetwork, SocketType.Stream, ProtocolType.Tcp);
+        unused.Bind(new IPEndPoint(IPAddress.Loopback, 0));
+        var port = ((IPEndPoint)unused.LocalEndPoint!).Port;
 
         var rejected = await ProbeAsync(new HealthProbe(HealthProbeType.Tcp, port));
 
