@@ -29,8 +29,7 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
             )
                 await WriteAsync(http, bare);
         }
-        catch (Exception ex)
-            when (ex is OperationCanceledException or IOException && http.RequestAborted.IsCancellationRequested)
+        catch (Exception ex) when (ex is OperationCanceledException or IOException && HasClientLeft(http))
         {
             // The client has disconnected: there is nobody to respond to.
             if (!http.Response.HasStarted)
@@ -65,6 +64,21 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
         return HttpMethods.IsHead(http.Request.Method)
             ? Task.CompletedTask
             : response.Body.WriteAsync(body, http.RequestAborted).AsTask();
+    }
+
+    // Kestrel fails the request's body at once, and cancels RequestAborted later, on another thread.
+    private static bool HasClientLeft(HttpContext http)
+    {
+        try
+        {
+            if (!http.RequestAborted.IsCancellationRequested && http.Request.BodyReader.TryRead(out var unread))
+                http.Request.BodyReader.AdvanceTo(unread.Buffer.Start);
+            return http.RequestAborted.IsCancellationRequested;
+        }
+        catch (Exception ex) when (ex is IOException or OperationCanceledException or InvalidOperationException)
+        {
+            return ex is not (BadHttpRequestException or InvalidOperationException);
+        }
     }
 
     private static ApiProblem? GetProblemForStatus(HttpContext http) =>
