@@ -96,7 +96,7 @@ internal sealed class NameTable
             from network in networks
             where network.Id == id
             from service in network.Services
-            where service.Replicas.Count == 0 && service.Name == client.Service && service.Stack == client.Stack
+            where !service.IsReady && service.Name == client.Service && service.Stack == client.Stack
             from address in client.Addresses.Where(network.Subnet.Contains)
             select new NameTarget(service, null, address);
         foreach (var self in unserved)
@@ -180,6 +180,11 @@ internal sealed record DnsServiceEntry(
     /// </summary>
     public IReadOnlyList<DnsReplicaAddress> Hostnames { get; init; } = [];
 
+    /// <inheritdoc cref="Model.Wire.ServiceNetworkEndpoints.IsForming"/>
+    public bool IsForming { private get; init; }
+
+    public bool IsReady => Replicas.Count > 0 && !IsForming;
+
     public string FullName => $"{Stack}_{Name}";
 }
 
@@ -194,7 +199,7 @@ internal sealed record DnsReplicaAddress(string Slot, IPAddress Address);
 internal sealed record NameTarget(DnsServiceEntry Service, string? Slot, IPAddress Address)
 {
     /// <summary>
-    /// The virtual address of a service without a ready replica: connections to it are refused for now.
+    /// The virtual address of a service without a ready replica.
     /// </summary>
     public bool IsUnserved { get; init; }
 

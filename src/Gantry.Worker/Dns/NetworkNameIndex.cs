@@ -31,7 +31,7 @@ internal sealed class NetworkNameIndex
             // The virtual address resolves even without replicas, because programs such as nginx resolve a name once at
             // startup and exit if that fails.
             var targets = service.VirtualAddress is { } one
-                ? [new NameTarget(service, null, one) { IsUnserved = replicas.Count == 0 }]
+                ? [new NameTarget(service, null, one) { IsUnserved = !service.IsReady }]
                 : replicas;
             Add(_full, $"{service.Stack}.{Domain}", []);
             foreach (var name in GetFullNames(service))

@@ -47,6 +47,7 @@ internal sealed record ReachableReplicaAddresses(
         {
             VirtualAddress = GetVirtualAddress(service),
             Ports = service.Ports,
+            IsForming = service.IsForming,
             Hostnames = [.. FilterReachable(Subnet.BaseAddress.IsIpv6() ? null : service.Hostnames)],
         };
 

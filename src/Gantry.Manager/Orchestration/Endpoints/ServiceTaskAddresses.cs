@@ -31,6 +31,9 @@ internal sealed class ServiceTaskAddresses
         _networks = networks;
     }
 
+    /// <inheritdoc cref="ServiceNetworkEndpoints.IsForming"/>
+    public bool IsForming { get; private init; }
+
     /// <param name="publishedNodes">Names of the nodes whose addresses are published.</param>
     /// <param name="before">The previous result, whose unchanged parts are reused.</param>
     public static ServiceTaskAddresses Build(
@@ -51,24 +54,26 @@ internal sealed class ServiceTaskAddresses
 
         var networks = new Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>>();
         var servingTasks = ServingTaskSelector.Select(state, service, serving);
-        foreach (var task in servingTasks.Count > 0 ? servingTasks : FindFormingMembers(state, service))
-        {
-            if (task.NodeId is { } node && publishedNodes.TryGetValue(node, out var published))
-                Add(networks, task, published.Name);
-        }
+        var forming = servingTasks.Count == 0 ? FindFormingMembers(state, service) : [];
+        foreach (var task in servingTasks.Concat(forming))
+            Add(networks, task, publishedNodes);
 
-        if (
-            state.Find(service)?.FileSpec.Container.Hostname is not null
-            || state.GetTasks(service).Any(t => t.Hostname is not null)
-        )
+        if (HasHostnames(state, service))
             AddHostnames(networks, state, service, [.. servingTasks.Select(t => t.Id)], publishedNodes);
         return new ServiceTaskAddresses(
             tasks,
             serving,
             publishedNodes,
             networks.ToDictionary(n => n.Key, n => n.Value.ReuseIfEqual(before?._networks.GetValueOrDefault(n.Key)))
-        );
+        )
+        {
+            IsForming = forming.Count > 0,
+        };
     }
+
+    private static bool HasHostnames(Snapshot state, ServiceId service) =>
+        state.Find(service)?.FileSpec.Container.Hostname is not null
+        || state.GetTasks(service).Any(t => t.Hostname is not null);
 
     // The health check of a clustered store passes only after its members have reached each other.
     private static List<ServiceTask> FindFormingMembers(Snapshot state, ServiceId id) =>
@@ -85,13 +90,15 @@ internal sealed class ServiceTaskAddresses
     private static void Add(
         Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks,
         ServiceTask task,
-        string node
+        IReadOnlyDictionary<NodeId, PublishedNode> publishedNodes
     )
     {
+        if (task.NodeId is not { } id || !publishedNodes.TryGetValue(id, out var node))
+            return;
         foreach (var address in task.Observed.Addresses)
         {
             var kind = NetworkSubnetCalculator.IsIpv6(address.Address) ? AddressKind.Ipv6 : AddressKind.Ipv4;
-            Add(networks, (address.Network, kind), ToReplicaAddress(task, node, address));
+            Add(networks, (address.Network, kind), ToReplicaAddress(task, node.Name, address));
         }
     }
 

@@ -441,6 +441,23 @@ public sealed class EndpointsTests
         );
     }
 
+    [Fact]
+    public void A_service_named_like_its_host_is_reached_by_its_peers_but_not_from_outside_while_it_starts()
+    {
+        _tx.Put(
+            _service with
+            {
+                FileSpec = _service.FileSpec with { Container = _service.Container with { Hostname = _service.Name } },
+            }
+        );
+        Replica(1, "10.128.0.2", health: TaskHealth.Starting);
+        Assert.Equal("10.128.0.2", Assert.Single(Answers(Front).Replicas).Address);
+        Assert.Empty(Backends());
+
+        AddReplicaOnOtherNode(2);
+        Assert.Equal("10.128.64.2", Assert.Single(Answers(Front).Replicas).Address);
+    }
+
     private Node AddReplicaOnOtherNode(int slot, TaskHealth health = TaskHealth.None)
     {
         var other = _samples.Node("n2") with { Index = 1 };
