@@ -51,7 +51,7 @@ test_system() {
   finish packages || end_run
 
   use_packages
-  start_tests Gantry.ClusterTests system 62m --filter-not-trait Tier=Core
+  start_tests Gantry.ClusterTests system 62m --filter-not-trait Tier=Core Tier=Stateful
   finish_tests Gantry.ClusterTests
   end_run
 }
@@ -63,6 +63,7 @@ test_long() {
     faults)  test_faults "${@:2}" ;;
     fuzz)    GANTRY_FUZZ=200000 test_fast --filter-class '*FuzzTests' "${@:2}" ;;
     engines) test_engines "${@:2}" ;;
+    stateful) test_stateful "${@:2}" ;;
     vm)      test_vm ;;
     fresh)   exec tests/fresh-machine.sh "${@:2}" ;;
     earlier)
@@ -70,11 +71,17 @@ test_long() {
       GANTRY_WORKER_BINARY="$GANTRY_BASELINE" test_native --filter-class '*ThreeMachinesTests' "${@:2}"
       ;;
     '')
-      for run in fuzz faults engines vm fresh; do ./dev test-long $run || failures+=("$run"); done
+      for run in fuzz faults stateful engines vm fresh; do ./dev test-long $run || failures+=("$run"); done
       [ ${#failures[@]} = 0 ] || die "These long runs failed: ${failures[*]}"
       ;;
     *) die "There is no long run '$1'. See ./dev help." ;;
   esac
+}
+
+test_stateful() {
+  prepare_tests system
+  build/sandbox.sh disk samples/stores/make-images --root-only
+  GANTRY_LONG=1 test_cluster --filter-trait Tier=Stateful "$@"
 }
 
 test_faults() {

@@ -12,4 +12,7 @@ internal static class Tier
     public const string Core = nameof(Core);
 
     public const string System = nameof(System);
+
+    /// <summary>Runs only in <c>./dev test-long stateful</c>.</summary>
+    public const string Stateful = nameof(Stateful);
 }
