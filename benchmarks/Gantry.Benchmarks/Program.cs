@@ -39,6 +39,8 @@ Benchmark[] all =
     RollingUpdateSpeed.Benchmark,
     UpdateLossBesideSwarm.Benchmark,
     StatefulSpeed.Benchmark,
+    DatabaseUpdateSpeed.Benchmark,
+    ProjectFileSpeed.Benchmark,
     ProvisioningSpeed.Benchmark,
     ImageTransferSpeed.Benchmark,
     EndpointSpeed.Benchmark,

@@ -115,7 +115,8 @@ internal sealed class ServerProcess : IAsyncDisposable
 
     /// <summary>Creates the user ci with the role deployer.</summary>
     /// <returns>A CLI that connects to this server over HTTPS as that user.</returns>
-    public async Task<GantryCommand> CreateDeployerAsync(CancellationToken ct)
+    /// <param name="network">The machine from which it connects; null for that of the server.</param>
+    public async Task<GantryCommand> CreateDeployerAsync(CancellationToken ct, HostNamespace? network = null)
     {
         var admin = new GantryCommand(Folder) { ["GANTRY_HOST"] = $"unix://{SocketPath}" };
         (await admin.RunAsync(ct, "user", "create", "ci", "--role", "deployer", "--no-password")).Expect(0);
@@ -128,7 +129,7 @@ internal sealed class ServerProcess : IAsyncDisposable
         );
         return new GantryCommand(Folder)
         {
-            Network = _place.Host,
+            Network = network ?? _place.Host,
             ["GANTRY_HOST"] = $"https://{_place.ApiListen ?? Https.Authority}",
             ["GANTRY_CA_FILE"] = authority,
             ["GANTRY_TOKEN"] = token,
