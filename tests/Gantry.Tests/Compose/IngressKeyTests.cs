@@ -57,7 +57,8 @@ public sealed class IngressKeyTests
     [Theory]
     [InlineData(
         "traefik.http.middlewares.x.ipwhitelist.sourcerange: 10.0.0.0/8",
-        "'traefik.http.middlewares.x.ipwhitelist.sourcerange'"
+        "'traefik.http.middlewares.x.ipwhitelist.sourcerange'",
+        "traefik_label"
     )]
     [InlineData("traefik.http.routers.a.rule: HostRegexp(`.*`)", "HostRegexp")]
     [InlineData("traefik.http.routers.a.rule: Host(`a.test`)", "the container port is not set")]
@@ -69,9 +70,9 @@ public sealed class IngressKeyTests
         "traefik.http.routers.a.rule: Host(`a.test`)\n  traefik.http.services.a.loadbalancer.server.port: '443'\n  traefik.http.services.a.loadbalancer.server.scheme: https",
         "'https'"
     )]
-    public void Unsupported_Traefik_labels_are_reported(string labels, string named) =>
+    public void Unsupported_Traefik_labels_are_reported(string labels, string named, string code = "traefik_route") =>
         Assert.Contains(ComposeText.Web($"labels:\n  {labels}").Problems(), p =>
-            p.Code == "traefik_label" && p.Message.Contains(named, StringComparison.Ordinal)
+            p.Code == code && p.Message.Contains(named, StringComparison.Ordinal)
         );
 
     [Theory]

@@ -5,6 +5,7 @@ using System.Text;
 using Gantry.Ingress.Forwarding;
 using Gantry.Ingress.Routing;
 using Gantry.Model.Ingress;
+using Gantry.Tests.Compose;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -340,6 +341,46 @@ public sealed class RouteOptionTests : IAsyncLifetime
 
         Assert.Equal(message, await response.Content.ReadAsByteArrayAsync(Ct));
         Assert.Equal(["0"], response.TrailingHeaders.GetValues("grpc-status"));
+    }
+
+    [Fact]
+    public async Task The_users_of_a_Traefik_label_need_their_password()
+    {
+        Use(
+            TraefikLabelTests.ReadMiddleware("basicAuth.users=ann:{SHA}qUqP5cyxm6YcTAhz05Hph5gvu9M=") with
+            {
+                Port = _route.Port,
+                Hosts = [],
+            },
+            First
+        );
+
+        Assert.Equal(
+            401,
+            (await GetAsync("/", ("Authorization", $"Basic {Convert.ToBase64String("ann:other"u8)}"))).Status
+        );
+        Assert.Equal(
+            200,
+            (await GetAsync("/", ("Authorization", $"Basic {Convert.ToBase64String("ann:test"u8)}"))).Status
+        );
+    }
+
+    [Fact]
+    public async Task A_redirect_by_pattern_leaves_other_requests_alone()
+    {
+        Use(
+            TraefikLabelTests.ReadMiddleware(
+                "redirectRegex.regex=^http://www.(.*) redirectRegex.replacement=https://$${1}"
+            ) with
+            {
+                Port = _route.Port,
+                Hosts = [],
+            },
+            First
+        );
+
+        Assert.Equal("https://a.test/x?y", (await GetAsync("/x?y", ("Host", "www.a.test"))).Headers["Location"]);
+        Assert.Equal(200, (await GetAsync("/x?y", ("Host", "a.test"))).Status);
     }
 
     private static IngressConfig CreateConfig(IngressRoute route, params string[] tasks) =>

@@ -217,12 +217,14 @@ public sealed class NodeAssignmentsTests
     [Fact]
     public void A_stopping_task_is_notified_when_no_node_routes_to_it_any_more()
     {
+        var stopping = _tx.State.GetTasksOnNode(_here.Id).First();
+        _tx.Put(_samples.Task(_tx.State.Find(stopping.ServiceId)!, 2, _here.Id, TaskState.Running));
         var (time, isEverywhere) = (new ManualTime(), false);
         var updateBuilder = new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(time), time, _ => isEverywhere);
         var shared = ClusterWideAssignments.Build(_tx.State);
         updateBuilder.BuildNext(shared, Ct);
 
-        _tx.Put(_tx.State.GetTasksOnNode(_here.Id).First() with { Desired = DesiredTaskState.Shutdown });
+        _tx.Put(stopping with { Desired = DesiredTaskState.Shutdown });
         shared = ClusterWideAssignments.Build(_tx.State, shared);
         Assert.True(Assert.Single(updateBuilder.BuildNext(shared, Ct)?.Tasks ?? []).IsAnnounced);
         Assert.True(updateBuilder.IsUpToDate(shared));

@@ -67,6 +67,21 @@ public sealed class StackRoleTests : IAsyncLifetime
         Assert.True(deploy.ExitCode == ExitCode.Ok, deploy.Error);
     }
 
+    [Theory]
+    [InlineData("'./data:/data'", ExitCode.Ok)]
+    [InlineData("'/srv/data:/data'", ExitCode.Unauthorised)]
+    [InlineData("'./data:/data', './data/inner:/inner'", ExitCode.Unauthorised)]
+    public async Task A_stack_role_keeps_only_a_plain_folder_of_the_project_on_a_node(string mounts, int exitCode)
+    {
+        var user = await CreateUserAsync("deployer:shop");
+        await PlanAsync(user, $"services: {{web: {{image: a, volumes: [{mounts}]}}}}");
+        await RunAsAdminAsync($"deploy shop --in-place {_rig.Store.Current.Nodes.First().Name}");
+
+        var plan = await PlanAsync(user, "services: {web: {image: b, volumes: ['./data:/data']}}");
+
+        Assert.Equal(exitCode, plan.ExitCode);
+    }
+
     private CliRun CreateClient() =>
         new(home: _folder.FullName) { Clock = TimeProvider.System, ["GANTRY_HOST"] = $"unix://{_rig.SocketPath}" };
 
