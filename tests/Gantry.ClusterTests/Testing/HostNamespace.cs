@@ -24,6 +24,10 @@ internal sealed class HostNamespace : IAsyncDisposable
     // Mounts are shared, as under systemd, so that the machine's engine sees those of its worker.
     private const string MountAndWait = "mount --bind \"$1\" \"$2\" && mount --make-rshared / && echo && read -r _";
 
+    // A worker sets hairpin mode in /sys. The rest of /sys stays, because the cgroups are mounted there.
+    private const string MountInterfaces =
+        "mount -t sysfs sysfs $1; for path in class/net devices/virtual/net; do mount --bind $1/$path /sys/$path; done; umount $1";
+
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-host-");
     private HeldNamespace? _mounts;
 
@@ -132,6 +136,7 @@ internal sealed class HostNamespace : IAsyncDisposable
             $"exec /usr/bin/nsenter --net=/run/netns/{Name} --mount={_mounts.Path} /usr/bin/env -C \"$PWD\" \"$@\"\n",
             ct
         );
+        await RunAsync(ct, "sh", "-ec", MountInterfaces, "sh", _folder.CreateSubdirectory("sys").FullName);
         _network = await RunAsync(ct, "readlink", "/proc/self/ns/net");
     }
 
