@@ -15,7 +15,7 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
 {
     private static readonly TimeSpan DefaultTimeout = TimeSpan.FromSeconds(5);
 
-    /// <summary>The default <c>start_interval</c> of Engine 25 and later.</summary>
+    /// <summary>In a shared network, the port may be that of another program. This is the default <c>start_interval</c>.</summary>
     private static readonly TimeSpan StartInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ListenPollInterval = TimeSpan.FromMilliseconds(100);
 
@@ -42,13 +42,13 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
     public Func<int, bool> IsListening { private get; init; } = static _ => true;
 
     /// <summary>
-    /// Waits until a new container listens on a port, or for a few seconds. A check that comes before the program can break
+    /// Waits until a new container listens on a port. A check that comes before the program can break
     /// it: RabbitMQ's creates the cookie file as root.
     /// </summary>
     public async Task WaitForStartAsync(ObservedTaskContainer container, CancellationToken ct)
     {
         var start = time.GetTimestamp();
-        while (time.GetElapsedTime(start) < StartInterval && (container.SharesNetwork || !IsListening(container.Pid)))
+        while (!IsListening(container.Pid) || (container.SharesNetwork && time.GetElapsedTime(start) < StartInterval))
             await Task.Delay(ListenPollInterval, time, ct);
     }
 

@@ -153,10 +153,8 @@ public sealed class StatefulServiceTests
         Assert.Equal(running, cluster.RunningContainers().Count);
     }
 
-    [Theory]
-    [InlineData(true, 0.5)]
-    [InlineData(false, 2)]
-    public async Task The_first_health_check_waits_for_a_listening_port_or_five_seconds(bool listens, double seconds)
+    [Fact]
+    public async Task An_early_health_check_waits_for_a_listening_port()
     {
         await using var cluster = await TestCluster.StartAsync();
         var checks = 0;
@@ -164,11 +162,11 @@ public sealed class StatefulServiceTests
         cluster["one"].Kernel.AreContainersListening = false;
 
         await cluster.DeployAsync("shop", Compose("db", "healthcheck: {test: ping}"), "--detach");
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(4));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
         Assert.Equal(0, checks);
 
-        cluster["one"].Kernel.AreContainersListening = listens;
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(seconds));
+        cluster["one"].Kernel.AreContainersListening = true;
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(0.5));
         Assert.Equal(1, checks);
     }
 
