@@ -28,6 +28,10 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
 
     public bool OomKilled { get; init; }
 
+    /// <summary>It has exited with code 0 after a signal, or unobserved before a restart of the engine.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsInterrupted { get; init; }
+
     /// <summary>Null if the worker has never restarted the container.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public LocalRestartStatus? LocalRestarts { get; init; }

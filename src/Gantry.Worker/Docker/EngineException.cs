@@ -42,7 +42,10 @@ internal sealed class EngineException : Exception
 
     public static EngineException CreateRefused(HttpStatusCode? status, EngineCallDescription call, string reason) =>
         new(
-            EngineFailureReason.Refused,
+            // An engine that shuts down still answers on open connections after it has closed its stores.
+            reason.Contains("database not open", StringComparison.Ordinal)
+                ? EngineFailureReason.Unreachable
+                : EngineFailureReason.Refused,
             status,
             call,
             reason,

@@ -61,7 +61,7 @@ internal abstract record TaskRunnerStep
             { Phase: ContainerPhase.Running } => new ReportState(TaskState.Running, "Running."),
             { IsInterrupted: true } => new ReportState(
                 TaskState.Failed,
-                "Stopped outside of Gantry, by a signal or a shutdown of Docker."
+                "Interrupted: it exited with code 0 after a signal, or before a restart of Docker."
             ),
             { ExitCode: 0 } => new ReportState(TaskState.Complete, "Exited with code 0."),
             { OomKilled: true, ExitCode: var code } => new ReportState(

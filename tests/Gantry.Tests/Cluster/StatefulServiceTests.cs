@@ -237,6 +237,32 @@ public sealed class StatefulServiceTests
         Assert.Equal("complete", Assert.Single(folder.GetFiles()).Name);
     }
 
+    [Fact]
+    public async Task Shutdowns_of_the_engine_use_up_no_restart_attempts()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose("sim:v1", "restart: 'on-failure:1'"));
+        var engine = cluster["one"].Engine;
+
+        for (var round = 0; round < 2; round++)
+        {
+            await engine.Containers.KillAsync(
+                cluster.RunningContainers().Single().Id,
+                "15",
+                TestContext.Current.CancellationToken
+            );
+            engine.Gate.Fault = call =>
+                $"{call}".Contains("volume", StringComparison.Ordinal)
+                    ? SimulatedErrorFactory.ServerError(call, "database not open")
+                    : null;
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+            engine.Gate.Fault = _ => null;
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
+
+            Assert.Single(cluster.RunningContainers());
+        }
+    }
+
     private static string Compose(string image, string more = "") =>
         $"services: {{db: {{image: '{image}', volumes: ['data:/data'], {more}}}}}\nvolumes: {{data: }}";
 }

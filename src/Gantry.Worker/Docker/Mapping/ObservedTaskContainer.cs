@@ -17,7 +17,7 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
 
     public bool OomKilled { get; init; }
 
-    /// <summary>It has exited with code 0 only because a user or the shutdown of the engine stopped it.</summary>
+    /// <inheritdoc cref="ObservedTaskStatus.IsInterrupted"/>
     public bool IsInterrupted { get; init; }
 
     /// <summary>Why the container's start failed; null if it did not fail.</summary>
@@ -93,6 +93,7 @@ internal sealed record ObservedTaskContainer(string Id, ContainerPhase Phase)
             FinishedAt = Phase == ContainerPhase.Exited ? FinishedAt : null,
             ExitCode = Phase == ContainerPhase.Exited ? ExitCode : null,
             OomKilled = OomKilled,
+            IsInterrupted = IsInterrupted,
             IsPaused = IsPaused,
             Addresses = Addresses,
         };

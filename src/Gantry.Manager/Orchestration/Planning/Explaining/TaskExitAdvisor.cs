@@ -32,6 +32,8 @@ internal static class TaskExitAdvisor
                 $"The command does not exist in the image. Check `command` and `entrypoint` of {ended.Service}.",
             null when observed.ContainerId is null || observed is { StartedAt: null, State: TaskState.Failed } =>
                 $"Correct the reported error and deploy again. The task uses the image {state.FindRevision(ended.ServiceId, ended.Revision)?.Container.Image}.",
+            0 when observed.IsInterrupted =>
+                "To keep a service stopped, scale it to 0 instead of stopping its container.",
             0 =>
                 $"The process exited. If {ended.Service} is a job, set restart: \"no\" or on-failure; if not, its command must keep running.",
             _ => $"Check the logs: gantry logs {ended.Stack}_{ended.Service}",

@@ -75,15 +75,7 @@ internal abstract record RestartDecision
         DateTimeOffset now
     )
     {
-        // Refill the slot if a healthy task was stopped on request, for example by a drain or by scaling down, or if it
-        // was lost with its node. A task that must never run twice is never marked as lost.
-        var wasRequested =
-            ended.State == TaskState.Orphaned && !ended.IsLost
-                ? policy.Condition != RestartCondition.None
-                : ended.IsLost
-                    || ended.IsStopRequested
-                    || (ended.State == TaskState.Shutdown && ended.Observed.Health != TaskHealth.Unhealthy);
-        if (wasRequested)
+        if (WasStopped(ended, policy))
             return new Restart(null, 0);
         if (
             ended.State == TaskState.Complete
@@ -101,6 +93,17 @@ internal abstract record RestartDecision
 
         return ScheduleRestart(ended, policy, now);
     }
+
+    // A drain, a scale-down, a reboot or the loss of its node is not the task's failure, and uses up no attempt. A task that
+    // must never run twice is never marked as lost.
+    private static bool WasStopped(ServiceTask ended, RestartPolicy policy) =>
+        ended
+            is { State: TaskState.Orphaned, IsLost: false }
+                or { Observed.IsInterrupted: true, IsLost: false, IsStopRequested: false }
+            ? policy.Condition != RestartCondition.None
+            : ended.IsLost
+                || ended.IsStopRequested
+                || (ended.State == TaskState.Shutdown && ended.Observed.Health != TaskHealth.Unhealthy);
 
     private static Restart ScheduleRestart(ServiceTask ended, RestartPolicy policy, DateTimeOffset now)
     {
