@@ -99,6 +99,7 @@ internal static class IngressRouteMapper
                 d.Value = v.TryChoice(Protocols, out var isH2c) ? d.Value with { IsH2c = isH2c } : d.Value,
             ["plain_http"] = static (d, v) =>
                 d.Value = v.TryChoice(PlainHttp, out var allows) ? d.Value with { AllowsHttp = allows } : d.Value,
+            ["rate_burst"] = static (d, v) => d.Value = d.Value with { RateBurst = v.ReadInt(min: 1) ?? 0 },
             ["rate_limit"] = static (d, v) => d.Value = d.Value with { RateLimit = ReadRate(v) },
             ["redirect"] = static (d, v) => d.Value = d.Value with { RedirectTo = ReadTarget(v) },
             ["redirect_permanent"] = static (d, v) => d.Value = d.Value with { IsPermanent = v.ReadBool() ?? false },
@@ -131,6 +132,8 @@ internal static class IngressRouteMapper
                     $"{item.Path} has both basic_auth and basic_auth_users.",
                     "Remove one of them."
                 );
+            if (builder.Value is { RateBurst: > 0, RateLimit: null })
+                item.ReportError("no_effect", $"{item.Path} has rate_burst without rate_limit.", "Add `rate_limit:`.");
             service.Ingress.Add((builder.Value, item));
         }
     }

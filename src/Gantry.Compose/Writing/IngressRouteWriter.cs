@@ -38,6 +38,7 @@ internal static class IngressRouteWriter
             .Add("deny", route.Deny.Count > 0, () => WriteTexts(route.Deny))
             .Add("maintenance", route.Maintenance is not null, () => WriteText(route.Maintenance!))
             .Add("max_body_size", route.MaxBodyBytes > 0, () => WriteBytes(route.MaxBodyBytes))
+            .Add("rate_burst", route.RateBurst > 0, () => route.RateBurst)
             .Add("rate_limit", route.RateLimit is not null, () => FormatRate(route.RateLimit!));
 
     private static JsonObject AddForwardingRules(JsonObject tree, IngressRoute route)

@@ -18,19 +18,21 @@ internal sealed class RouteAccessCheck(IngressRoute rule, HtpasswdFile? password
     private readonly PartitionedRateLimiter<IPAddress>? _limiter = rule.RateLimit is not { } limit
         ? null
         : PartitionedRateLimiter.Create<IPAddress, IPAddress>(client =>
-            RateLimitPartition.GetSlidingWindowLimiter(client, _ => new SlidingWindowRateLimiterOptions
-            {
-                PermitLimit = limit.Requests,
-                Window = limit.Per,
-                SegmentsPerWindow = 4,
-            })
+            rule.RateBurst > 0
+                ? RateLimitPartition.GetTokenBucketLimiter(client, _ => CreateBucket(limit, rule.RateBurst))
+                : RateLimitPartition.GetSlidingWindowLimiter(client, _ => new SlidingWindowRateLimiterOptions
+                {
+                    PermitLimit = limit.Requests,
+                    Window = limit.Per,
+                    SegmentsPerWindow = 4,
+                })
         );
 
     /// <summary>
     /// Whether this check still matches the route, so that it can be reused with its rate limit state.
     /// </summary>
     public bool Matches(IngressRoute other, HtpasswdFile? others) =>
-        rule.RateLimit == other.RateLimit
+        (rule.RateLimit, rule.RateBurst) == (other.RateLimit, other.RateBurst)
         && rule.BasicAuth == other.BasicAuth
         && passwords?.Text == others?.Text
         && rule.MaxBodyBytes == other.MaxBodyBytes
@@ -72,6 +74,16 @@ internal sealed class RouteAccessCheck(IngressRoute rule, HtpasswdFile? password
         $"The request body is too large: the limit is {rule.MaxBodyBytes} bytes.";
 
     public void Dispose() => _limiter?.Dispose();
+
+    // The limiter refills its buckets only a few times a second, so a smaller one would not reach the rate.
+    private static TokenBucketRateLimiterOptions CreateBucket(RateLimit limit, int burst) =>
+        new()
+        {
+            TokenLimit = Math.Max(burst, (int)(limit.Requests / limit.Per.TotalSeconds / 4)),
+            TokensPerPeriod = limit.Requests,
+            ReplenishmentPeriod = limit.Per,
+            AutoReplenishment = false,
+        };
 
     private ValueTask<bool> IsKnownUserAsync(HttpContext http) =>
         passwords?.AuthenticateAsync(http.Request.Headers.Authorization.ToString(), http.RequestAborted)

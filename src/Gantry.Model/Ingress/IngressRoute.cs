@@ -105,6 +105,10 @@ public sealed record IngressRoute(int Port)
     /// <summary>Null: no limit.</summary>
     public RateLimit? RateLimit { get; init; }
 
+    /// <summary>How many requests of <see cref="RateLimit"/> may come at once. 0: all of one period.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int RateBurst { get; init; }
+
     /// <summary>0: no limit.</summary>
     public long MaxBodyBytes { get; init; }
 

@@ -360,6 +360,11 @@ internal static class ComposeKeyRows
         ),
         ("services.*.x-gantry.ingress[].protocol", "x-gantry: {ingress: {protocol: h2c, port: 81}}", "\"isH2c\":true"),
         (
+            "services.*.x-gantry.ingress[].rate_burst",
+            "x-gantry: {ingress: {rate_limit: 1/s, rate_burst: 5, port: 81}}",
+            "\"rateBurst\":5"
+        ),
+        (
             "services.*.x-gantry.ingress[].rate_limit",
             "x-gantry: {ingress: {rate_limit: 10/m, port: 81}}",
             "\"rateLimit\":{\"requests\":10,\"per\":\"00:01:00\"}"

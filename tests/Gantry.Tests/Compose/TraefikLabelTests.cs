@@ -128,9 +128,8 @@ public sealed class TraefikLabelTests
 
     [Theory]
     [InlineData("rateLimit.average=100 rateLimit.burst=50", 100, 1)]
-    [InlineData("rateLimit.average=10 rateLimit.burst=50", 600, 60)]
     [InlineData("rateLimit.average=3 rateLimit.period=30", 6, 60)]
-    public void A_rate_limit_keeps_its_average_and_allows_its_burst(string options, int requests, int seconds) =>
+    public void A_rate_limit_keeps_its_average(string options, int requests, int seconds) =>
         Assert.Equal(new RateLimit(requests, TimeSpan.FromSeconds(seconds)), ReadMiddleware(options).RateLimit);
 
     [Theory]

@@ -383,6 +383,22 @@ public sealed class RouteOptionTests : IAsyncLifetime
         Assert.Equal(200, (await GetAsync("/x?y", ("Host", "a.test"))).Status);
     }
 
+    [Fact]
+    public async Task A_burst_limits_the_requests_that_come_at_once()
+    {
+        Use(
+            TraefikLabelTests.ReadMiddleware("rateLimit.average=10 rateLimit.period=1h rateLimit.burst=3") with
+            {
+                Port = _route.Port,
+                Hosts = [],
+            },
+            First
+        );
+
+        Assert.Equal([First], await GetTasksAsync(3));
+        Assert.Equal(429, (await GetAsync("/")).Status);
+    }
+
     private static IngressConfig CreateConfig(IngressRoute route, params string[] tasks) =>
         new([new IngressBackendService("shop", "web", [route], tasks)]);
 

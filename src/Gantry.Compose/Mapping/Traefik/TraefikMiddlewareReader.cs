@@ -75,7 +75,6 @@ internal sealed class TraefikMiddlewareReader(IReadOnlyList<TraefikLabels> sourc
             _ => TraefikRewriteReader.Read(router, type, options),
         };
 
-    // The ingress counts requests in a window. The shortest one that holds the burst gives the same average.
     private static IngressRoute? ReadRateLimit(IngressRoute route, TraefikLabels options)
     {
         if (
@@ -86,13 +85,14 @@ internal sealed class TraefikMiddlewareReader(IReadOnlyList<TraefikLabels> sourc
         )
             return null;
         var window = IngressRouteMapper.Periods.Values.FirstOrDefault(
-            span => average * (span / period) >= Math.Max(1, burst),
+            span => span.Ticks % period.Ticks == 0,
             TimeSpan.FromHours(1)
         );
         return average == 0
             ? route
             : route with
             {
+                RateBurst = (int)Math.Clamp(burst, 1, int.MaxValue),
                 RateLimit = new RateLimit(
                     (int)Math.Clamp(Math.Round(average * (window / period)), 1, int.MaxValue),
                     window
