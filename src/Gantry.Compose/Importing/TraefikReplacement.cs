@@ -20,10 +20,19 @@ public static class TraefikReplacement
         if (proxies.Count == 0)
             return;
 
+        if (proxies.Count > 1)
+            proxies[0]
+                .Refuse(
+                    "Several Traefiks read this Swarm, and the ingress would serve all their sites on the same ports. Keep one."
+                );
+        foreach (var service in services.Except(proxies))
+            HideIfIgnored(service, proxies[0]);
+
         var middlewares = services
             .SelectMany(GetLabels)
             .Where(label => label.Key.StartsWith(MiddlewarePrefix, StringComparison.OrdinalIgnoreCase))
             .ToLookup(label => label.Key.Split('.')[3], StringComparer.OrdinalIgnoreCase);
+        proxies.ForEach(proxy => CheckOwnRouters(proxy, middlewares));
         proxies.ForEach(Disable);
         services.ForEach(service => CopyMiddlewares(service, middlewares));
         foreach (var stack in stacks)
@@ -55,6 +64,56 @@ public static class TraefikReplacement
                 .Where(label => label.Key.StartsWith("traefik.", StringComparison.OrdinalIgnoreCase)),
         ];
 
+    private static string? FindOption(SourceService proxy, string name) =>
+        GetOptions(proxy)
+            .Select(option => option.Split('=', 2))
+            .LastOrDefault(pair => pair[0].EndsWith($".{name}", StringComparison.OrdinalIgnoreCase))
+            ?[^1];
+
+    // The ingress must not publish a service that Traefik has left out. The Swarm provider ignores the labels of containers.
+    private static void HideIfIgnored(SourceService service, SourceService proxy)
+    {
+        var labels = TraefikLabels.Parse(GetLabels(service));
+        if (!labels.Exists && !TraefikLabels.Parse(service.Definition.GetTextMap("labels")).Exists)
+            return;
+        var isEnabled = labels["enable"].ReadFlag();
+        if (labels.Exists && isEnabled is null && !GetOptions(proxy).Any(TraefikRouteMapper.SelectsSwarm))
+            service.Refuse(
+                "A configuration file decides whether Traefik serves it. Set the label traefik.enable first."
+            );
+        isEnabled ??= !"false".Equals(FindOption(proxy, "exposedByDefault"), StringComparison.OrdinalIgnoreCase);
+        if (!labels.Exists || isEnabled is false || !MeetsConstraint(service, proxy))
+            Hide(service);
+    }
+
+    private static void Hide(SourceService service) =>
+        service.Definition.GetOrAddMap("deploy").GetOrAddMap("labels")["traefik.enable"] = "false";
+
+    private static bool MeetsConstraint(SourceService service, SourceService proxy)
+    {
+        if (FindOption(proxy, "constraints") is not { } constraint)
+            return true;
+        if (constraint.Split(['`', '"'], StringSplitOptions.TrimEntries) is ["Label(", var name, ",", var value, ")"])
+            return service.Definition.GetTextMap("deploy.labels").GetValueOrDefault(name) == value;
+        proxy.Refuse($"Gantry cannot tell which sites the constraint {constraint} selects. Reduce it to one Label().");
+        return false;
+    }
+
+    // Besides its dashboard and the redirect to HTTPS, a router on Traefik itself may guard a path of another service.
+    private static void CheckOwnRouters(SourceService proxy, ILookup<string, KeyValuePair<string, string>> middlewares)
+    {
+        var routers = TraefikLabels.Parse(GetLabels(proxy))["http.routers"];
+        foreach (var name in routers.Names.Where(name => routers[name]["service"].ReadText() != "api@internal"))
+        {
+            if (
+                routers[name]["middlewares"].ReadList() is not [var only]
+                || !middlewares[only.Split('@')[0]]
+                    .Any(label => label.Key.Contains(".redirectscheme.", StringComparison.OrdinalIgnoreCase))
+            )
+                proxy.Refuse($"Its router '{name}' would be lost. Move it to the labels of a site, or remove it.");
+        }
+    }
+
     // The service stays in the file, with its settings and the volume of its certificates.
     private static void Disable(SourceService proxy)
     {
@@ -62,10 +121,10 @@ public static class TraefikReplacement
         proxy.Definition.Remove("ports");
         deploy.Remove("mode");
         deploy["replicas"] = 0;
-        deploy.GetOrAddMap("labels")["traefik.enable"] = "false";
+        Hide(proxy);
         proxy.Warn(
             "This Traefik reads Swarm, so it gets 0 replicas, and Gantry's ingress serves the labelled sites on its own ports (80 and 443 by default). "
-                + "Certificates are issued again. Its dashboard, and routes and middlewares in its configuration files, are not carried over."
+                + "Certificates are issued again. Its dashboard, and routes, middlewares and constraints in its configuration files, are not carried over."
         );
         if (GetOptions(proxy).Any(option => option.Contains(".http.middlewares", StringComparison.OrdinalIgnoreCase)))
             proxy.Refuse(

@@ -27,12 +27,33 @@ public sealed class TraefikImportTests
     [Theory]
     [InlineData("--api", "http.routers.site.middlewares=auth@file")]
     [InlineData("--api", "tcp.routers.db.rule=HostSNI(`*`)")]
-    [InlineData("--entrypoints.web.http.middlewares=auth", "enable=true")]
+    [InlineData("--entrypoints.web.http.middlewares=auth", "zone=a")]
+    [InlineData("--providers.swarm.constraints=!Label(`zone`,`a`)", "zone=a")]
     public void An_import_that_would_close_or_open_a_site_is_refused(string argument, string label)
     {
         Import("traefik:v3", argument, label);
 
         Assert.Single(_proxy.Problems.Concat(_site.Problems));
+    }
+
+    [Theory]
+    [InlineData("zone=public", 1)]
+    [InlineData("zone=internal", 0)]
+    public void Only_the_sites_that_meet_the_constraint_are_published(string label, int routes)
+    {
+        Import("traefik:v3", "--providers.swarm.constraints=Label(`traefik.zone`, `public`)", label);
+
+        Assert.Equal(routes, Read(_site).Ingress.Count);
+    }
+
+    [Theory]
+    [InlineData("api@internal", 0)]
+    [InlineData("noop@internal", 1)]
+    public void Of_the_routers_on_Traefik_itself_only_the_dashboard_may_be_lost(string service, int problems)
+    {
+        Import("traefik:v3", "--api", "zone=a", $"http.routers.own.service={service}");
+
+        Assert.Equal(problems, _proxy.Problems.Count);
     }
 
     private static ServiceSpec Read(SourceStack stack) =>
@@ -52,11 +73,12 @@ public sealed class TraefikImportTests
         return service.Definition.SetText("image", image);
     }
 
-    private void Import(string image, string argument, string label)
+    private void Import(string image, string argument, string label, string ownLabel = "enable=true")
     {
         AddService(
                 _proxy,
                 image,
+                ownLabel,
                 "http.middlewares.safe.chain.middlewares=auth",
                 "http.middlewares.auth.basicauth.users=ana:$apr1$salt$hash"
             )
@@ -67,6 +89,7 @@ public sealed class TraefikImportTests
             "web",
             "http.routers.site.rule=Host(`site.test`)",
             "http.services.site.loadbalancer.server.port=80",
+            "enable=true",
             label
         );
         TraefikReplacement.Apply([_proxy, _site]);
