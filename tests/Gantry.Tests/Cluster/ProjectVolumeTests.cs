@@ -261,11 +261,13 @@ public sealed class ProjectVolumeTests
     }
 
     [Fact]
-    public async Task New_files_do_not_stop_all_members_of_a_store()
+    public async Task Neither_new_files_nor_a_move_stop_all_members_of_a_store()
     {
         const string Members =
             "services: {db: {image: 'sim:v1', volumes: [/own, './data:/data'], deploy: {replicas: 3}}}";
         await using var cluster = await StartAsync(Members);
+        await cluster.JoinAsync(cluster.AddMachine());
+        await cluster.RunAsync("volume move shop_project-files.data --to two", ExitCode.Error);
         Assert.Contains(
             "write to the same folder",
             (await cluster.RunAsync("plan shop")).Out,

@@ -240,7 +240,10 @@ internal sealed class ProjectMountResolver(
             _warnings.Add(
                 $"The node of volume {volume} does not answer. The volume gets the new files of {group.Root} only if no container has changed it."
             );
-        if (WouldStopQuorum(services))
+        var users = state
+            .GetServices(stack.Name)
+            .IntersectBy(services.Select(spec => spec.Name), service => service.Name);
+        if (DisruptionBudget.IsExceededBy(state, users.SelectMany(service => state.GetTasks(service.Id))))
             _problems.Add(
                 $"All members of a clustered store would stop at the same time to get the new files of {group.Root}. Mount it with :ro everywhere, or run 'gantry stack stop {stack.Name}' first."
             );
@@ -253,18 +256,6 @@ internal sealed class ProjectMountResolver(
                 $"If job {job.Name} fails, the other services keep the new files of {group.Root} until you restart one of them."
             );
     }
-
-    private bool WouldStopQuorum(List<ServiceSpec> users) =>
-        state
-            .GetServices(stack.Name)
-            .Where(service => users.Exists(user => user.Name == service.Name))
-            .Any(service =>
-                QuorumGroup
-                    .Find(state, service)
-                    .Where(member => users.Exists(user => user.Name == member.Name))
-                    .Sum(member => state.GetTasks(member.Id).Count(task => task.IsInService))
-                > DisruptionBudget.GetMaxUnavailable(service)
-            );
 
     private void MountVolume(ProjectMountGroup group, ProjectVolumeName volume, string root, string? tree)
     {

@@ -48,6 +48,8 @@ internal sealed class VolumeMovePlan
             return $"Node {_source.Name}, which has the data, is not ready. Check it with 'gantry node ls'.";
         if (Uses.Find(use => use.IsGlobal) is { } global)
             return $"The global service {global.Service.FullName} has its own volume {global.Volume.Name} on each node, so that volume cannot move.";
+        if (DisruptionBudget.IsExceededBy(_state, _state.FindHolders(_source.Id, Volumes)))
+            return "Several members of a clustered store share a volume, and would stop at the same time. Stop their stack first, or raise update_config.parallelism.";
         return Volumes.Select(FindProblem).FirstOrDefault(problem => problem is not null);
     }
 

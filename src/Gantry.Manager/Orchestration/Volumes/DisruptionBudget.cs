@@ -35,6 +35,15 @@ internal sealed class DisruptionBudget(Snapshot state, Service service)
             ? $"{task.Name} is not stopped while {string.Join(", ", down)} {(down.Count == 1 ? "is" : "are")} out of service"
             : null;
 
+    /// <summary>Whether stopping these tasks together would exceed the budget of a clustered store.</summary>
+    public static bool IsExceededBy(Snapshot state, IEnumerable<ServiceTask> tasks) =>
+        (
+            from task in tasks
+            where task.IsInService
+            from first in state.Find(task.ServiceId) is { } service ? QuorumGroup.Find(state, service).Take(1) : []
+            group first by first.Id
+        ).Any(members => members.Count() > GetMaxUnavailable(members.First()));
+
     /// <returns>Why the update of a service cannot stop its next member, for display; null if it can.</returns>
     public static string? FindWaitReason(Snapshot state, Service service) =>
         state.GetTasks(service.Id).FirstOrDefault(t => t.IsInService && t.Revision != service.Revision) is { } old
