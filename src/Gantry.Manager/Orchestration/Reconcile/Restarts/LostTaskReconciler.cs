@@ -75,7 +75,7 @@ internal static class LostTaskReconciler
             && !LostTaskRetentionReason.IsStartedMigration(context.Tx.State, service, task)
         )
             HandleMissingTask(context, service, task, node, since);
-        else if (node.HasConfirmed(task) && task is { IsLost: true, Desired: <= DesiredTaskState.Running })
+        else if (node.State == NodeState.Ready && task is { IsLost: true, Desired: <= DesiredTaskState.Running })
             HandleReturnedTask(context, service, task, node);
     }
 
@@ -143,7 +143,13 @@ internal static class LostTaskReconciler
             return;
 
         context.Tx.Put(task with { LostAt = null });
-        context.RecordEvent(task, EventType.TaskInService, $"{task.Name} is running again: node {node.Name} is back.");
+        context.RecordEvent(
+            task,
+            EventType.TaskInService,
+            node.HasConfirmed(task)
+                ? $"{task.Name} is running again: node {node.Name} is back."
+                : $"{task.Name} keeps its slot: node {node.Name} is back, and is checking its container."
+        );
         if (IsCurrent(service, task))
             successors.ForEach(successor => context.Stop(successor));
     }
