@@ -4,7 +4,7 @@ using Gantry.Worker.Docker.Mapping;
 namespace Gantry.Worker.Tasks;
 
 /// <summary>Tells a container that was stopped from one that has finished its work. Both may exit with code 0.</summary>
-internal sealed class InterruptionDetector(IEngine engine)
+internal sealed class InterruptionDetector(IEngine engine, TimeProvider time)
 {
     /// <summary>SIGHUP, SIGUSR1 and SIGUSR2 tell a program to reload its files.</summary>
     private static readonly string[] ReloadSignals = ["1", "10", "12"];
@@ -25,7 +25,9 @@ internal sealed class InterruptionDetector(IEngine engine)
     {
         try
         {
-            return (await engine.Networks.InspectAsync("bridge", ct)).Created;
+            // After the clock was set back, every container would seem older than the engine.
+            var created = (await engine.Networks.InspectAsync("bridge", ct)).Created;
+            return created <= time.GetUtcNow() ? created : null;
         }
         catch (EngineException ex) when (ex.IsNotFound)
         {

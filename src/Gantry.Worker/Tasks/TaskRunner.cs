@@ -56,7 +56,7 @@ internal sealed partial class TaskRunner(
 
     public TaskId Id => _desired.Id;
 
-    public InterruptionDetector Interruption { get; } = new(context.Engine);
+    public InterruptionDetector Interruption { get; } = new(context.Engine, time);
 
     public AssignedTask Wanted => _desired;
 
