@@ -1,5 +1,4 @@
 using Gantry.Manager.State;
-using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Upgrades;
 
@@ -14,9 +13,13 @@ internal sealed class HeartbeatMonitor(NodeHeartbeatTracker heartbeats)
     public NodeLivenessDecision Evaluate(Snapshot state)
     {
         var liveness = state.Settings.Liveness;
-        var decision = Plan(node => heartbeats.GetHeartbeatAge(node, liveness));
-        if (IsOver(decision))
-            decision = Plan(GetHeartbeatAgeAfterRestart);
+        var decision = NodeLivenessDecision.Decide(
+            state.Nodes,
+            node => heartbeats.GetHeartbeatAge(node, liveness),
+            heartbeats.SinceStart,
+            _isMass ? TimeSpan.Zero : heartbeats.SinceMassSilence,
+            liveness
+        );
 
         // Its containers keep running while it tries a new binary. The upgrade limits how long that takes.
         var upgrading = state.FindByName<ClusterUpgrade>(ClusterUpgrade.Name)?.Current;
@@ -25,19 +28,6 @@ internal sealed class HeartbeatMonitor(NodeHeartbeatTracker heartbeats)
         {
             Turns = [.. changes.Select(t => t with { IsWorkerStopped = heartbeats.IsStopped(t.Node) })],
         };
-
-        NodeLivenessDecision Plan(Func<NodeId, TimeSpan?> getHeartbeatAge) =>
-            NodeLivenessDecision.Decide(state.Nodes, getHeartbeatAge, heartbeats.SinceStart, liveness);
-
-        // The manager's network is back, but not all nodes respond at the same instant: the timeout of the others
-        // restarts.
-        TimeSpan? GetHeartbeatAgeAfterRestart(NodeId node)
-        {
-            var heartbeatAge = heartbeats.GetHeartbeatAge(node, liveness);
-            return heartbeatAge < liveness.SuspectAfter || state.Find(node)?.State == NodeState.Down
-                ? heartbeatAge
-                : TimeSpan.Zero;
-        }
     }
 
     /// <summary>Whether a decision contains anything to store.</summary>
@@ -58,14 +48,8 @@ internal sealed class HeartbeatMonitor(NodeHeartbeatTracker heartbeats)
 
         // Update this state only after the commit. A retried transaction would otherwise treat the loss as already
         // recorded.
-        var state = store.Current;
-        if (IsOver(decision))
-            heartbeats.CountAnew(
-                state.Nodes.Where(n => n.State != NodeState.Down).Select(n => n.Id),
-                state.Settings.Liveness.SuspectAfter
-            );
+        if (_isMass)
+            heartbeats.RecordMassSilence();
         _isMass = decision.IsMassSilence;
     }
-
-    private bool IsOver(NodeLivenessDecision decision) => _isMass && !decision.IsMassSilence;
 }

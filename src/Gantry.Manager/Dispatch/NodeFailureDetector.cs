@@ -56,7 +56,10 @@ internal sealed partial class NodeFailureDetector(
             .Where(w => w is not null)
             .DefaultIfEmpty()
             .Min();
-        var wait = settles is null || decision.NextLook < settles ? decision.NextLook ?? MaxWait : settles.Value;
+        var wait =
+            settles is null || decision.NextLook < settles
+                ? decision.NextLook ?? store.Current.Settings.Liveness.SuspectAfter
+                : settles.Value;
         return wait < MinWait ? MinWait
             : wait > MaxWait ? MaxWait
             : wait;

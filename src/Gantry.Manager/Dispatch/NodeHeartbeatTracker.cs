@@ -14,6 +14,7 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
     private readonly ConcurrentDictionary<NodeId, TimeSpan> _intervals = new();
     private readonly ConcurrentDictionary<NodeId, bool> _missed = new();
     private readonly ConcurrentDictionary<NodeId, bool> _stopped = new();
+    private long? _massSilenceAt;
     private long _startedAt = time.GetTimestamp();
     private TaskCompletionSource _returned = CreateSignal();
 
@@ -74,6 +75,11 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
 
     public TimeSpan SinceStart => time.GetElapsedTime(_startedAt);
 
+    /// <summary>The time since most nodes were last silent; the maximum if they never were.</summary>
+    public TimeSpan SinceMassSilence => _massSilenceAt is { } at ? time.GetElapsedTime(at) : TimeSpan.MaxValue;
+
+    public void RecordMassSilence() => _massSilenceAt = time.GetTimestamp();
+
     /// <summary>
     /// Resets everything as if the manager had just started: a manager that was suspended cannot tell which nodes were
     /// silent.
@@ -82,15 +88,6 @@ internal sealed class NodeHeartbeatTracker(TimeProvider time)
     {
         _lastHeartbeats.Clear();
         _startedAt = time.GetTimestamp();
-    }
-
-    /// <summary>
-    /// Treats nodes that have been silent for longer than this as if their heartbeat had just arrived.
-    /// </summary>
-    public void CountAnew(IEnumerable<NodeId> nodes, TimeSpan longerThan)
-    {
-        foreach (var node in nodes.Where(n => GetHeartbeatAge(n) is not { } heartbeatAge || heartbeatAge >= longerThan))
-            _lastHeartbeats[node] = time.GetTimestamp();
     }
 
     /// <summary>Waits until the time is over, or until one of the missed nodes sends a heartbeat again.</summary>

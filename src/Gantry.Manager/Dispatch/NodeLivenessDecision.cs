@@ -1,3 +1,4 @@
+using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
@@ -23,10 +24,14 @@ internal sealed record NodeLivenessDecision(
     /// <param name="getHeartbeatAge">
     /// Returns how long a node was silent; null when no heartbeat was received since the manager started.
     /// </param>
+    /// <param name="sinceMassSilence">
+    /// The time since most nodes were last silent. They do not all return at the same instant, so each gets its timeout again.
+    /// </param>
     public static NodeLivenessDecision Decide(
         IEnumerable<Node> nodes,
         Func<NodeId, TimeSpan?> getHeartbeatAge,
         TimeSpan sinceStart,
+        TimeSpan sinceMassSilence,
         HeartbeatSettings liveness
     )
     {
@@ -44,12 +49,13 @@ internal sealed record NodeLivenessDecision(
         var quiet = live.Count(h => h.Silence >= liveness.SuspectAfter - liveness.HeartbeatEvery);
         var isMass = live.Count >= MinNodesForMassFailure && quiet * 2 > live.Count;
         var changes = heartbeatAges
-            .Select(h => DecideStateChange(h, isMass, liveness))
+            .Select(h => DecideStateChange(h, isMass, sinceMassSilence, liveness))
             .OfType<NodeStateChange>()
             .ToList();
         var waits = live.SelectMany(h =>
                 (TimeSpan[])[liveness.SuspectAfter - h.Silence, liveness.DownAfter - h.Silence]
             )
+            .Append(liveness.DownAfter - sinceMassSilence)
             .Where(w => w > TimeSpan.Zero);
         return new NodeLivenessDecision(changes, isMass, waits.Select(w => (TimeSpan?)w).DefaultIfEmpty().Min());
     }
@@ -57,27 +63,22 @@ internal sealed record NodeLivenessDecision(
     private static NodeStateChange? DecideStateChange(
         HeartbeatAge heartbeatAge,
         bool isMass,
+        TimeSpan sinceMassSilence,
         HeartbeatSettings liveness
     )
     {
         var (node, silence, hadHeartbeat) = heartbeatAge;
         var connectedState = node.EngineProblem is null ? NodeState.Ready : NodeState.EngineDown;
         if (silence < liveness.SuspectAfter)
-        {
-            var isMissed =
-                node.State is NodeState.Suspected
-                || node.Problem == NodeStateChangeWriter.HeldBack
-                || (node.State is NodeState.Down && hadHeartbeat);
-            return isMissed ? new NodeStateChange(node.Id, connectedState) : null;
-        }
+            return hadHeartbeat && ServingTaskSelector.IsSilent(node)
+                ? new NodeStateChange(node.Id, connectedState)
+                : null;
 
         if (node.State == NodeState.Down)
             return null;
         if (isMass)
-            return node.Problem == NodeStateChangeWriter.HeldBack
-                ? null
-                : new NodeStateChange(node.Id, connectedState, IsHeldBack: true);
-        if (silence >= liveness.DownAfter)
+            return node.IsHeldBack ? null : new NodeStateChange(node.Id, NodeState.Suspected, IsHeldBack: true);
+        if (silence >= liveness.DownAfter && sinceMassSilence >= liveness.DownAfter)
             return new NodeStateChange(node.Id, NodeState.Down);
         return node.State == NodeState.Suspected ? null : new NodeStateChange(node.Id, NodeState.Suspected);
     }

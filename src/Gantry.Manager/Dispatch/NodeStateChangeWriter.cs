@@ -8,8 +8,6 @@ namespace Gantry.Manager.Dispatch;
 /// <summary>Writes node state changes to the store, with their events.</summary>
 internal static class NodeStateChangeWriter
 {
-    public const string HeldBack = NodeLossTracker.HeldBack;
-
     /// <param name="wasMassSilence">The value of the previous decision.</param>
     public static void Apply(Transaction tx, NodeLivenessDecision decision, bool wasMassSilence, DateTimeOffset now)
     {
@@ -44,11 +42,17 @@ internal static class NodeStateChangeWriter
 
     private static void ApplyStateChange(Transaction tx, Node node, NodeStateChange change, DateTimeOffset now)
     {
-        var next = node with { State = change.To, StateSince = now, Problem = node.EngineProblem };
+        var next = node with
+        {
+            State = change.To,
+            StateSince = node.State == change.To ? node.StateSince : now,
+            Problem = node.EngineProblem,
+            IsHeldBack = change.IsHeldBack,
+        };
         switch (change)
         {
             case { IsHeldBack: true }:
-                tx.Put(next with { Problem = HeldBack });
+                tx.Put(next with { Problem = "unreachable, like most other nodes: no tasks are replaced" });
                 break;
             case { To: NodeState.Suspected, IsWorkerStopped: true }:
                 tx.Put(next with { Problem = "its worker was stopped; its containers keep running" });
@@ -77,9 +81,7 @@ internal static class NodeStateChangeWriter
                     )
                 );
                 break;
-            case { To: var to } when node.State == to:
-                tx.Put(next);
-                break;
+
             default:
                 tx.Put(node.State == NodeState.Down ? NodeLossTracker.MarkReturned(next, now) : next);
                 tx.AddEvent(
@@ -96,7 +98,7 @@ internal static class NodeStateChangeWriter
 }
 
 /// <summary>A node's new state.</summary>
-/// <param name="IsHeldBack">Most other nodes are silent too, so the node is not marked as suspected or down.</param>
+/// <param name="IsHeldBack">Most other nodes are silent too, so the node is not marked as down.</param>
 internal sealed record NodeStateChange(NodeId Node, NodeState To, bool IsHeldBack = false)
 {
     /// <summary>The node sends no heartbeats because its worker shut down gracefully.</summary>

@@ -9,9 +9,6 @@ namespace Gantry.Manager.State;
 /// </summary>
 internal static class NodeLossTracker
 {
-    /// <summary>The problem shown on a node that is silent at the same time as most others.</summary>
-    public const string HeldBack = "unreachable, like most other nodes: no tasks are replaced";
-
     /// <summary>Losses further apart than this are treated as unrelated.</summary>
     private static readonly TimeSpan LossWindow = TimeSpan.FromMinutes(5);
 
@@ -19,14 +16,11 @@ internal static class NodeLossTracker
     private const int MaxDoublings = 5;
     private static readonly TimeSpan MaxProbation = FirstProbation * (1 << MaxDoublings);
 
-    /// <summary>Whether heartbeats are missing, but the node does not count as down yet.</summary>
-    public static bool IsSilent(Node node) => node.State == NodeState.Suspected || node.Problem == HeldBack;
-
     /// <returns>The task's node, if it is not reporting on the task; null when the task has ended.</returns>
     public static Node? FindUnreachableNode(Snapshot state, ServiceTask task) =>
         task is { HasEnded: false, NodeId: { } id }
         && state.Find(id) is { } node
-        && (IsSilent(node) || node.State is NodeState.Down or NodeState.EngineDown or NodeState.Incompatible)
+        && node.State is NodeState.Suspected or NodeState.Down or NodeState.EngineDown or NodeState.Incompatible
             ? node
             : null;
 
@@ -38,6 +32,7 @@ internal static class NodeLossTracker
             Problem = "unreachable: its tasks are replaced on other nodes",
             Losses = [.. GetRecentLosses(node, now), now],
             SettledAt = null,
+            IsHeldBack = false,
         };
 
     /// <param name="node">The node in its new state.</param>

@@ -164,6 +164,10 @@ public sealed record Node(
     /// <summary>The disk of its engine is too full for another image.</summary>
     public bool IsDiskFull { get; init; }
 
+    /// <summary>It is suspected, and not marked as down, because most nodes are silent at the same time.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsHeldBack { get; init; }
+
     /// <summary>Why it is not ready, for display.</summary>
     public string? Problem { get; init; }
 

@@ -130,7 +130,12 @@ public sealed class HighAvailabilityTests
         lost[0].Start();
         await cluster.WaitForStatusAsync(survivor, status => status.Restore?.SilentNodes is ["m2"]);
         Assert.True(File.Exists(Path.Combine(lost[0].DataDirectory, "etcd.json")));
+        var givenUp = Assert.Single(lost[1].Machine.Engine.Running()).Name;
         await cluster.RunAsync(survivor, steps[1]);
+        await cluster.WaitUntilAsync(
+            () => CountContainers() == before.Count + 1,
+            "the task of the silent node is replaced"
+        );
 
         lost[1].Start();
         await cluster.WaitUntilAsync(
@@ -153,7 +158,14 @@ public sealed class HighAvailabilityTests
             survivor,
             "gantry node promote m1 m2; gantry cluster transfer-leader m1; gantry events verify"
         );
-        Assert.Equal(before, await cluster.ListContainersAsync("app"));
+        await cluster.WaitUntilAsync(() => CountContainers() == before.Count, "the replaced task has stopped");
+        Assert.Contains(
+            givenUp,
+            Assert.Single(before.Except(await cluster.ListContainersAsync("app"))),
+            StringComparison.Ordinal
+        );
+
+        int CountContainers() => cluster.Nodes.Sum(node => node.Machine.Engine.Running().Count);
     }
 
     private static string ReadGuide(string heading) => Guide.ReadScript("high-availability.md", heading);

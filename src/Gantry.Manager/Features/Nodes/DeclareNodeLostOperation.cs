@@ -41,7 +41,7 @@ internal sealed class DeclareNodeLostOperation(StateStore store, TimeProvider ti
             return new ObjectChangeOutcome<Node>.Rejected(
                 $"Node {node.Name} has never connected, so it has no tasks to replace. Remove it with 'gantry node rm {node.Name}'."
             );
-        if (!NodeLossTracker.IsSilent(node))
+        if (node.State != NodeState.Suspected)
         {
             var timeout = tx.State.Settings.Liveness.SuspectAfter.TotalSeconds;
             return new ObjectChangeOutcome<Node>.Rejected(

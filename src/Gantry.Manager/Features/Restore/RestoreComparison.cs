@@ -41,7 +41,7 @@ internal static class RestoreComparison
             node is { Inventory: not null, State: not NodeState.Down } && FindUnknownContainers(state, node).Any()
         );
 
-    private static bool HasReported(Node node) => node is { Inventory: not null, State: NodeState.Ready };
+    public static bool HasReported(Node node) => node is { Inventory: not null, State: NodeState.Ready };
 
     private static IEnumerable<InventoryContainer> FindUnknownContainers(Snapshot state, Node node) =>
         node.Inventory!.Containers.Where(container => state.Find(container.TaskId)?.NodeId != node.Id);

@@ -5,6 +5,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
 using Gantry.Model.Upgrades;
@@ -59,6 +60,7 @@ internal static class RestoreTransitions
                 $"These nodes have not reported, and may have newer containers or data: {string.Join(", ", restore.SilentNodes)}. If the manager's address has changed, restart their workers with --join and the new address. A node that joined after the backup also needs a new token. If they are gone, confirm with --force."
             );
 
+        MarkSilentNodesDown(tx, actor, now);
         Confirm(tx, actor.CreateEvent(now, RestoreEventType.Confirmed, $"{actor} confirmed the restore."));
         return new ObjectChangeOutcome<RestoreItem>.Succeeded(restore with { IsConfirmed = true });
     }
@@ -101,6 +103,29 @@ internal static class RestoreTransitions
                     },
                 }
             );
+    }
+
+    // Failure detection would wait for ever if most nodes are among them.
+    private static void MarkSilentNodesDown(Transaction tx, Actor actor, DateTimeOffset now)
+    {
+        foreach (
+            var node in tx.State.Nodes.Where(node =>
+                node.State is NodeState.Ready or NodeState.Suspected && !RestoreComparison.HasReported(node)
+            )
+        )
+        {
+            tx.Put(NodeLossTracker.MarkDown(node, now));
+            tx.AddEvent(
+                actor.CreateEvent(
+                    now,
+                    EventType.NodeDown,
+                    $"Node {node.Name} has not reported since the restore: its tasks are replaced on other nodes."
+                ) with
+                {
+                    NodeId = node.Id,
+                }
+            );
+        }
     }
 
     private static void Confirm(Transaction tx, ClusterEvent confirmation)

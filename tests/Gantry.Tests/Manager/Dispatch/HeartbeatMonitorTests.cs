@@ -37,8 +37,7 @@ public sealed class HeartbeatMonitorTests
 
         _time.Advance(TimeSpan.FromSeconds(5));
         await ForceRetryAsync(monitor, store, backend, "one");
-        heartbeats.RecordHeartbeat(nodes[0].Id);
-        heartbeats.RecordHeartbeat(nodes[1].Id);
+        nodes.ForEach(n => heartbeats.RecordHeartbeat(n.Id));
         await ForceRetryAsync(monitor, store, backend, "two");
 
         var events = (await store.ReadEventsAsync(new(default, 100), Ct)).Select(e => e.Event.Type);

@@ -41,6 +41,7 @@ public sealed class NodeLivenessDecisionTests
                 [_samples.Node("n1") with { State = NodeState.Ready }],
                 _ => heartbeatAge,
                 TimeSpan.FromSeconds(secondsSinceStart),
+                sinceMassSilence: TimeSpan.MaxValue,
                 HeartbeatSettings.Default
             )
             .Turns;

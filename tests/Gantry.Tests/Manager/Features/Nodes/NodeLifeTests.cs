@@ -1,5 +1,4 @@
 using System.Net;
-using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -104,7 +103,6 @@ public sealed class NodeLifeTests
 
     [Theory]
     [InlineData(NodeState.Suspected, null)]
-    [InlineData(NodeState.Ready, NodeLossTracker.HeldBack)]
     [InlineData(NodeState.Down, null)]
     public async Task A_silent_node_that_is_declared_lost_is_down(NodeState state, string? problem)
     {
