@@ -9,7 +9,7 @@ namespace Gantry.Manager.Features.Services;
 /// How many tasks a service should have, and how many it has. A slot that several tasks hold counts once.
 /// </summary>
 /// <param name="Wanted">The desired replica count, excluding completed slots.</param>
-/// <param name="Running">The number of running tasks, excluding lost tasks, which are to be replaced.</param>
+/// <param name="Running">The number of running tasks, excluding those whose node does not report.</param>
 /// <param name="Completed">Slots whose task finished successfully.</param>
 /// <param name="CrashLooping">Tasks that restart repeatedly.</param>
 internal readonly record struct ReplicaCounts(int Wanted, int Running, int InService, int Completed, int CrashLooping)
@@ -25,9 +25,12 @@ internal readonly record struct ReplicaCounts(int Wanted, int Running, int InSer
         foreach (var task in state.GetTasks(service.Id))
         {
             var slot = (task.Slot, task.Slot > 0 ? null : task.NodeId);
-            if (task is { State: TaskState.Running, IsLost: false })
+            if (
+                task is { State: TaskState.Running, IsLost: false }
+                && NodeLossTracker.FindUnreachableNode(state, task) is null
+            )
                 running.Add(slot);
-            if (task.IsInService)
+            if (state.IsKnownInService(task))
                 inService.Add(slot);
             if (task.IsLive)
             {

@@ -4,6 +4,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 
@@ -48,6 +49,10 @@ internal static class ServiceLists
                         .GetServices(deployment.Stack)
                         .Where(s => deployment.Service is null || s.Name == deployment.Service)
                         .Select(s => s.Id.ToString()),
+                    ObjectChange.Of<Node> node => state
+                        .GetAffectedTasks(node)
+                        .Where(task => stack is null || task.Stack == stack)
+                        .Select(task => task.ServiceId.ToString()),
                     _ => [],
                 },
             ApiJsonContext.Default.ListResponseServiceItem,

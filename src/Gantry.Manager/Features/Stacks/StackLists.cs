@@ -3,6 +3,7 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Jobs;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
@@ -17,7 +18,7 @@ internal static class StackLists
             state => state.Stacks.Select(s => StackItemMapper.ToItem(state, s)),
             item => item.Name,
             (state, name) => state.FindStack(name) is { } stack ? StackItemMapper.ToItem(state, stack) : null,
-            (_, change) =>
+            (state, change) =>
                 change switch
                 {
                     ObjectChange.Of<Stack> stack => [stack.Latest.Name],
@@ -25,6 +26,7 @@ internal static class StackLists
                     ObjectChange.Of<ServiceTask> task => [task.Latest.Stack],
                     ObjectChange.Of<Deployment> deployment => [deployment.Latest.Stack],
                     ObjectChange.Of<JobRun> run => [run.Latest.Stack],
+                    ObjectChange.Of<Node> node => state.GetAffectedTasks(node).Select(task => task.Stack),
                     _ => [],
                 },
             ApiJsonContext.Default.ListResponseStackItem,

@@ -30,8 +30,8 @@ internal static class TaskItemMapper
             task.IsOver
                 ? DesiredTaskState.Shutdown
                 : task.Desired,
-            task.StateWord,
-            task.IsInService,
+            state.FormatState(task),
+            state.IsKnownInService(task),
             CountRestarts(task),
             service is null || task.IsOver ? [] : PublishedPortFormatter.Format(service, service.Spec),
             task.CreatedAt,

@@ -2,6 +2,7 @@ using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Features.Tasks;
@@ -18,9 +19,17 @@ internal static class TaskLists
                     ? TaskItemMapper.ToItem(state, task)
                     : null,
             (state, change) =>
-                change is ObjectChange.Of<ServiceTask> { Latest: var task } && filter.Matches(task)
-                    ? filter.GetAffectedIds(state, task).Select(id => id.ToString())
-                    : [],
+                change switch
+                {
+                    ObjectChange.Of<ServiceTask> { Latest: var task } when filter.Matches(task) => filter
+                        .GetAffectedIds(state, task)
+                        .Select(id => id.ToString()),
+                    ObjectChange.Of<Node> node => state
+                        .GetAffectedTasks(node)
+                        .Where(filter.Matches)
+                        .Select(task => task.Id.ToString()),
+                    _ => [],
+                },
             ApiJsonContext.Default.ListResponseTaskItem,
             ApiJsonContext.Default.WatchEventTaskItem
         )

@@ -27,6 +27,7 @@ internal sealed class ClusterMetrics : IDisposable
             .Select(s => s.ToDisplayString())
             .Distinct(),
         "lost",
+        TaskObservationQueries.Unknown,
         ServiceTask.CrashLoop,
     ];
 
@@ -256,8 +257,8 @@ internal sealed class ClusterMetrics : IDisposable
         var (states, inService, pending) = (new Dictionary<string, int>(), 0, 0);
         foreach (var task in state.Tasks)
         {
-            CollectionsMarshal.GetValueRefOrAddDefault(states, task.StateWord, out _)++;
-            inService += task.IsInService ? 1 : 0;
+            CollectionsMarshal.GetValueRefOrAddDefault(states, state.FormatState(task), out _)++;
+            inService += state.IsKnownInService(task) ? 1 : 0;
             pending += task.WantsNode ? 1 : 0;
         }
 

@@ -43,7 +43,7 @@ internal static class ServiceExplainer
             return ExplainIdleJob(state, service, tasks);
         if (live.Find(t => t.Observed.IsPaused) is { } paused)
             return (ExplainPaused(service, paused), null);
-        var inService = live.Count(t => IsReachableAndInService(state, t));
+        var inService = live.Count(t => state.IsKnownInService(t));
         if (FindWorstTask(state, live) is { } worst)
         {
             var task = TaskExplainer.Explain(state, worst, now);
@@ -237,15 +237,12 @@ internal static class ServiceExplainer
 
     // Tasks that cannot be placed or started come first, then failing ones, then those still in progress.
     private static ServiceTask? FindWorstTask(Snapshot state, List<ServiceTask> live) =>
-        live.Where(t => t.IsCrashLooping || !IsReachableAndInService(state, t))
+        live.Where(t => t.IsCrashLooping || !state.IsKnownInService(t))
             .OrderBy(t => t.Observed.Health == TaskHealth.Unhealthy ? 0 : 1)
             .ThenByDescending(t => t.RestartCount)
             .ThenBy(t => t.State)
             .ThenBy(t => t.Slot)
             .FirstOrDefault();
-
-    private static bool IsReachableAndInService(Snapshot state, ServiceTask task) =>
-        task.IsInService && NodeLossTracker.FindUnreachableNode(state, task) is null;
 
     private static Explanation CreateExplanation(Service service, string word, string summary) =>
         new(service.FullName, word, summary, [], [], [], null);

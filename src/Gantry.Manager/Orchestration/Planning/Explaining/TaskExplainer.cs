@@ -20,7 +20,7 @@ internal static class TaskExplainer
         if (task is { IsLive: true, State: < TaskState.Ready } && VolumeProblem.Find(state, task) is { } problem)
             return new Explanation(
                 task.Name,
-                task.StateWord,
+                state.FormatState(task),
                 $"The task is waiting for its data. {problem.Reason}",
                 TaskExplanationDetailCollector.Collect(state, task, now),
                 [],
@@ -42,7 +42,7 @@ internal static class TaskExplainer
             : null;
         return new Explanation(
             task.Name,
-            task.StateWord,
+            state.FormatState(task),
             unplaced is null ? summary : $"The task is waiting for a node: {unplaced.Summary}.",
             TaskExplanationDetailCollector.Collect(state, task, now),
             unplaced is not null ? ToNodeResults(unplaced.Refusals)
@@ -90,7 +90,9 @@ internal static class TaskExplainer
 
     private static (string, string?) ExplainUnreachableNode(Snapshot state, ServiceTask task, Node node)
     {
-        var hint = $"Check the node: gantry node inspect {node.Name}";
+        var hint = node.IsHeldBack
+            ? $"If the machine is gone, have its tasks replaced: gantry node declare-lost {node.Name}"
+            : $"Check the node: gantry node inspect {node.Name}";
         var problem =
             $"Node {node.Name} has been {FormatNodeState(node.State)} since {node.StateSince:HH:mm:ss} UTC: {ToSentence(node.Problem ?? "")}";
         if (

@@ -260,8 +260,8 @@ public sealed class ExplanationTests
     }
 
     [Theory]
-    [InlineData(NodeState.Suspected, false, "running")]
-    [InlineData(NodeState.EngineDown, false, "running")]
+    [InlineData(NodeState.Suspected, false, "unknown")]
+    [InlineData(NodeState.EngineDown, false, "unknown")]
     [InlineData(NodeState.Down, true, "lost")]
     public async Task A_task_on_an_unreachable_node_is_explained_as_such_and_not_as_serving(
         NodeState nodeState,
@@ -285,7 +285,7 @@ public sealed class ExplanationTests
         var shown = TaskItemMapper.ToItem(cluster.Store.Current, cluster.Store.Current.Tasks.Single());
 
         Assert.Equal(state, explanation.State);
-        Assert.Matches($"{state}.* n1 .* 00:00:00 UTC: out of reach", explanation.Summary);
+        Assert.Matches($"{(isLost ? "lost" : "running")}.* n1 .* 00:00:00 UTC: out of reach", explanation.Summary);
         Wording.Check(explanation.Summary);
         Assert.Equal("Check the node: gantry node inspect n1", explanation.Fix);
         Assert.Equal((state, "out of reach", isLost ? Now : null), (shown.State, shown.NodeProblem, shown.LostAt));
