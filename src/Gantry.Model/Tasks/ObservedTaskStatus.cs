@@ -28,6 +28,10 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
 
     public bool OomKilled { get; init; }
 
+    /// <summary>The scheduler has found no node for it. The message says why.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsUnschedulable { get; init; }
+
     /// <summary>It has exited with code 0 after a signal, or unobserved before a restart of the engine.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsInterrupted { get; init; }

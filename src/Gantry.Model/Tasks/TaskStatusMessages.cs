@@ -12,6 +12,9 @@ public static class TaskStatusMessages
 
     extension(ObservedTaskStatus observed)
     {
+        /// <summary>Whether the scheduler has yet to look for a node.</summary>
+        public bool IsQueued => observed is { State: TaskState.Pending, IsUnschedulable: false };
+
         /// <summary>
         /// Whether the health check is the cause of its problem: it is running and fails the check, or was stopped for
         /// that. A task that ended by itself has a more direct reason.

@@ -66,6 +66,9 @@ internal static class Canned
             [],
             Now - age,
             new ObservedTaskStatus(observed, Now - age, message)
+            {
+                IsUnschedulable = observed == TaskState.Pending && message != TaskStatusMessages.NoNodeYet,
+            }
         );
 
     public static NodeItem Node(string name) =>

@@ -237,7 +237,7 @@ internal sealed class ChangeSubmitter(CommandContext context)
                     t.Observed.State == TaskState.Pending
                     && t.Node is null
                     && t.RestartsAt is null
-                    && t.Observed.Message is { Length: > 0 } and not TaskStatusMessages.NoNodeYet
+                    && t.Observed is { Message.Length: > 0, IsQueued: false }
                 ),
             ];
         }

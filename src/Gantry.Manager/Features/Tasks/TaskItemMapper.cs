@@ -61,7 +61,7 @@ internal static class TaskItemMapper
             : task.Observed;
 
     private static bool IsRestarting(ServiceTask task) =>
-        task is { NodeId: null, NotBefore: not null } && task.Observed.Message == TaskStatusMessages.NoNodeYet;
+        task is { NodeId: null, NotBefore: not null } && !task.Observed.IsUnschedulable;
 
     private static int CountRestarts(ServiceTask task) => task.RestartCount + (task.Observed.LocalRestarts?.Count ?? 0);
 

@@ -285,8 +285,8 @@ internal sealed class PendingTaskScheduler
             && service.GetVolumes(revision.Container).Any();
         if (!hasVolumes || VolumeProblem.Find(_state, task) is not { Reason: var reason })
             return false;
-        if (reason != task.Observed.Message && !_tx.IsFull)
-            _tx.Put(task with { Observed = new ObservedTaskStatus(TaskState.Pending, _now, reason) });
+        if (!_tx.IsFull)
+            MarkUnschedulable(task, reason);
         return true;
     }
 
@@ -327,11 +327,21 @@ internal sealed class PendingTaskScheduler
             case PlacementDecision.Scheduled placed:
                 _tx.Put(task with { NodeId = placed.Node, Observed = _assigned });
                 break;
-            case PlacementDecision.Unschedulable unplaced
-                when FormatRejections(unplaced) is var message && message != task.Observed.Message:
-                _tx.Put(task with { Observed = new ObservedTaskStatus(TaskState.Pending, _now, message) });
+            case PlacementDecision.Unschedulable unplaced:
+                MarkUnschedulable(task, FormatRejections(unplaced));
                 break;
         }
+    }
+
+    private void MarkUnschedulable(ServiceTask task, string reason)
+    {
+        if (reason != task.Observed.Message || !task.Observed.IsUnschedulable)
+            _tx.Put(
+                task with
+                {
+                    Observed = new ObservedTaskStatus(TaskState.Pending, _now, reason) { IsUnschedulable = true },
+                }
+            );
     }
 
     // A few nodes are listed with their numbers; for many only the summary is shown, and explain lists the rest.

@@ -8,7 +8,6 @@ using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Provisioning;
-using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Features.NodeOperations;
@@ -351,9 +350,7 @@ public sealed partial class DryRunTests
             TestContext.Current.CancellationToken
         );
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/nightly/runs")).EnsureSuccessStatusCode().Dispose();
-        await rig.WhenAsync(state =>
-            state.Tasks.Any(t => t.Run == 1 && t.Observed.Message != TaskStatusMessages.NoNodeYet)
-        );
+        await rig.WhenAsync(state => state.Tasks.Any(t => t.Run == 1 && t.Observed.IsUnschedulable));
         return rig;
     }
 

@@ -124,7 +124,7 @@ internal static class DrainBlockerFinder
         return $" It keeps running: {missing.Count} of {total} {(missing.Count == 1 ? "is" : "are")} already unavailable ({named}), and at most {max} may be.";
     }
 
-    private static bool HasNoPlace(ServiceTask task) => task.Observed.Message != TaskStatusMessages.NoNodeYet;
+    private static bool HasNoPlace(ServiceTask task) => task.Observed.IsUnschedulable;
 
     private static string FormatMessage(ServiceTask task) => TaskExplainer.ToSentence(task.Observed.Message);
 }

@@ -115,7 +115,7 @@ internal static class TaskDrainReconciler
     /// <summary>Whether the replacement is not ready yet, and placing it has not failed.</summary>
     private static bool IsOnItsWay(Service service, ServiceTask successor) =>
         !StartFirstPolicy.IsReady(service, successor)
-        && (successor.NodeId is not null || successor.Observed.Message == TaskStatusMessages.NoNodeYet);
+        && (successor.NodeId is not null || !successor.Observed.IsUnschedulable);
 
     /// <summary>
     /// Stops the replacement because it is no longer needed: the node accepts tasks again, or the task need not move.

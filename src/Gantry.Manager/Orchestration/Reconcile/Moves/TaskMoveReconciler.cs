@@ -78,9 +78,7 @@ internal static class TaskMoveReconciler
         successor switch
         {
             null => null,
-            { NodeId: null } => successor.Observed.Message == TaskStatusMessages.NoNodeYet
-                ? null
-                : "no other node has room for it any more",
+            { NodeId: null } => !successor.Observed.IsUnschedulable ? null : "no other node has room for it any more",
             { NodeId: { } at } when at != move.To => "the other node has no room for it any more",
             _ => null,
         };

@@ -292,7 +292,7 @@ internal static class DeploymentProgressRecorder
             )
             .Where(pair =>
                 pair.Next is { HasEnded: true, IsStopRequested: false } or { IsLive: true, NodeId: null }
-                && pair.Next.Observed.Message != TaskStatusMessages.NoNodeYet
+                && !pair.Next.Observed.IsQueued
             )
             .Select(pair =>
                 $"{pair.Task.Name} is still running on node {context.Tx.State.Find(pair.Task.NodeId!.Value)?.Name}, which its placement rules no longer allow, and cannot be moved: {pair.Next!.Observed.Reason}"
@@ -416,9 +416,9 @@ internal static class DeploymentProgressRecorder
             { } waiting
         )
             return waiting;
-        var stuck = current.FirstOrDefault(t => t is { IsLive: true, State: TaskState.Pending } && t.NotBefore is null);
-        if (stuck is { Observed.Message: { Length: > 0 } message } && message != TaskStatusMessages.NoNodeYet)
-            return $"{stuck.Name}: {message}";
+        var stuck = current.FirstOrDefault(t => t is { IsLive: true, Observed.IsUnschedulable: true, NotBefore: null });
+        if (stuck is not null)
+            return $"{stuck.Name}: {stuck.Observed.Message}";
         return lastFailure is not null && !current.Any(t => t.IsInService && t.Slot == lastFailure.Slot)
             ? context.DescribeFailure(lastFailure)
             : CheckSays(current)

@@ -115,7 +115,7 @@ internal sealed class StartupFailureJudge(ReconcileContext context, Service serv
         var tasks = state.GetTasks(other.Id).Where(t => t.Revision == other.Revision && t.CreatedAt >= since).ToList();
         var failures = tasks.Count(t => t.HasFailed && !HasStartedTooEarly(t, lastUpAt));
         return failures < (other.Rollout is null ? AllowedFailures : 1)
-            && !tasks.Exists(t => t.WantsNode && t.Observed.Message != TaskStatusMessages.NoNodeYet)
+            && !tasks.Exists(t => t.WantsNode && t.Observed.IsUnschedulable)
             && RestartDecision.FindFinalFailure(state, other, context.Now) is null
             && (!other.Spec.Mode.IsGlobal || context.NodesFor(other).Count > 0);
     }
