@@ -70,7 +70,7 @@ internal sealed class AssignmentUpdateBuilder(
         if (_wantsInventory != settings.IsRestoring)
             return new ManagerToWorkerMessage(WantsInventory: _wantsInventory = settings.IsRestoring);
         return settings.Restore is not { ConfirmedAt: null } && BuildNext(shared, ct) is { } next
-            ? new ManagerToWorkerMessage(next)
+            ? new ManagerToWorkerMessage(next with { Revision = shared.State.Revision.Number })
             : null;
     }
 

@@ -54,6 +54,7 @@ internal sealed class WorkerSessions(
     );
     private readonly ConcurrentDictionary<NodeId, (IReadOnlyList<string> Managers, string? Promotion)> _announced =
         new();
+    private readonly SetBackDetector _setBack = new(store, time);
     private readonly DnsUpdateThrottle _throttle = new(time);
     private readonly Lock _sharingLock = new();
     private int _isWaking;
@@ -80,6 +81,8 @@ internal sealed class WorkerSessions(
             && await IsThereAsync(hello.NodeId, ct)
         )
             throw await RejectDuplicateWorkerAsync(worker, hello, ct);
+
+        await _setBack.CheckAsync(hello, ct);
 
         // A silent node must not become ready before its record shows that its worker has restarted. Any other node must
         // have a heartbeat by the time that it is stored as ready.
@@ -117,6 +120,7 @@ internal sealed class WorkerSessions(
         [EnumeratorCancellation] CancellationToken ct
     )
     {
+        _setBack.RecordSession(node);
         using var connection = new WorkerConnection(
             new AssignmentUpdateBuilder(node, _throttle, time, IsEverywhere)
             {

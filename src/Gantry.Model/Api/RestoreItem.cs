@@ -9,4 +9,8 @@ public sealed record RestoreItem(
     bool IsConfirmed,
     IReadOnlyList<string> SilentNodes,
     IReadOnlyList<string> Differences
-);
+)
+{
+    /// <summary>The data directory was replaced by an earlier copy, such as a snapshot of its disk.</summary>
+    public bool IsSetBack { get; init; }
+}

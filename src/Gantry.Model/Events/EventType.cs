@@ -17,6 +17,7 @@ public static class EventType
     public const string ClusterUnsettled = "cluster.unsettled";
     public const string ClusterUpdated = "cluster.updated";
     public const string ClusterMassSilence = "cluster.mass_silence";
+    public const string ClusterSetBack = "cluster.set_back";
     public const string ClusterSilenceOver = "cluster.silence_over";
     public const string DeploymentAborted = "deployment.aborted";
     public const string DeploymentPaused = "deployment.paused";

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.Settings;
 
 /// <summary>The last restore of the cluster from a backup. See decision 0040.</summary>
@@ -10,4 +12,11 @@ public sealed record ClusterRestore(string BackupChecksum, DateTimeOffset Backup
 
     /// <summary>Until this is set, the manager does not reconcile: no task is created, placed or stopped.</summary>
     public DateTimeOffset? CompletedAt { get; init; }
+
+    /// <summary>
+    /// The data directory was replaced by an earlier copy, without <c>--restore</c>. The checksum is then that of the previous
+    /// restore, if any, and the time is that of the last change of a stack.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsSetBack { get; init; }
 }

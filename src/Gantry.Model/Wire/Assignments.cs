@@ -41,4 +41,7 @@ public sealed record Assignments(
     /// Images that services still refer to, which image garbage collection must keep. Null: unchanged.
     /// </summary>
     public IReadOnlyList<string>? ImagesToKeep { get; init; }
+
+    /// <summary>The number of the store's revision that this message was built from; 0 from an older manager.</summary>
+    public long Revision { get; init; }
 }

@@ -29,4 +29,7 @@ public sealed record WorkerHello(
 
     /// <inheritdoc cref="Node.Version"/>
     public string? Version { get; init; }
+
+    /// <summary>Null if the worker has had no assignments, or is too old to remember.</summary>
+    public FollowedRevision? Followed { get; init; }
 }

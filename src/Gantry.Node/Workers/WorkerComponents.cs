@@ -57,7 +57,13 @@ internal sealed class WorkerComponents : IDisposable
             Version = platform.Process.Version,
         };
 
-        var stateFiles = new WorkerStateFiles(settings.DataDirectory, time, logs.CreateLogger<WorkerStateFiles>());
+        var machineFolder = MachineMemory.CreateFolder(platform, clusterId, settings.Engine);
+        var stateFiles = new WorkerStateFiles(
+            settings.DataDirectory,
+            machineFolder,
+            time,
+            logs.CreateLogger<WorkerStateFiles>()
+        );
         var dns = new DnsServer(
             DnsSettings.Default with
             {
@@ -220,6 +226,7 @@ internal sealed class WorkerComponents : IDisposable
             Status,
             streamHandler,
             Contact,
+            stateFiles,
             time,
             logs.CreateLogger<WorkerSession>()
         );

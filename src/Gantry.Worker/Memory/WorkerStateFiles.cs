@@ -1,3 +1,4 @@
+using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Networking;
 using Microsoft.Extensions.Hosting;
@@ -6,8 +7,13 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Worker.Memory;
 
 /// <summary>State that a worker keeps in its data folder across restarts.</summary>
-internal sealed class WorkerStateFiles(string folder, TimeProvider time, ILogger<WorkerStateFiles> log)
-    : BackgroundService
+/// <param name="machineFolder">A folder that is not set back with the data folder; null if there is none.</param>
+internal sealed class WorkerStateFiles(
+    string folder,
+    string? machineFolder,
+    TimeProvider time,
+    ILogger<WorkerStateFiles> log
+) : BackgroundService
 {
     private const string RoutesFile = "routes.json";
 
@@ -25,6 +31,24 @@ internal sealed class WorkerStateFiles(string folder, TimeProvider time, ILogger
         log
     );
 
+    private readonly List<JsonStateFile<FollowedRevision>> _revisions =
+    [
+        .. new[] { machineFolder, folder }
+            .OfType<string>()
+            .Select(parent => new JsonStateFile<FollowedRevision>(
+                Path.Combine(parent, "revision.json"),
+                WorkerStateJsonContext.Default.FollowedRevision,
+                time,
+                log
+            )),
+    ];
+
+    /// <inheritdoc cref="WorkerHello.Followed"/>
+    public FollowedRevision? LoadRevision() =>
+        _revisions.Select(file => file.Load(revision => revision)).FirstOrDefault(revision => revision is not null);
+
+    public void Save(FollowedRevision revision) => _revisions.ForEach(file => file.Put(revision));
+
     /// <summary>Null if nothing is stored.</summary>
     public ServiceDiscoveryState? LoadRoutes() => _routes.Load(stored => stored.ToKnown());
 
@@ -39,11 +63,16 @@ internal sealed class WorkerStateFiles(string folder, TimeProvider time, ILogger
         await base.StopAsync(cancellationToken);
         _routes.Flush();
         _images.Flush();
+        _revisions.ForEach(file => file.Flush());
     }
 
     /// <summary>Whether a worker has run on this data directory.</summary>
     public static bool ExistIn(string dataDirectory) => File.Exists(Path.Combine(dataDirectory, RoutesFile));
 
     protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
-        Task.WhenAll(_routes.RunAsync(stoppingToken), _images.RunAsync(stoppingToken));
+        Task.WhenAll([
+            _routes.RunAsync(stoppingToken),
+            _images.RunAsync(stoppingToken),
+            .. _revisions.Select(file => file.RunAsync(stoppingToken)),
+        ]);
 }

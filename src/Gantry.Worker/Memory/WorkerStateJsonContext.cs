@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
 
 namespace Gantry.Worker.Memory;
@@ -12,6 +13,7 @@ namespace Gantry.Worker.Memory;
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true
 )]
+[JsonSerializable(typeof(FollowedRevision))]
 [JsonSerializable(typeof(StoredServiceDiscoveryState))]
 [JsonSerializable(typeof(IReadOnlyList<PulledImage>))]
 internal sealed partial class WorkerStateJsonContext : JsonSerializerContext;

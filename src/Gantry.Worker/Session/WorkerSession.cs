@@ -2,6 +2,7 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Ingress;
+using Gantry.Worker.Memory;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;
 using Gantry.Worker.Tasks;
@@ -26,6 +27,7 @@ internal sealed partial class WorkerSession(
     NodeStatusCollector statusCollector,
     ManagerStreamRequestHandler streamHandler,
     ManagerContactTracker contact,
+    WorkerStateFiles stateFiles,
     TimeProvider time,
     ILogger<WorkerSession> log
 ) : BackgroundService
@@ -49,6 +51,7 @@ internal sealed partial class WorkerSession(
 
     private IReadOnlyList<string> _volumesToRemove = [];
     private volatile bool _sendsInventory;
+    private FollowedRevision? _followed = stateFiles.LoadRevision();
     private long _term;
     private long _version;
 
@@ -79,6 +82,7 @@ internal sealed partial class WorkerSession(
                     ForeignRanges = await statusCollector.GetForeignRangesAsync(stoppingToken),
                     Mesh = identity.Mesh,
                     Version = identity.Version,
+                    Followed = _followed,
                 };
                 var helloResponse = await managerClient.RegisterAsync(hello, stoppingToken);
                 (_term, _earlierVersions, _version) = (helloResponse.Term, _earlierVersions + _version, 0);
@@ -155,6 +159,7 @@ internal sealed partial class WorkerSession(
                 $"Missed an assignment update: expected version {_version + 1}, received {assignments.Version}. All assignments will be sent again."
             );
         (_term, _version) = (assignments.Term, assignments.Version);
+        stateFiles.Save(_followed = new FollowedRevision(identity.Id, assignments.Term, assignments.Revision));
         var overall = _earlierVersions + _version;
         contact.RecordContact();
         Model.Faults.Failpoint.Hit("worker.after-assignment");

@@ -82,7 +82,9 @@ internal static class ClusterStatusCommand
         if (status.Restore is { } restore)
         {
             printer.WriteLine(
-                $"Restoring a backup from {AgeFormatter.FormatAgo(now, restore.BackupCreatedAt)}. No task is started or replaced yet."
+                restore.IsSetBack
+                    ? "The manager's data was set back to an earlier copy, which is treated as a backup. No task is started or replaced yet."
+                    : $"Restoring a backup from {AgeFormatter.FormatAgo(now, restore.BackupCreatedAt)}. No task is started or replaced yet."
             );
             PrintDifferences(printer, restore);
             printer.WriteLine(

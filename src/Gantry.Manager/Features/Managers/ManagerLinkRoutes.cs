@@ -133,7 +133,7 @@ internal sealed class ManagerLinkRoutes(
         var state = store.Current;
 
         // Until a user confirms the restore, the managers from before it may be the ones to keep.
-        if (state.Settings.Restore is { ConfirmedAt: null })
+        if (state.Settings.Restore is { ConfirmedAt: null, IsSetBack: false })
             throw ApiProblemFactory.CreateConflict("This manager is restoring a backup. See 'gantry cluster status'.");
         var response = new ManagerPingResponse(
             state.Revision.Epoch,

@@ -32,7 +32,10 @@ internal static class RestoreComparison
                 .. DescribeVolumes(state),
                 .. DescribeUnfinishedWork(state),
             ]
-        );
+        )
+        {
+            IsSetBack = restore.IsSetBack,
+        };
     }
 
     /// <summary>Whether a new task could start beside a container that does the same work.</summary>

@@ -9,13 +9,12 @@ internal sealed class RestoreLoop(StateStore store, TimeProvider time, ILogger<R
 {
     protected override async Task WatchAsync(CancellationToken leadership)
     {
-        while (store.Current is { Settings.IsRestoring: true } state)
+        while (true)
         {
+            await store.WaitUntilAsync(current => current.Settings.IsRestoring, leadership);
+            var state = store.Current;
             await store.UpdateAsync(tx => RestoreTransitions.Advance(tx, Time.GetUtcNow()), leadership);
             await store.WaitForChangeAsync(state.Revision, leadership);
         }
-
-        // A restore begins only while the server is stopped.
-        await Task.Delay(Timeout.InfiniteTimeSpan, Time, leadership);
     }
 }

@@ -16,24 +16,12 @@ namespace Gantry.Manager.Features.Restore;
 /// <summary>The steps of a restore in the store: begin, confirm, complete. Pure. See decision 0040.</summary>
 internal static class RestoreTransitions
 {
-    /// <summary>Holds the cluster, and cancels what the backup had planned but may have happened since.</summary>
+    /// <summary>Holds the cluster, which then has a single manager.</summary>
     /// <param name="ownNode">The node on which the restored manager runs.</param>
     public static void Begin(Transaction tx, ClusterRestore restore, NodeId ownNode, DateTimeOffset now)
     {
-        var state = tx.State;
-        tx.Put(state.Settings with { Restore = restore });
-        foreach (var node in state.Nodes)
-            tx.Put(node with { Inventory = null });
+        RestoreHold.Begin(tx, restore, now);
         tx.ResetToSingleManager(ownNode);
-
-        // A scheduled time that the backup counts as missed has probably had its run.
-        foreach (var service in state.Services)
-            tx.Put(service with { CronStart = null });
-        foreach (var status in state.GetAll<BackupStatus>())
-            tx.Put(status with { IsRunning = false, StartedRequests = status.Requests });
-        foreach (var upgrade in state.GetAll<ClusterUpgrade>())
-            tx.Remove(upgrade);
-        CancelVolumeChanges(tx, now);
         tx.AddEvent(
             new ClusterEvent(
                 now,
@@ -81,28 +69,6 @@ internal static class RestoreTransitions
             );
         else if (restore is { IsConfirmed: true } && !RestoreComparison.AreUnknownContainersRunning(state))
             Complete(tx, now);
-    }
-
-    // A volume that was being removed may have been created again, and hold new data.
-    private static void CancelVolumeChanges(Transaction tx, DateTimeOffset now)
-    {
-        var state = tx.State;
-        foreach (var stack in state.Stacks)
-            tx.Put(stack with { RemovesVolumes = false });
-        foreach (var volume in state.Volumes.Where(v => v.IsRemoved))
-            tx.Remove(volume);
-        foreach (var volume in state.Volumes.Where(v => v is { IsRemoved: false, Move.IsActive: true }))
-            tx.Put(
-                volume with
-                {
-                    Move = volume.Move! with
-                    {
-                        Phase = VolumeMovePhase.Failed,
-                        EndedAt = now,
-                        Message = "The cluster was restored from a backup that was made during this move.",
-                    },
-                }
-            );
     }
 
     // Failure detection would wait for ever if most nodes are among them.

@@ -119,7 +119,8 @@ public sealed class WorkerStateFilesTests : IDisposable
 
     public void Dispose() => Directory.Delete(_folder, recursive: true);
 
-    private WorkerStateFiles Open() => new(_folder, TimeProvider.System, NullLogger<WorkerStateFiles>.Instance);
+    private WorkerStateFiles Open() =>
+        new(_folder, machineFolder: null, TimeProvider.System, NullLogger<WorkerStateFiles>.Instance);
 
     // Stopping flushes the pending writes.
     private async Task RememberAsync(Action<WorkerStateFiles> remember)

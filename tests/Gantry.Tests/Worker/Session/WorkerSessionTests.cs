@@ -12,6 +12,7 @@ using Gantry.Worker.Docker.Imports;
 using Gantry.Worker.Docker.Usage;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Ingress;
+using Gantry.Worker.Memory;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;
 using Gantry.Worker.Provisioning;
@@ -43,6 +44,12 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     private readonly ProvisionedServices _provisioned;
     private readonly ManagerContactTracker _contact;
     private readonly WorkerSession _session;
+    private readonly WorkerStateFiles _stateFiles = new(
+        "/none",
+        machineFolder: null,
+        TimeProvider.System,
+        NullLogger<WorkerStateFiles>.Instance
+    );
     private NodeResourceUsage _busy = NodeResourceUsage.None;
 
     public WorkerSessionTests()
@@ -141,6 +148,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
                 NullLogger<ManagerStreamRequestHandler>.Instance
             ),
             _contact,
+            _stateFiles,
             _worker.Time,
             NullLogger<WorkerSession>.Instance
         );
@@ -431,6 +439,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         _dns.Dispose();
 
         _provisioned.Dispose();
+        _stateFiles.Dispose();
         await _worker.DisposeAsync();
     }
 
