@@ -1,5 +1,7 @@
+using Gantry.Model.Ids;
 using Gantry.Nodes.Platform;
 using Gantry.Worker.Docker;
+using Gantry.Worker.Session.Https;
 
 namespace Gantry.Nodes.Workers;
 
@@ -23,5 +25,27 @@ internal static class MachineMemory
         {
             return null;
         }
+    }
+
+    /// <summary>
+    /// Returns the ID in the names of the mesh interface, the ingress and the folder of secrets. They outlive their worker, so a
+    /// node takes over those of an earlier node on its machine, which would keep their ports otherwise.
+    /// </summary>
+    public static NodeId ResolveFirstId(string? folder, string dataDirectory, NodeId id)
+    {
+        var (data, machine) = (
+            new NodeCredentialsStore(dataDirectory),
+            folder is null ? null : new NodeCredentialsStore(folder)
+        );
+        var own = data.FindFirstId() ?? id;
+        if (machine?.FindFirstId() is not { } earlier)
+        {
+            machine?.SaveFirstId(own);
+            return own;
+        }
+
+        if (earlier != own)
+            data.SaveFirstId(earlier);
+        return earlier;
     }
 }

@@ -18,7 +18,6 @@ using Gantry.Worker.Probes;
 using Gantry.Worker.ProjectFiles;
 using Gantry.Worker.Provisioning;
 using Gantry.Worker.Session;
-using Gantry.Worker.Session.Https;
 using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes;
 using Microsoft.Extensions.Hosting;
@@ -88,7 +87,7 @@ internal sealed class WorkerComponents : IDisposable
         if (state is not null)
             Routes.Restore(state);
 
-        var firstId = new NodeCredentialsStore(settings.DataDirectory).FindFirstId() ?? Identity.Id;
+        var firstId = MachineMemory.ResolveFirstId(machineFolder, settings.DataDirectory, Identity.Id);
         var meshName = GetMeshInterfaceName(firstId);
         var networks = new NodeNetworkProvisioner(engine, clusterId, network.ListRanges, Routes.Follow)
         {

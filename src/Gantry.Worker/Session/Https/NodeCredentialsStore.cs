@@ -68,7 +68,7 @@ internal sealed class NodeCredentialsStore(string path)
         if (!File.Exists(GetPath(JoinResponseFile)))
             File.Delete(GetPath(EpochFile));
         else if (FindFirstId() is null && ReadResponse().NodeId is var previous && previous != response.NodeId)
-            Write(FirstIdFile, Encoding.ASCII.GetBytes($"{previous}"));
+            SaveFirstId(previous);
         SaveKnownAuthorities(credentials.Fingerprints);
         Write(JoinResponseFile, JsonWithoutDefaults.WriteBytes(response));
         return credentials;
@@ -99,6 +99,8 @@ internal sealed class NodeCredentialsStore(string path)
         File.Exists(GetPath(FirstIdFile)) && RandomId.TryParse(File.ReadAllText(GetPath(FirstIdFile)), out var id)
             ? new NodeId(id)
             : null;
+
+    public void SaveFirstId(NodeId id) => Write(FirstIdFile, Encoding.ASCII.GetBytes($"{id}"));
 
     private JoinResponse ReadResponse() =>
         JsonWithoutDefaults.Read<JoinResponse>(File.ReadAllBytes(GetPath(JoinResponseFile)));
