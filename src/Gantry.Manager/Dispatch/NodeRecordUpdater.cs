@@ -184,6 +184,8 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
                     ? conflicts
                     : node.HeldPorts,
             IngressProblem = report.IngressProblem,
+            MeshProblem = report.MeshProblem,
+            RulesProblem = report.RulesProblem,
         };
 
     private static Node WithInventory(Node node, NodeInventory? reported, ClusterSettings settings) =>

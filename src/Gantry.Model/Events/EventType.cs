@@ -27,6 +27,7 @@ public static class EventType
     public const string NodeEngineDown = "node.engine_down";
     public const string NodeIngressBlocked = "node.ingress_blocked";
     public const string NodeIngressReady = "node.ingress_ready";
+    public const string NodeIsolated = "node.isolated";
     public const string NodeJoined = "node.joined";
     public const string NodeRangeChanged = "node.range_changed";
     public const string NodeReady = "node.ready";

@@ -168,11 +168,23 @@ public sealed record Node(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsHeldBack { get; init; }
 
+    /// <summary>Why it has no connections to the containers of other nodes. Null: no problem.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? MeshProblem { get; init; }
+
+    /// <summary>Why it cannot apply the rules for published ports and service addresses. Null: no problem.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? RulesProblem { get; init; }
+
+    /// <summary>Since when its network has not worked while that of another node did. Null: it is not avoided for that.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public DateTimeOffset? IsolatedSince { get; init; }
+
     /// <summary>Why it is not ready, for display.</summary>
     public string? Problem { get; init; }
 
-    /// <summary>It is reachable and not flapping.</summary>
-    public bool IsSteady => State == NodeState.Ready && SettledAt is null;
+    /// <summary>It is reachable, and neither flapping nor isolated.</summary>
+    public bool IsSteady => State == NodeState.Ready && SettledAt is null && IsolatedSince is null;
 
     public bool TakesTasks => IsSteady && Availability == NodeAvailability.Active;
 

@@ -31,4 +31,7 @@ public sealed record MeshNode(NodeId Id, string Name, string Address, string Ran
 
     /// <summary>UDP port on which it receives WireGuard packets.</summary>
     public int Port { get; init; }
+
+    /// <summary>Its own end of the mesh does not work, so no client is sent to its containers.</summary>
+    public bool IsUnreachable { get; init; }
 }

@@ -73,6 +73,12 @@ public sealed record NodeReport(
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <inheritdoc cref="Node.MeshProblem"/>
+    public string? MeshProblem { get; init; }
+
+    /// <inheritdoc cref="Node.RulesProblem"/>
+    public string? RulesProblem { get; init; }
 }
 
 /// <summary>The resource usage of a running task, from its cgroup.</summary>

@@ -61,6 +61,9 @@ internal sealed partial class ServiceDiscoveryReconciler(
     /// <summary>Why published ports could not be updated; null if they are up to date.</summary>
     public string? Problem => _problem;
 
+    /// <summary>Why none of the rules could be applied; null if they were.</summary>
+    public string? Failure { get; private set; }
+
     /// <summary>When packet rules were last repaired after another process changed them, or null if never.</summary>
     public DateTimeOffset? RepairedAt { get; private set; }
 
@@ -230,6 +233,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
                     .Select(port => port.Port)
                     .ToHashSet()
             );
+            Failure = null;
             published.Set(
                 result
                     .Routes.Backends.Select(b => $"{b}")
@@ -243,7 +247,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
         }
         catch (Exception ex) when (ex is NetworkingException or ArgumentException)
         {
-            problem = ex.Message;
+            problem = Failure = ex.Message;
         }
 
         if (problem is not null && problem != _problem)

@@ -247,6 +247,8 @@ internal sealed partial class WorkerSession(
                         ? discovery.RepairedAt
                         : mesh.RepairedAt,
                 IngressProblem = ingress.Problem,
+                MeshProblem = mesh.Link is null ? mesh.Problem : null,
+                RulesProblem = discovery.Failure,
             };
             if (_sendsInventory)
                 report = await statusCollector.AddInventoryAsync(report, mesh.Assigned, ct);

@@ -51,6 +51,7 @@ internal static class ReconcileRound
         if (scope.IsEverything)
         {
             NodeRangeReconciler.Apply(context);
+            NodeIsolationReconciler.Apply(context);
             PortAndSubnetAllocator.ForgetRemovedNodes(tx);
             StackReconciler.ForgetUnusedNetworks(tx);
         }

@@ -104,7 +104,8 @@ internal sealed record ReconcileScope(
         && ReferenceEquals(before.Labels, after.Labels)
         && HasSameVolumes(before, after)
         && before.Availability == after.Availability
-        && before.State == after.State;
+        && (before.State, before.Mesh, before.MeshProblem, before.RulesProblem)
+            == (after.State, after.Mesh, after.MeshProblem, after.RulesProblem);
 
     private static bool HasSameVolumes(Node before, Node after) =>
         ReferenceEquals(before.ForeignVolumes, after.ForeignVolumes)

@@ -1,3 +1,4 @@
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 
 namespace Gantry.Manager.Orchestration.Schedule;
@@ -15,7 +16,7 @@ internal sealed class ComputedNodeClassCache(SchedulingCycle cycle)
     public ComputedNodeClass GetOrCreate(Placement placement, bool admitsFlapping)
     {
         // Rare enough to need no cache; at all other times the flag makes no difference.
-        if (admitsFlapping && cycle.Nodes.Any(node => node.Node.SettledAt is not null))
+        if (admitsFlapping && cycle.Nodes.Any(node => node.Node is { State: NodeState.Ready, IsSteady: false }))
             return new ComputedNodeClass(cycle, placement, admitsFlapping);
         if (placement.Platform is null && placement.Constraints.Count == 0)
             return _everything ??= new ComputedNodeClass(cycle, placement, admitsFlapping: false);

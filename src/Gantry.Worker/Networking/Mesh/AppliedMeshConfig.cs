@@ -8,7 +8,10 @@ internal sealed record AppliedMeshConfig(MeshConfig Plan, string Interface)
 {
     private readonly IReadOnlyList<IPNetwork> _ranges =
     [
-        .. Plan.Others.SelectMany(MeshConfig.GetAllRanges).Select(n => IPNetwork.Parse(n)),
+        .. Plan
+            .Others.Where(node => !node.IsUnreachable)
+            .SelectMany(MeshConfig.GetAllRanges)
+            .Select(n => IPNetwork.Parse(n)),
     ];
 
     /// <summary>Whether a container with this address runs on another node that can be reached.</summary>

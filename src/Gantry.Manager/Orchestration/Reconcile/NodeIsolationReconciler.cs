@@ -1,0 +1,46 @@
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Nodes;
+using Gantry.Model.Settings;
+
+namespace Gantry.Manager.Orchestration.Reconcile;
+
+/// <summary>Keeps new tasks off the nodes whose network does not work, as long as another node can take them.</summary>
+internal static class NodeIsolationReconciler
+{
+    public static void Apply(ReconcileContext context)
+    {
+        var state = context.Tx.State;
+        var hasAlternative = state.Nodes.Any(node =>
+            node is { State: NodeState.Ready, Availability: NodeAvailability.Active }
+            && FindProblem(state, node) is null
+        );
+        foreach (var node in state.Nodes)
+        {
+            var problem = hasAlternative ? FindProblem(state, node) : null;
+            if ((problem is null) == (node.IsolatedSince is null))
+                continue;
+            context.Tx.Put(node with { IsolatedSince = problem is null ? null : context.Now });
+            if (problem is not null)
+                context.Tx.AddEvent(
+                    new ClusterEvent(
+                        context.Now,
+                        EventType.NodeIsolated,
+                        $"Node {node.Name} gets no new tasks. {problem}"
+                    )
+                    {
+                        NodeId = node.Id,
+                    }
+                );
+        }
+    }
+
+    /// <returns>Why the containers of a ready node cannot be reached; null if they can.</returns>
+    public static string? FindProblem(Snapshot state, Node node) =>
+        node.State != NodeState.Ready ? null
+        : node.Mesh is null
+        && state.Settings.Mesh != NodeTrafficEncryptionMode.Off
+        && state.Nodes.Any(other => other.Id != node.Id && other.State != NodeState.Unknown)
+            ? "WireGuard is not installed. Install the packages wireguard-tools and wireguard-go, and restart Gantry."
+        : node.MeshProblem ?? node.RulesProblem;
+}
