@@ -93,6 +93,10 @@ internal sealed class EngineException : Exception
             stalled
         );
 
+    /// <summary>Returns this error as a <see cref="EngineFailureReason.NodeFault"/>.</summary>
+    public EngineException ToNodeFault() =>
+        new(EngineFailureReason.NodeFault, status: null, Call, Reason, $"{Message} Restart Docker on this node.", this);
+
     public static EngineException CreateUnsupported(EngineCallDescription call, string reason) =>
         new(
             EngineFailureReason.Unsupported,

@@ -20,6 +20,9 @@ internal enum EngineFailureReason
     /// </summary>
     PullStalled,
 
+    /// <summary>The engine has failed at a request that no compose file can get wrong. Another node may succeed.</summary>
+    NodeFault,
+
     /// <summary>The engine is too old, in general or for a requested field. Nothing was sent.</summary>
     Unsupported,
 }

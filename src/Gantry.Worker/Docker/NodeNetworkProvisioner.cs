@@ -402,7 +402,16 @@ internal sealed class NodeNetworkProvisioner(
                 await RemoveAsync(old, ct);
             throw SubnetUnavailableException.CreateStillInUse(assigned.Spec.Name, subnet, old.Name, ex);
         }
+        catch (EngineException ex) when (IsNodeFault(assigned.Spec, ex))
+        {
+            throw ex.ToNodeFault();
+        }
     }
+
+    // For example, a reload of the firewall has removed the chains that the engine creates only at its start.
+    private static bool IsNodeFault(NetworkSpec network, EngineException failure) =>
+        failure is { Failure: EngineFailureReason.Refused, Status: HttpStatusCode.InternalServerError }
+        && network is { IsBridge: true, Subnet: null, Options.Count: 0 };
 
     // Since version 28, the engine drops external packets for a container's own address before our rules run.
     private async Task<IReadOnlyList<string>> GetTrustedInterfacesAsync(CancellationToken ct) =>

@@ -435,9 +435,9 @@ internal sealed partial class TaskRunner(
             End(TaskState.Failed, ex.Message);
             return null;
         }
-        catch (EngineException ex) when (ex.Failure == EngineFailureReason.PullStalled)
+        catch (EngineException ex) when (ex.Failure is EngineFailureReason.PullStalled or EngineFailureReason.NodeFault)
         {
-            // Trying again here could take for ever, while another node may reach the registry.
+            // Trying again here could take for ever, while another node may succeed.
             End(TaskState.Rejected, ex.Message);
             return null;
         }

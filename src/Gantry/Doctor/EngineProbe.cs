@@ -68,8 +68,10 @@ internal sealed class EngineProbe(EngineAddress address, TimeProvider time)
                 when failed.InnerException?.InnerException
                     is SocketException { SocketErrorCode: SocketError.AccessDenied } =>
                 new EngineConnectionResult.PermissionDenied(),
-            EngineFailureReason.Unreachable or EngineFailureReason.Refused or EngineFailureReason.PullStalled =>
-                new EngineConnectionResult.Unresponsive(failed.Reason.TrimEnd('.')),
+            EngineFailureReason.Unreachable
+            or EngineFailureReason.Refused
+            or EngineFailureReason.PullStalled
+            or EngineFailureReason.NodeFault => new EngineConnectionResult.Unresponsive(failed.Reason.TrimEnd('.')),
             EngineFailureReason.DeadlinePassed => new EngineConnectionResult.Unresponsive(
                 $"no response within {RequestTimeout.TotalSeconds:0} s; Docker may be hanging or overloaded"
             ),

@@ -28,6 +28,10 @@ internal sealed class StartupFailureJudge(ReconcileContext context, Service serv
     /// <summary>Whether the task's end does not count as a failure of the deployment.</summary>
     public bool IsExcused(ServiceTask task)
     {
+        // The scheduler avoids a node that has rejected a task, so the next attempt tells more.
+        if (task is { State: TaskState.Rejected, Slot: > 0 })
+            return task.RestartCount < Math.Min(AllowedFailures, context.NodesFor(service).Count) - 1;
+
         // A container that could not be created or started has not looked for another service.
         if (task.Observed.StartedAt is null || task.Observed.OomKilled)
             return false;
