@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
+using Gantry.Model.Managers;
 
 namespace Gantry.Manager.Crypto;
 
@@ -18,21 +19,14 @@ internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, S
     // long as it lives.
     private readonly ConditionalWeakTable<X509Certificate2, VerifiedCertificate> _checked = [];
 
-    public NodeAuthenticationResult Authenticate(X509Certificate2 certificate)
+    /// <param name="path">The path of the request. A certificate that is out of date can only be used to renew it.</param>
+    public NodeAuthenticationResult Authenticate(X509Certificate2 certificate, string? path = null)
     {
         var known = _checked.GetValue(certificate, Check);
         if (known is not { Node: { } id, Issuer: { } issuer })
             return new NodeAuthenticationResult.AuthenticationFailed(
                 $"This certificate was not issued by this cluster, or the CA was rotated since (gantry ca rotate). {RejoinHint}"
             );
-
-        var now = time.GetUtcNow();
-        if (now < known.From || now >= known.Until)
-        {
-            return new NodeAuthenticationResult.AuthenticationFailed(
-                $"The certificate of node {id} is valid from {known.From:u} to {known.Until:u}, but the time on this manager is {now:u}: check the clocks of both machines. If it has really expired, join again with a new token (gantry node token create)."
-            );
-        }
 
         // Checked each time: a connection may outlive the CA of its certificate.
         if (!authority.Keys.Fingerprints.Contains(issuer))
@@ -45,6 +39,14 @@ internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, S
                 $"Node {id} was removed from the cluster, or joined after the backup that it was restored from. To add the machine again, join with a new token (gantry node token create)."
             );
 
+        var now = time.GetUtcNow();
+        if (!known.IsValidAt(now) && !IsRenewal(node, known, path))
+        {
+            return new NodeAuthenticationResult.AuthenticationFailed(
+                $"The certificate of node {id} is valid from {known.From:u} to {known.Until:u}, but the time on this manager is {now:u}: check the clocks of both machines. If it has really expired, the node renews it."
+            );
+        }
+
         // A restored backup has no key for the node that was its only manager, and has got a certificate since.
         return node.KeyHash == known.KeyHash || node is { KeyHash: null, IsManager: false }
             ? new NodeAuthenticationResult.AuthenticatedNode(id, issuer, known.KeyHash)
@@ -55,6 +57,11 @@ internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, S
 
     /// <summary>The identifier of a key: SHA-256 of the public key, hexadecimal.</summary>
     public static string ComputeKeyHash(PublicKey key) => StableHash.ComputeSha256Hex(key.ExportSubjectPublicKeyInfo());
+
+    // The handshake has proved that the caller has the key of a current member.
+    private static bool IsRenewal(Node node, VerifiedCertificate certificate, string? path) =>
+        node.KeyHash == certificate.KeyHash
+        && (path == ManagerLinkProtocol.LeaderPath || path == $"/v1/link/{node.Id}/renew");
 
     private VerifiedCertificate Check(X509Certificate2 certificate)
     {
@@ -75,7 +82,10 @@ internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, S
         string KeyHash,
         DateTimeOffset From,
         DateTimeOffset Until
-    );
+    )
+    {
+        public bool IsValidAt(DateTimeOffset now) => From <= now && now < Until;
+    }
 }
 
 /// <summary>The result of checking a client certificate. A closed set: the constructor is private.</summary>

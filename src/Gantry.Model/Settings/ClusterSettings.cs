@@ -17,7 +17,7 @@ public sealed record ClusterSettings(
     public const string DefaultAddressPool = "10.128.0.0/9";
 
     /// <summary>
-    /// Certificates are renewed after two thirds: a node may be offline for 30 days and still reconnect on its own.
+    /// Certificates are renewed after two thirds, or when a node returns after a longer time.
     /// </summary>
     public static readonly TimeSpan DefaultNodeCertificateLifetime = TimeSpan.FromDays(90);
 

@@ -75,7 +75,7 @@ internal sealed partial class FollowerLoop(NodeContext node, ManagerHost host, M
         if (
             !isSameCa
             || !known.IsOfNewest
-            || known.Certificate.NotAfter <= node.Time.GetUtcNow()
+            || !known.IsValidAt(node.Time.GetUtcNow())
             || !managers.SequenceEqual(known.Managers)
         )
             replica.Client.ReplaceCredentials(

@@ -54,7 +54,7 @@ internal sealed class RequestAuthenticator(
 
     private Caller? AuthenticateNode(HttpContext http) =>
         http.Connection.ClientCertificate is { } certificate
-            ? nodeAuthenticator.Authenticate(certificate) switch
+            ? nodeAuthenticator.Authenticate(certificate, http.Request.Path.Value) switch
             {
                 NodeAuthenticationResult.AuthenticatedNode(var node, var authority, var key) => new Caller(
                     $"node {node}",

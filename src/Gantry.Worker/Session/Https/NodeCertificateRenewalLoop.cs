@@ -14,8 +14,8 @@ internal sealed partial class NodeCertificateRenewalLoop(
     ILogger<NodeCertificateRenewalLoop> log
 ) : BackgroundService
 {
-    // The clock may be set forward, which a timer does not notice, so check it regularly.
-    private static readonly TimeSpan PollInterval = TimeSpan.FromHours(1);
+    // The clock may be set, which a timer does not notice, so check it regularly.
+    private static readonly TimeSpan PollInterval = TimeSpan.FromMinutes(1);
     private static readonly TimeSpan MinRenewalInterval = TimeSpan.FromMinutes(1);
 
     /// <summary>
@@ -29,7 +29,8 @@ internal sealed partial class NodeCertificateRenewalLoop(
         while (true)
         {
             var behind = managerClient.WaitForCaChangeAsync();
-            var due = managerClient.Credentials.RenewAt - time.GetUtcNow();
+            var (credentials, now) = (managerClient.Credentials, time.GetUtcNow());
+            var due = credentials.IsValidAt(now) ? credentials.RenewAt - now : TimeSpan.Zero;
             var remaining = due > minWait ? due : minWait;
 
             // Task.Delay does not wait for less than a millisecond.

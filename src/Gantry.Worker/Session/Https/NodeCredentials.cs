@@ -45,4 +45,7 @@ internal sealed record NodeCredentials(
         chain.ChainPolicy.VerificationFlags = X509VerificationFlags.IgnoreNotTimeValid;
         return chain.Build(certificate);
     }
+
+    /// <summary>A certificate that was issued while a clock was ahead is not valid yet.</summary>
+    public bool IsValidAt(DateTimeOffset now) => Certificate.NotBefore <= now && now < Certificate.NotAfter;
 }
