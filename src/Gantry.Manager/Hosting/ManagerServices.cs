@@ -40,9 +40,10 @@ internal static class ManagerServices
             .AddSingleton(options.Ids)
             .AddSingleton(options.Acme)
             .AddSingleton(options.ReservedPorts)
+            .AddSingleton(clock)
             .AddSingleton<TimeProvider>(clock)
             .AddSingleton(EventSealSigner.Open(options.Keys))
-            .AddSingleton<NodeAuthenticator>()
+            .AddSingleton(new NodeAuthenticator(options.Authority, options.Store, options.Time))
             .AddSingleton<RequestAuthenticator>()
             .AddSingleton<WriteConcurrencyLimiter>()
             .AddSingleton<IdempotencyStore>()
@@ -61,7 +62,8 @@ internal static class ManagerServices
         var placer = new TaskPlacerCache();
         return new ReconcileLoop(
             options.Store,
-            (tx, scope, now) => ReconcileRound.Advance(tx, scope, now, options.Ids, clock.RunsSince, placer),
+            (tx, scope, now) =>
+                ReconcileRound.Advance(tx, scope, now, options.Ids, clock.RunsSince, placer, clockLead: clock.Lead),
             clock,
             provider.GetRequiredService<ILogger<ReconcileLoop>>()
         );

@@ -62,6 +62,13 @@ internal sealed class MonotonicClock : TimeProvider
         }
     }
 
+    /// <summary>The machine's clock, which schedules follow.</summary>
+    public TimeProvider Wall => _systemClock;
+
+    /// <summary>How far this clock is ahead of the machine's; zero if that is too little to matter.</summary>
+    public TimeSpan Lead =>
+        GetUtcNow() - _systemClock.GetUtcNow() is var lead && lead > JumpThreshold ? lead : TimeSpan.Zero;
+
     public override long TimestampFrequency => _systemClock.TimestampFrequency;
 
     public override DateTimeOffset GetUtcNow()

@@ -9,7 +9,7 @@ namespace Gantry.Manager.Features.Backups;
 /// <summary>The API routes for backups.</summary>
 internal sealed class BackupRoutes(
     StateStore store,
-    TimeProvider time,
+    MonotonicClock clock,
     BackupOperations backups,
     UpdateBackupSettingsOperation updateSettings,
     BackupStorageProvider storages
@@ -125,7 +125,7 @@ internal sealed class BackupRoutes(
 
     private ApiResponse ToResponse(ObjectChangeOutcome<BackupPlan> outcome) =>
         ApiResponse.FromJson(
-            ChangeResponseMapper.GetResultOrThrow(outcome).ToItem(time.GetUtcNow()),
+            ChangeResponseMapper.GetResultOrThrow(outcome).ToItem(clock.Wall.GetUtcNow()),
             BackupJsonContext.Default.BackupItem
         );
 }

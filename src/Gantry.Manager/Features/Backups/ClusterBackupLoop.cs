@@ -11,12 +11,12 @@ namespace Gantry.Manager.Features.Backups;
 internal sealed partial class ClusterBackupLoop(
     StateStore store,
     ClusterCertificateAuthority authority,
-    TimeProvider time,
+    MonotonicClock clock,
     ClusterArchiveBuilder builder,
     BackupStorageProvider storages,
     EncryptionKeyStore keys,
     ILogger<ClusterBackupLoop> log
-) : BackupLoop(store, time, log)
+) : BackupLoop(store, clock.Wall, log)
 {
     // Workers do not trust a manager that is restored with an earlier CA, so a rotation needs a new backup at once.
     protected override IEnumerable<BackupPlan> FindPlans(Snapshot state)

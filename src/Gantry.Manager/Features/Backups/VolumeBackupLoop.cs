@@ -15,11 +15,11 @@ namespace Gantry.Manager.Features.Backups;
 internal sealed class VolumeBackupLoop(
     StateStore store,
     WorkerStreamOpener streams,
-    TimeProvider time,
+    MonotonicClock clock,
     VolumeBackupRelay relay,
     BackupStorageProvider storages,
     ILogger<VolumeBackupLoop> log
-) : BackupLoop(store, time, log)
+) : BackupLoop(store, clock.Wall, log)
 {
     /// <summary>Timers cannot wait much longer.</summary>
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromDays(30);

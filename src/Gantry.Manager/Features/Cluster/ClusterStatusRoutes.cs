@@ -10,7 +10,7 @@ namespace Gantry.Manager.Features.Cluster;
 /// <summary>The API route for the state of the managers and their backups.</summary>
 internal sealed class ClusterStatusRoutes(
     ServerRuntimeStatus server,
-    TimeProvider time,
+    MonotonicClock clock,
     RecoveryKeyFile recoveryKey,
     ManagerHealthTracker managers
 ) : IApiRoutes
@@ -30,7 +30,7 @@ internal sealed class ClusterStatusRoutes(
             $"{state.Settings.ClusterId}",
             state.Nodes.FirstOrDefault(node => node.Id == server.NodeId())?.Name ?? "",
             server.Version,
-            [.. BackupPlan.FindAll(state).Select(plan => plan.ToItem(time.GetUtcNow()))],
+            [.. BackupPlan.FindAll(state).Select(plan => plan.ToItem(clock.Wall.GetUtcNow()))],
             recoveryKey.HasKey(settings.ExportedKeyId),
             settings.S3,
             RestoreComparison.Compare(state)

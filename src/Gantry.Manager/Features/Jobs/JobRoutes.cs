@@ -10,15 +10,19 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Jobs;
 
 /// <summary>The API routes for jobs.</summary>
-internal sealed class JobRoutes(StateStore store, TimeProvider time, JobOperations jobs, OneOffCommandOperation runOnce)
-    : IApiRoutes
+internal sealed class JobRoutes(
+    StateStore store,
+    MonotonicClock clock,
+    JobOperations jobs,
+    OneOffCommandOperation runOnce
+) : IApiRoutes
 {
     public void Map(ApiRouteTable routes)
     {
         routes.MapList(
             "/v1/jobs",
             "Returns all jobs, with their schedules and last runs.",
-            http => JobLists.Create(store.Current.GetStackFilter(http), http.GetQueryFlag("scheduled"), time),
+            http => JobLists.Create(store.Current.GetStackFilter(http), http.GetQueryFlag("scheduled"), clock.Wall),
             [404],
             ("stack", "Only return jobs of this stack."),
             ("scheduled", "If true, only return jobs with a schedule.")
@@ -122,7 +126,11 @@ internal sealed class JobRoutes(StateStore store, TimeProvider time, JobOperatio
 
         ApiResponse ToResponse(ObjectChangeOutcome<Service> outcome) =>
             ApiResponse.FromJson(
-                JobItemMapper.ToItem(store.Current, ChangeResponseMapper.GetResultOrThrow(outcome), time.GetUtcNow()),
+                JobItemMapper.ToItem(
+                    store.Current,
+                    ChangeResponseMapper.GetResultOrThrow(outcome),
+                    clock.Wall.GetUtcNow()
+                ),
                 ApiJsonContext.Default.JobItem
             );
     }

@@ -35,7 +35,8 @@ internal static class ReconcileRound
         IdGenerator ids,
         DateTimeOffset watchedSince = default,
         TaskPlacerCache? placer = null,
-        Func<int, int>? slotsAtATime = null
+        Func<int, int>? slotsAtATime = null,
+        TimeSpan clockLead = default
     )
     {
         var context = new ReconcileContext(tx, now, ids, service =>
@@ -45,6 +46,7 @@ internal static class ReconcileRound
             WatchedSince = GetWatchedSince(tx.State, watchedSince),
             SlotsAtATime = slotsAtATime ?? (_ => 1),
             IsPlan = slotsAtATime is not null,
+            ClockLead = clockLead,
             MissingNodeOf = service => PendingTaskScheduler.DescribeNoEligibleNode(tx.State, service),
             MisplacedOf = service => MisplacedTaskFinder.Find(tx.State, service, now),
         };

@@ -46,4 +46,10 @@ internal sealed record ReconcileContext(
 
     /// <summary>The objects to reconcile again at a later time, even if nothing changes.</summary>
     public ReconcileSchedule Schedule { get; } = new();
+
+    /// <inheritdoc cref="MonotonicClock.Lead"/>
+    public TimeSpan ClockLead { get; init; }
+
+    /// <summary>The time on the machine's clock, which schedules follow.</summary>
+    public DateTimeOffset WallTime => Now - ClockLead;
 }

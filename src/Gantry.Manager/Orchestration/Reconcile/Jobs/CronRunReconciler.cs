@@ -34,16 +34,16 @@ internal static class CronRunReconciler
         }
 
         var delay = JobRunQueries.GetJitter(service, cron);
-        var until = context.Now - delay;
+        var until = context.WallTime - delay;
         var handled = GetLastHandledTime(context, service, cron);
-        if (handled is null || handled > context.Now + MaxClockLead)
+        if (handled is null || handled > context.WallTime + MaxClockLead)
             Restart(
                 context,
                 service,
                 new ObservedCronSchedule(
                     cron.Schedule,
                     cron.TimeZone,
-                    context.Now,
+                    context.WallTime,
                     context.Tx.State.GetRuns(service.Id).LastOrDefault()?.Number ?? 0
                 )
             );
@@ -54,12 +54,12 @@ internal static class CronRunReconciler
         if (
             schedule.GetNextOccurrence(
                 handled > until ? handled.Value
-                : handled is null ? context.Now
+                : handled is null ? context.WallTime
                 : until
             ) is
             { } next
         )
-            context.Schedule.Schedule(service.Id, next + delay);
+            context.Schedule.Schedule(service.Id, next + delay + context.ClockLead);
     }
 
     /// <returns>The last time that needs no run any more; null when the schedule is new.</returns>
