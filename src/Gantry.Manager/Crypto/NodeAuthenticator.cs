@@ -3,6 +3,7 @@ using System.Security.Cryptography.X509Certificates;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
+using Gantry.Model.Nodes;
 
 namespace Gantry.Manager.Crypto;
 
@@ -34,6 +35,10 @@ internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, S
                 $"The certificate of node {id} was issued by a CA that has been replaced (gantry ca rotate). {RejoinHint}"
             );
 
+        if (store.Current.Settings.RevokedNodes?.Contains(new RevokedNode(id, known.KeyHash)) is true)
+            return new NodeAuthenticationResult.Revoked(
+                $"Node {id} was removed from the cluster, or replaced by another machine. To add the machine again, join with a new token (gantry node token create)."
+            );
         if (store.Current.Find(id) is not { } node)
             return new NodeAuthenticationResult.AuthenticationFailed(
                 $"Node {id} was removed from the cluster, or joined after the backup that it was restored from. To add the machine again, join with a new token (gantry node token create)."
@@ -98,4 +103,7 @@ internal abstract record NodeAuthenticationResult
 
     /// <param name="Reason">The message shown to the operator of the node.</param>
     public sealed record AuthenticationFailed(string Reason) : NodeAuthenticationResult;
+
+    /// <inheritdoc cref="RevokedNode"/>
+    public sealed record Revoked(string Reason) : NodeAuthenticationResult;
 }

@@ -11,4 +11,7 @@ public static class ManagerLinkProtocol
 
     /// <summary>Marks a response of status 503: the request is for the leader, and was not processed.</summary>
     public const string NotLeaderHeader = "Gantry-Not-Leader";
+
+    /// <summary>Marks a response of status 403: a user has removed or replaced the node.</summary>
+    public const string RevokedHeader = "Gantry-Node-Revoked";
 }

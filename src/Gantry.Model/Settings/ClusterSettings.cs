@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
@@ -15,6 +16,8 @@ public sealed record ClusterSettings(
 )
 {
     public const string DefaultAddressPool = "10.128.0.0/9";
+
+    private const int MaxRevokedNodes = 100;
 
     /// <summary>
     /// Certificates are renewed after two thirds, or when a node returns after a longer time.
@@ -47,6 +50,10 @@ public sealed record ClusterSettings(
     /// <summary>The types that administrators have defined, by name. Null: none.</summary>
     public IReadOnlyList<InstanceType>? Types { get; init; }
 
+    /// <summary>The identities of the nodes that were last removed or replaced. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<RevokedNode>? RevokedNodes { get; init; }
+
     /// <summary>Null when no CA rotation is in progress.</summary>
     public CaRotation? CaRotation { get; init; }
 
@@ -59,6 +66,15 @@ public sealed record ClusterSettings(
     public TimeSpan NodeCertificateLife => ChosenNodeCertificateLife ?? DefaultNodeCertificateLifetime;
 
     public HeartbeatSettings Liveness => ChosenLiveness ?? HeartbeatSettings.Default;
+
+    public ClusterSettings Revoke(Node node) =>
+        this with
+        {
+            RevokedNodes =
+            [
+                .. (RevokedNodes ?? []).Append(new RevokedNode(node.Id, node.KeyHash)).TakeLast(MaxRevokedNodes),
+            ],
+        };
 }
 
 /// <summary>

@@ -14,4 +14,7 @@ public sealed class WorkerConnectionException(string message, Exception? cause =
 
     /// <summary>The refusal has already been recorded as a cluster event.</summary>
     public bool IsOnRecord { get; init; }
+
+    /// <summary>A user has removed or replaced the node, so its tasks run elsewhere.</summary>
+    public bool IsRevoked { get; init; }
 }

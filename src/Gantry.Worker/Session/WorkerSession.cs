@@ -98,6 +98,13 @@ internal sealed partial class WorkerSession(
             {
                 LogLost(ex.Message);
                 contact.RecordFailure(ex);
+                if (ex.IsRevoked)
+                    await tasks.PostAsync(
+                        new NodeTaskReconcilerMessage.AssignmentsReceived(
+                            new Assignments(_term, Version: 0, IsFull: true, Tasks: [], Gone: [])
+                        ),
+                        stoppingToken
+                    );
                 delay = ex.IsRefused ? RefusedDelay : ReconnectDelay;
             }
             catch (OperationCanceledException) when (!stoppingToken.IsCancellationRequested)

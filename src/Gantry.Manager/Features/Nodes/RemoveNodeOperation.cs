@@ -52,6 +52,7 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
             return new ObjectChangeOutcome<Node>.Rejected(loss);
 
         tx.Remove(id);
+        tx.Put(tx.State.Settings.Revoke(node));
         tx.Remove(StoredObjectKey.FromImages(id));
         var tasks = tx.Base.CountReservingTasks(id);
         var rest = tasks == 0 ? "" : $" Its {(tasks == 1 ? "task is" : $"{tasks} tasks are")} replaced on other nodes.";
@@ -69,8 +70,8 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
     {
         if (FindVolumeData(state, node) is var (loss, _))
             yield return $"{loss} To get the data back, join the machine again.";
-        if (node.State != NodeState.Down && state.CountReservingTasks(node.Id) > 0)
-            yield return $"The containers on {node.Name} keep running beside their replacements. Stop the worker there, and run 'gantry worker uninstall'.";
+        if (node.State is NodeState.Suspected or NodeState.Incompatible && state.CountReservingTasks(node.Id) > 0)
+            yield return $"The containers on {node.Name} may run beside their replacements until its worker reaches a manager. Stop the worker there, and run 'gantry worker uninstall'.";
     }
 
     /// <returns>What would be lost, and how to proceed; null when nothing would be.</returns>

@@ -1,6 +1,7 @@
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Transport;
+using Gantry.Model.Managers;
 using Gantry.Model.Users;
 using Microsoft.AspNetCore.Http;
 
@@ -68,9 +69,16 @@ internal sealed class RequestAuthenticator(
                 NodeAuthenticationResult.AuthenticationFailed(var reason) => throw ApiProblemFactory.CreateForbidden(
                     reason
                 ),
+                NodeAuthenticationResult.Revoked(var reason) => throw RejectRevoked(http, reason),
                 var other => throw new InvalidOperationException($"Unexpected authentication result: {other}."),
             }
             : null;
+
+    private static ApiProblemException RejectRevoked(HttpContext http, string reason)
+    {
+        http.Response.Headers[ManagerLinkProtocol.RevokedHeader] = "true";
+        return ApiProblemFactory.CreateForbidden(reason);
+    }
 
     private Caller? AuthenticateToken(string text) =>
         EncodedCredential.TryParse(text, out var credential)

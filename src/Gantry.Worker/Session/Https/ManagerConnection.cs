@@ -184,6 +184,7 @@ internal sealed class ManagerConnection : IDisposable
         )
         {
             IsRefused = isRefused,
+            IsRevoked = response.Headers.Contains(ManagerLinkProtocol.RevokedHeader),
             IsNotLeader = response.Headers.Contains(ManagerLinkProtocol.NotLeaderHeader),
         };
     }
