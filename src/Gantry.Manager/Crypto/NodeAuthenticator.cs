@@ -35,7 +35,7 @@ internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, S
                 $"The certificate of node {id} was issued by a CA that has been replaced (gantry ca rotate). {RejoinHint}"
             );
 
-        if (store.Current.Settings.RevokedNodes?.Contains(new RevokedNode(id, known.KeyHash)) is true)
+        if (IsRevoked(store.Current, id, known.KeyHash))
             return new NodeAuthenticationResult.Revoked(
                 $"Node {id} was removed from the cluster, or replaced by another machine. To add the machine again, join with a new token (gantry node token create)."
             );
@@ -62,6 +62,10 @@ internal sealed class NodeAuthenticator(ClusterCertificateAuthority authority, S
 
     /// <summary>The identifier of a key: SHA-256 of the public key, hexadecimal.</summary>
     public static string ComputeKeyHash(PublicKey key) => StableHash.ComputeSha256Hex(key.ExportSubjectPublicKeyInfo());
+
+    // A replaced machine can get its place back by another replacement.
+    private static bool IsRevoked(Snapshot state, NodeId id, string key) =>
+        state.Find(id)?.KeyHash != key && state.Settings.RevokedNodes?.Contains(new RevokedNode(id, key)) is true;
 
     // The handshake has proved that the caller has the key of a current member.
     private static bool IsRenewal(Node node, VerifiedCertificate certificate, string? path) =>

@@ -11,4 +11,8 @@ public sealed record CreateJoinTokenRequest(NodeRole Role = NodeRole.Worker, int
     /// <summary>Null: none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
+
+    /// <summary>The name of a node that is down. The machine takes its place, which revokes the key of the old machine.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Replaces { get; init; }
 }

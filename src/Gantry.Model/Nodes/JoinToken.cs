@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 
 namespace Gantry.Model.Nodes;
@@ -24,6 +25,10 @@ public sealed record JoinToken(
         get;
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>The node whose place the machine takes; null if it becomes a new node.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public NodeId? Replaces { get; init; }
 
     public bool IsOpen(DateTimeOffset now) => UsesLeft > 0 && now < ExpiresAt;
 }

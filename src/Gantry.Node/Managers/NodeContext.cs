@@ -26,7 +26,7 @@ internal sealed record NodeContext(ServerSettings Settings, NodePlatform Platfor
     public StoreOpener StoreOpener => new(Settings, Time, Logs);
 
     public DataDirectoryRestorer Restorer =>
-        new(DataDirectory, Version, Time, Logs.CreateLogger<DataDirectoryRestorer>());
+        new(DataDirectory, Version, Time, Logs.CreateLogger<DataDirectoryRestorer>()) { NodeName = Settings.Name };
 
     /// <inheritdoc cref="EtcdBinary.Find"/>
     public string? FindEtcd() => Platform.Etcd.FindBinary(Settings.Replication, DataDirectory);

@@ -42,6 +42,9 @@ internal sealed partial class DataDirectoryRestorer(
         $"{ServerSettings.StoreFile}-shm",
     ];
 
+    /// <summary>The name of this machine. If a manager in the backup has it, the machine takes its place.</summary>
+    public string NodeName { get; init; } = "";
+
     private string StorePath => Path.Combine(dataDirectory, ServerSettings.StoreFile);
 
     private string MarkerPath => Path.Combine(dataDirectory, MarkerFile);
@@ -182,7 +185,7 @@ internal sealed partial class DataDirectoryRestorer(
         // Workers may have seen the epochs of restores that this backup does not know. Only the time is above those.
         var epoch = Math.Max(now.ToUnixTimeSeconds(), Math.Max(manifest.Epoch, existing?.Revision.Epoch ?? 0) + 1);
         var state = BackupContentMapper.ToSnapshot(content, new ClusterRevision(epoch, manifest.Revision));
-        var node = worker?.Id ?? LocalNodeIdResolver.SelectForRestore(dataDirectory, state);
+        var node = worker?.Id ?? LocalNodeIdResolver.SelectForRestore(dataDirectory, NodeName, state);
         var tx = new Transaction(state, new CommitSizeLimits(int.MaxValue, Bytes: null), static () => { });
         RestoreTransitions.Begin(tx, new ClusterRestore(archive.Checksum, manifest.CreatedAt), node, now);
         var events = BackupContentMapper

@@ -31,10 +31,11 @@ internal static class LocalNodeIdResolver
     /// Returns the node of a restored manager. A machine that the backup does not know takes the place of the old
     /// manager: it may be the same machine with a new disk, whose engine still has the containers and volumes.
     /// </summary>
-    public static NodeId SelectForRestore(string dataDirectory, Snapshot backup)
+    public static NodeId SelectForRestore(string dataDirectory, string name, Snapshot backup)
     {
         var known = RandomId.TryParse(Read(dataDirectory) ?? "", out var id) ? backup.Find(new NodeId(id)) : null;
-        return (known ?? FindManager(backup))?.Id ?? IdGenerator.CreateSecure().CreateNodeId();
+        var namesake = backup.FindNode(name) is { IsManager: true } manager ? manager : null;
+        return (known ?? namesake ?? FindManager(backup))?.Id ?? IdGenerator.CreateSecure().CreateNodeId();
     }
 
     public static void Save(string dataDirectory, NodeId id) =>

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
+using Gantry.Model.Nodes;
 
 namespace Gantry.Cli.Commands.Cluster;
 
@@ -97,6 +98,17 @@ internal static class ManagerCommands
                 );
                 return ExitCode.Ok;
             });
+
+    /// <summary>Demotes a node without any output, if it is a manager that is down.</summary>
+    /// <returns>Whether it was one.</returns>
+    public static async Task<bool> DemoteIfLostAsync(CommandContext context, string name, CancellationToken ct)
+    {
+        var node = await context.Api.GetAsync(ApiPathBuilder.Build("nodes", name), ApiJsonContext.Default.NodeItem, ct);
+        if (context.IsDryRun || node is not { IsManager: true, State: NodeState.Down })
+            return false;
+        await WaitAsync(context, await SendAsync(context, "demote", [name], ct), manager => manager is null, ct);
+        return true;
+    }
 
     private static Command CreateChange(
         SharedArguments shared,

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Gantry.Cli.Client;
+using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
@@ -31,12 +32,18 @@ internal static class JoinTokenCommands
             HelpName = "N",
             DefaultValueFactory = _ => 1,
         };
+        var replace = new Option<string?>("--replace")
+        {
+            Description =
+                "Let the machine take the name, the labels and the place of a node that is down. The old machine is then shut out. A manager is demoted at once, and the token is for a manager",
+            HelpName = "NODE",
+        };
         var labels = LabelOption.Create();
         return new Command(
             "create",
             "Create a join token and print the command to run on the new machine; with -q print only the token"
         )
-            .With(role, ttl, uses, labels, shared.Common.Quiet, shared.Common.DryRun)
+            .With(role, ttl, uses, replace, labels, shared.Common.Quiet, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var request = new CreateJoinTokenRequest(
@@ -46,7 +53,14 @@ internal static class JoinTokenCommands
                 )
                 {
                     Labels = LabelOption.Parse(context.GetAll(labels)),
+                    Replaces = context.Get(replace),
                 };
+                if (
+                    request is { Replaces: { } lost, Uses: 1 }
+                    && await ManagerCommands.DemoteIfLostAsync(context, lost, ct)
+                    && !context.IsGiven(role)
+                )
+                    request = request with { Role = NodeRole.Manager };
                 var created = await context.Api.CallAsync(
                     ApiRequest.Post(
                         context.BuildChangePath("join-tokens"),
@@ -56,6 +70,10 @@ internal static class JoinTokenCommands
                     ApiJsonContext.Default.NewJoinToken,
                     ct
                 );
+                if (request.Replaces is not null)
+                    context.Printer.WriteWarning(
+                        "Tasks wait for volumes that the new machine lacks, but not for folders that they mount by an absolute path. Restore those before it joins."
+                    );
                 if (context.IsDryRun)
                     context.Printer.WriteLine(
                         $"Would create a token for {created.Token.UsesLeft} {(created.Token.UsesLeft == 1 ? "machine" : "machines")}, valid until {created.Token.ExpiresAt:u}."

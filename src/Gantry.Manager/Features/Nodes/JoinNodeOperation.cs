@@ -23,8 +23,6 @@ internal sealed class JoinNodeOperation(
     TimeProvider time
 )
 {
-    private const int MaxNameLength = 63;
-
     private readonly NodeCertificateIssuer _signer = new(
         authority,
         () => store.Current.Settings.NodeCertificateLife,
@@ -37,12 +35,9 @@ internal sealed class JoinNodeOperation(
             return new NodeJoinOutcome.Invalid(
                 "The certificate signing request is invalid or not signed with its own key."
             );
-        if (
-            request.Hostname.Length is 0 or > MaxNameLength
-            || !request.Hostname.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or '_')
-        )
+        if (NodeIdentityRules.ValidateName(request.Hostname) is { } rule)
             return new NodeJoinOutcome.Invalid(
-                $"Invalid node name '{SanitizeName(request.Hostname)}': use at most {MaxNameLength} letters, digits, '.', '_' and '-' (set it with gantry worker --name)."
+                $"Invalid node name '{SanitizeName(request.Hostname)}': {rule} (set it with gantry worker --name)."
             );
 
         return await store.UpdateAsync(tx => Apply(tx, request, key), ct);
@@ -128,7 +123,36 @@ internal sealed class JoinNodeOperation(
                 "This join token has already been used. Create a new one with gantry node token create; --uses N allows several machines."
             );
 
+        return !isRepeated && FindIdentityProblem(tx.State, token, existing, request.Hostname) is { } problem
+            ? Reject(tx, request, now, problem)
+            : Admit(tx, request, key, token, existing, now);
+    }
+
+    private static string? FindIdentityProblem(Snapshot state, JoinToken token, Node? existing, string name)
+    {
+        if (token.Replaces is not { } id)
+            return existing is null ? NodeIdentityRules.CheckNewNode(state, name) : null;
+        if (state.Find(id) is not { } replaced)
+            return "The node that this token replaces was removed. Create a token without --replace.";
+        return existing is not null && existing.Id != id
+            ? $"This machine is node {existing.Name}, so it cannot replace {replaced.Name}."
+            : NodeIdentityRules.CheckReplacement(state, replaced);
+    }
+
+    private NodeJoinOutcome.JoinAccepted Admit(
+        Transaction tx,
+        JoinRequest request,
+        string key,
+        JoinToken token,
+        Node? existing,
+        DateTimeOffset now
+    )
+    {
+        var replaced = existing is null && token.Replaces is { } id ? tx.State.Find(id) : null;
+        if (replaced is not null)
+            tx.Put(tx.State.Settings.Revoke(replaced));
         var node = existing
+            ?? replaced
             ?? new Node(
                 ids.CreateNodeId(),
                 tx.State.FindFreeNodeName(request.Hostname),
@@ -151,10 +175,13 @@ internal sealed class JoinNodeOperation(
                 Authority = authority.Fingerprint,
             }
         );
-        if (!isRepeated)
+        if (existing?.JoinedWith != token.Id)
         {
             UseToken(tx, token, node.Id, now);
-            var again = existing is null ? "joined" : "joined again";
+            var again =
+                replaced is not null ? "joined in place of its old machine"
+                : existing is null ? "joined"
+                : "joined again";
             tx.AddEvent(
                 new ClusterEvent(
                     now,
@@ -222,7 +249,7 @@ internal sealed class JoinNodeOperation(
         };
 
     private static string SanitizeName(string name) =>
-        new([.. name.Take(MaxNameLength).Where(c => !char.IsControl(c))]);
+        new([.. name.Take(NodeIdentityRules.MaxNameLength).Where(c => !char.IsControl(c))]);
 }
 
 /// <summary>The result of a machine's request to join. A closed set: the constructor is private.</summary>

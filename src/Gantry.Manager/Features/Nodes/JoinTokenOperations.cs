@@ -4,6 +4,7 @@ using System.Text;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -37,6 +38,11 @@ internal sealed class JoinTokenOperations(
         if ((Validate(role, lifetime, uses) ?? LabelValidator.Validate("A join token", request.Labels)) is { } invalid)
             return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.Rejected(invalid);
 
+        if (request is { Replaces: not null, Uses: > 1 })
+            return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.Rejected(
+                "Only one machine can replace a node. Remove --uses."
+            );
+
         var secret = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes));
         var now = time.GetUtcNow();
         var token = new JoinToken(
@@ -56,8 +62,12 @@ internal sealed class JoinTokenOperations(
             {
                 if (condition.Check(tx.State, id: null) is { } conflict)
                     return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.PreconditionFailed(conflict);
+                var replaced = request.Replaces is { } name ? tx.State.ResolveNode(name) : null;
+                if (replaced is not null && NodeIdentityRules.CheckReplacement(tx.State, replaced) is { } problem)
+                    return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.Rejected(problem);
+
                 ForgetOld(tx, now);
-                tx.Put(token);
+                tx.Put(token with { Replaces = replaced?.Id });
                 tx.AddEvent(
                     actor.CreateEvent(
                         now,
