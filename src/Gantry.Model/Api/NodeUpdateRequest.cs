@@ -17,4 +17,8 @@ public sealed record NodeUpdateRequest(
     /// <summary>How many tasks may use each GPU at the same time, 1 to 64.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public int? GpuSharing { get; init; }
+
+    /// <summary>Renames the node. Refused while something depends on its name.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Name { get; init; }
 }

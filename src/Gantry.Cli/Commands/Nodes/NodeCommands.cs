@@ -121,8 +121,18 @@ internal static class NodeCommands
                 "Let this many tasks use each GPU of the node at the same time (default 1). They are not isolated from each other",
             HelpName = "N",
         };
-        return new Command("update", "Update the availability, labels and GPU sharing of a node")
-            .With(node, availability, labelAdd, labelRemove, gpuSharing, shared.Common.DryRun, shared.Common.Quiet)
+        var name = new Option<string?>("--name") { Description = "Rename the node", HelpName = "NAME" };
+        return new Command("update", "Update the name, availability, labels and GPU sharing of a node")
+            .With(
+                node,
+                name,
+                availability,
+                labelAdd,
+                labelRemove,
+                gpuSharing,
+                shared.Common.DryRun,
+                shared.Common.Quiet
+            )
             .WithAction(shared, async (context, ct) =>
             {
                 var request = new NodeUpdateRequest(
@@ -132,6 +142,7 @@ internal static class NodeCommands
                 )
                 {
                     GpuSharing = context.Get(gpuSharing),
+                    Name = context.Get(name),
                 };
                 if (request == new NodeUpdateRequest())
                     throw CliException.CreateUsageError(

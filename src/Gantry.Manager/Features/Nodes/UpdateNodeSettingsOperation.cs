@@ -8,7 +8,7 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.Manager.Features.Nodes;
 
-/// <summary>Changes a node's settings: whether it accepts tasks, its labels, and the sharing of its GPUs.</summary>
+/// <summary>Changes a node's settings: its name, whether it accepts tasks, its labels, and the sharing of its GPUs.</summary>
 internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider time)
 {
     private const int MaxGpuSharing = 64;
@@ -38,18 +38,20 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
             );
         if (condition.Check(node) is { } conflict)
             return new ObjectChangeOutcome<Node>.PreconditionFailed(conflict);
-        if (FindAvailabilityProblem(tx.State, node, request, now) is { } problem)
+        if (
+            (
+                FindAvailabilityProblem(tx.State, node, request, now)
+                ?? NodeIdentityRules.CheckRename(tx.State, node, request.Name)
+            ) is
+            { } problem
+        )
             return new ObjectChangeOutcome<Node>.Rejected(problem);
 
         var labels = MergeLabels(node, request);
         if (Validate(request, labels) is { } invalid)
             return new ObjectChangeOutcome<Node>.Rejected(invalid);
 
-        var next = node with
-        {
-            Availability = request.Availability ?? node.Availability,
-            GpuSharing = request.GpuSharing ?? node.GpuSharing,
-        };
+        var next = Merge(node, request);
         if (!labels.SequenceEqual(node.Labels.OrderBy(l => l.Key, StringComparer.Ordinal)))
             next = next with { Labels = labels };
         if (next == node)
@@ -61,6 +63,14 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
         return new ObjectChangeOutcome<Node>.Succeeded(next);
     }
 
+    private static Node Merge(Node node, NodeUpdateRequest request) =>
+        node with
+        {
+            Name = request.Name ?? node.Name,
+            Availability = request.Availability ?? node.Availability,
+            GpuSharing = request.GpuSharing ?? node.GpuSharing,
+        };
+
     private static string? Validate(NodeUpdateRequest request, SortedDictionary<string, string> labels)
     {
         if (request.GpuSharing is < 1 or > MaxGpuSharing)
@@ -69,7 +79,8 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
     }
 
     private static string DescribeChange(Node node, Node next) =>
-        next.Availability != node.Availability
+        next.Name != node.Name ? $"renamed node {node.Name} to {next.Name}"
+        : next.Availability != node.Availability
             ? $"set the availability of node {node.Name} to {next.Availability.ToString().ToLowerInvariant()}"
         : next.GpuSharing != node.GpuSharing ? $"set the GPU sharing of node {node.Name} to {next.GpuSharing}"
         : $"changed the labels of node {node.Name}";

@@ -103,7 +103,7 @@ internal sealed record ReconcileScope(
         && ReferenceEquals(before.ForeignRanges, after.ForeignRanges)
         && ReferenceEquals(before.Labels, after.Labels)
         && HasSameVolumes(before, after)
-        && before.Availability == after.Availability
+        && (before.Name, before.Availability) == (after.Name, after.Availability)
         && (before.State, before.Mesh, before.MeshProblem, before.RulesProblem)
             == (after.State, after.Mesh, after.MeshProblem, after.RulesProblem);
 
