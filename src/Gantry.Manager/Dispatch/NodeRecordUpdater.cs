@@ -117,12 +117,6 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
             ct
         );
 
-    public async Task RecordDuplicateWorkerAsync(NodeId node, string rejection, CancellationToken ct) =>
-        await store.UpdateAsync(
-            tx => tx.AddEvent(new ClusterEvent(time.GetUtcNow(), EventType.NodeRefused, rejection) { NodeId = node }),
-            ct
-        );
-
     public async Task ApplyReportAsync(NodeReport report, CancellationToken ct)
     {
         // Every ten seconds, a node repeats what it reported before.

@@ -75,12 +75,7 @@ internal sealed class WorkerSessions(
             };
         }
 
-        if (
-            _registered.TryGetValue(hello.NodeId, out var worker)
-            && worker.IsAnother(hello)
-            && await IsThereAsync(hello.NodeId, ct)
-        )
-            throw await RejectDuplicateWorkerAsync(worker, hello, ct);
+        await ThrowIfCloneAsync(hello, ct);
 
         await _setBack.CheckAsync(hello, ct);
 
@@ -355,18 +350,21 @@ internal sealed class WorkerSessions(
         }
     }
 
-    private async Task<WorkerConnectionException> RejectDuplicateWorkerAsync(
-        WorkerInstance worker,
-        WorkerHello copy,
-        CancellationToken ct
-    )
+    private async Task ThrowIfCloneAsync(WorkerHello hello, CancellationToken ct)
     {
-        var name = store.Current.Find(copy.NodeId)?.Name ?? copy.Hostname;
-        var rejection =
-            $"Two machines use the key of node {name}: {worker.Address} is connected, so {copy.Address} was rejected. One data directory is a copy of the other. Delete node.key and node.json in the copy, and join that machine with its own token (gantry node token create).";
-        if (worker.IsNewCopy(copy))
-            await nodeUpdater.RecordDuplicateWorkerAsync(copy.NodeId, rejection, ct);
-        return new WorkerConnectionException(rejection) { IsRefused = true, IsOnRecord = true };
+        if (store.Current.Find(hello.NodeId) is not { } node)
+            return;
+        if (!CloneRules.IsRefused(node, hello))
+        {
+            if (
+                _registered.GetValueOrDefault(node.Id)?.IsAnother(hello) is not true
+                || !await IsThereAsync(node.Id, ct)
+            )
+                return;
+            await store.UpdateAsync(tx => CloneRules.Record(tx, hello, time.GetUtcNow()), ct);
+        }
+
+        throw new WorkerConnectionException(CloneRules.Describe(node, hello)) { IsRefused = true, IsOnRecord = true };
     }
 
     // Wait for nodes whose worker is reconnecting or restarting, because their rules stay active. Do not wait for nodes

@@ -21,4 +21,8 @@ public sealed record NodeUpdateRequest(
     /// <summary>Renames the node. Refused while something depends on its name.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? Name { get; init; }
+
+    /// <summary>Forgets the machines that were refused because they have a copy of the node's key.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool ForgetClones { get; init; }
 }

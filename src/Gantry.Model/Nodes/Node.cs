@@ -180,6 +180,10 @@ public sealed record Node(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public DateTimeOffset? IsolatedSince { get; init; }
 
+    /// <summary>The copies of this node that stay out until a user lets the cluster forget them. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<RefusedClone>? Clones { get; init; }
+
     /// <summary>Why it is not ready, for display.</summary>
     public string? Problem { get; init; }
 

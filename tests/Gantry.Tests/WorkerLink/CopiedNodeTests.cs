@@ -48,7 +48,7 @@ public sealed class CopiedNodeTests
                 copy.RegisterAsync(Hello(node, "two", There), Ct)
             );
             Assert.True(rejected.IsRefused, rejected.Message);
-            Assert.Contains("Delete node.key and node.json in the copy", rejected.Message, StringComparison.Ordinal);
+            Assert.Contains("Run 'gantry worker uninstall' on the copy", rejected.Message, StringComparison.Ordinal);
         }
 
         Assert.False(listening.IsCompleted);

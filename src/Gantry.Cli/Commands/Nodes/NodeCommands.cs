@@ -122,6 +122,11 @@ internal static class NodeCommands
             HelpName = "N",
         };
         var name = new Option<string?>("--name") { Description = "Rename the node", HelpName = "NAME" };
+        var forgetClones = new Option<bool>("--forget-clones")
+        {
+            Description =
+                "Forget the machines that were refused because they have a copy of the node's data directory. If the node is off, such a machine takes its place",
+        };
         return new Command("update", "Update the name, availability, labels and GPU sharing of a node")
             .With(
                 node,
@@ -130,6 +135,7 @@ internal static class NodeCommands
                 labelAdd,
                 labelRemove,
                 gpuSharing,
+                forgetClones,
                 shared.Common.DryRun,
                 shared.Common.Quiet
             )
@@ -143,6 +149,7 @@ internal static class NodeCommands
                 {
                     GpuSharing = context.Get(gpuSharing),
                     Name = context.Get(name),
+                    ForgetClones = context.Get(forgetClones),
                 };
                 if (request == new NodeUpdateRequest())
                     throw CliException.CreateUsageError(

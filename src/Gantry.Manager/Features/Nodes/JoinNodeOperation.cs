@@ -171,6 +171,7 @@ internal sealed class JoinNodeOperation(
             {
                 KeyHash = key,
                 JoinedWith = token.Id,
+                Clones = replaced is null ? node.Clones : null,
                 Address = request.Address,
                 Authority = authority.Fingerprint,
             }

@@ -67,6 +67,7 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
         node with
         {
             Name = request.Name ?? node.Name,
+            Clones = request.ForgetClones ? null : node.Clones,
             Availability = request.Availability ?? node.Availability,
             GpuSharing = request.GpuSharing ?? node.GpuSharing,
         };
@@ -82,6 +83,7 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
         next.Name != node.Name ? $"renamed node {node.Name} to {next.Name}"
         : next.Availability != node.Availability
             ? $"set the availability of node {node.Name} to {next.Availability.ToString().ToLowerInvariant()}"
+        : next.Clones != node.Clones ? $"cleared the refused clones of node {node.Name}"
         : next.GpuSharing != node.GpuSharing ? $"set the GPU sharing of node {node.Name} to {next.GpuSharing}"
         : $"changed the labels of node {node.Name}";
 

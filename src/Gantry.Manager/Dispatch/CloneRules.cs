@@ -1,0 +1,42 @@
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Nodes;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Dispatch;
+
+/// <summary>Keeps out a machine with a copy of a node's data directory, also while the node itself is away. Pure.</summary>
+internal static class CloneRules
+{
+    /// <summary>Enough for a cluster whose machines were all made from one image.</summary>
+    private const int MaxClones = 64;
+
+    public static bool IsRefused(Node node, WorkerHello hello) =>
+        hello.Process != node.WorkerProcess
+        && (node.Clones ?? []).Any(clone =>
+            clone.Process == hello.Process || clone.Addresses.Intersect(GetOtherAddresses(node, hello)).Any()
+        );
+
+    public static void Record(Transaction tx, WorkerHello hello, DateTimeOffset now)
+    {
+        if (tx.State.Find(hello.NodeId) is not { } node || IsRefused(node, hello) || node.Clones?.Count >= MaxClones)
+            return;
+        tx.Put(
+            node with
+            {
+                Clones =
+                [
+                    .. node.Clones ?? [],
+                    new RefusedClone(hello.Process, [.. GetOtherAddresses(node, hello)], now),
+                ],
+            }
+        );
+        tx.AddEvent(new ClusterEvent(now, EventType.NodeRefused, Describe(node, hello)) { NodeId = node.Id });
+    }
+
+    public static string Describe(Node node, WorkerHello hello) =>
+        $"Two machines use the key of node {node.Name}: {node.Address} is connected, so {hello.Address} was rejected. One data directory is a copy of the other. Run 'gantry worker uninstall' on the copy, and join it with its own token (gantry node token create). To use the copy instead, switch the other machine off, and run 'gantry node update {node.Name} --forget-clones'.";
+
+    private static IEnumerable<string> GetOtherAddresses(Node node, WorkerHello hello) =>
+        hello.Facts.Addresses.Prepend(hello.Address).Except([node.Address, .. node.Facts.Addresses]);
+}
