@@ -129,6 +129,7 @@ internal static class CommandTree
             new(
                 "Monitoring",
                 [
+                    ConditionsCommand.Create(shared),
                     EventsCommand.Create(shared),
                     TopCommand.Create(shared),
                     StatsCommand.Create(shared),

@@ -21,6 +21,9 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
     /// </summary>
     private const double NotableDiskShare = 0.01;
 
+    /// <summary>A disk counts as full for that purpose from this share on, which is below the limits of conditions.</summary>
+    private const double WatchedDiskShare = 0.75;
+
     /// <summary>
     /// Registers the server's own node before its worker connects, so that a new server never reports an empty list of
     /// nodes. A restored store may still have the node of an earlier data folder: it becomes an ordinary one, which can
@@ -287,7 +290,8 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
     {
         var isDiskFull = NodeDiskPressureDetector.IsFull(node.IsDiskFull, usage.DiskUsedBytes, node.Facts.DiskBytes);
         var isMore =
-            isDiskFull
+            Math.Max(usage.DiskUsedBytes, node.Usage.DiskUsedBytes) > WatchedDiskShare * node.Facts.DiskBytes
+            && node.Facts.DiskBytes > 0
             && Math.Abs(usage.DiskUsedBytes - node.Usage.DiskUsedBytes) >= NotableDiskShare * node.Facts.DiskBytes;
         return isDiskFull != node.IsDiskFull || isMore || IsNotable(node, usage)
             ? node with

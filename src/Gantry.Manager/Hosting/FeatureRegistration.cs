@@ -2,6 +2,7 @@ using Gantry.Manager.Features.Audit;
 using Gantry.Manager.Features.Autoscaling;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Cluster;
+using Gantry.Manager.Features.Conditions;
 using Gantry.Manager.Features.Deployments;
 using Gantry.Manager.Features.Distribution;
 using Gantry.Manager.Features.Events;
@@ -45,6 +46,7 @@ internal static class FeatureRegistration
             .AddAutoscaling()
             .AddBackups()
             .AddCluster()
+            .AddConditions()
             .AddDeployments()
             .AddDistribution()
             .AddEvents()

@@ -1,5 +1,3 @@
-using Gantry.Model.Nodes;
-
 namespace Gantry.Manager.State;
 
 /// <summary>
@@ -22,12 +20,6 @@ internal static class NodeDiskPressureDetector
     /// <returns>False when a value is unknown.</returns>
     public static bool IsFull(bool wasFull, long usedBytes, long bytes) =>
         usedBytes > 0 && bytes > 0 && GetUsedShare(usedBytes, bytes) >= (wasFull ? RecoveredShare : FullShare);
-
-    /// <returns>What is wrong with the node, for display; null when nothing is.</returns>
-    public static string? FindProblem(Node node) =>
-        node is { Problem: null, IsDiskFull: true }
-            ? $"disk {GetUsedShare(node.Usage.DiskUsedBytes, node.Facts.DiskBytes) * 100:0} % full: it cannot pull new images"
-            : node.Problem;
 
     private static double GetUsedShare(long usedBytes, long bytes) => (double)usedBytes / bytes;
 }

@@ -1,4 +1,5 @@
 using Gantry.Model.Backups;
+using Gantry.Model.Conditions;
 
 namespace Gantry.Model.Api;
 
@@ -28,6 +29,13 @@ public sealed record ClusterStatus(
 
     /// <summary>Whether the store is in an etcd that the user runs. Any one manager can then lead.</summary>
     public bool HasExternalEtcd { get; init; }
+
+    /// <summary>What is wrong in the cluster; empty if nothing is.</summary>
+    public IReadOnlyList<Condition> Conditions
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 
     /// <summary>Says in one or two sentences how many managers the cluster can lose.</summary>
     public string DescribeTolerance()

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Gantry.Model.Conditions;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
@@ -46,4 +47,11 @@ public sealed record NodeItem(
     /// <summary>What a change of the node puts at risk. Only in the response to that change.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? Warnings { get; init; }
+
+    /// <summary>What is wrong with it; empty if nothing is.</summary>
+    public IReadOnlyList<Condition> Conditions
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }

@@ -1,9 +1,10 @@
 using System.Text.Json.Serialization;
+using Gantry.Model.Conditions;
 using Gantry.Model.Notifications;
 
 namespace Gantry.Model.Api;
 
-/// <summary>The JSON types of notifications, with the same options as <see cref="ApiJsonContext"/>.</summary>
+/// <summary>The JSON types of conditions and notifications, with the same options as <see cref="ApiJsonContext"/>.</summary>
 [JsonSourceGenerationOptions(
     GenerationMode = JsonSourceGenerationMode.Metadata,
     PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase,
@@ -12,6 +13,7 @@ namespace Gantry.Model.Api;
 )]
 [JsonSerializable(typeof(NotificationChannel))]
 [JsonSerializable(typeof(ChannelTarget))]
+[JsonSerializable(typeof(ListResponse<Condition>))]
 [JsonSerializable(typeof(AddChannelRequest))]
 [JsonSerializable(typeof(SilenceRequest))]
 [JsonSerializable(typeof(ListResponse<ChannelItem>))]

@@ -1,3 +1,4 @@
+using Gantry.Model.Conditions;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 
@@ -29,7 +30,15 @@ public sealed record ServiceItem(
     DateTimeOffset CreatedAt,
     DateTimeOffset UpdatedAt,
     ServiceSpec Spec
-);
+)
+{
+    /// <summary>What is wrong with it; empty if nothing is.</summary>
+    public IReadOnlyList<Condition> Conditions
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+}
 
 /// <summary>A request to change the replica count of a service.</summary>
 public sealed record ScaleRequest(int Replicas);

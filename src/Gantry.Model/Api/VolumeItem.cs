@@ -1,5 +1,6 @@
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
+using Gantry.Model.Conditions;
 
 namespace Gantry.Model.Api;
 
@@ -59,6 +60,13 @@ public sealed record VolumeItem(
 
     /// <summary>The node that exports it, if it is a shared volume.</summary>
     public string? SharedOn { get; init; }
+
+    /// <summary>What is wrong with it; empty if nothing is.</summary>
+    public IReadOnlyList<Condition> Conditions
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }
 
 /// <summary>A <see cref="Volumes.VolumeMove"/>, with the names of its nodes.</summary>

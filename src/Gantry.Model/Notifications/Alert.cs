@@ -1,7 +1,9 @@
+using Gantry.Model.Conditions;
+
 namespace Gantry.Model.Notifications;
 
 /// <summary>A problem that someone should know about. It never contains a secret or the output of a container.</summary>
-/// <param name="Kind">One of <see cref="AlertKind"/>.</param>
+/// <param name="Kind">One of <see cref="ConditionType"/>, or <c>test</c>.</param>
 /// <param name="Subject">The name of a node, a stack or a certificate, or the full name of a service.</param>
 /// <param name="Title">One short sentence.</param>
 /// <param name="Reason">The cause, as <c>gantry explain</c> gives it.</param>

@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 
 namespace Gantry.Model.Services;
@@ -39,6 +40,10 @@ public sealed record Service(
 
     /// <summary>Why the update was stopped, for display.</summary>
     public string? HaltReason { get; init; }
+
+    /// <summary>Since when a replica keeps failing, too slowly for a crash loop. Null: none does.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public DateTimeOffset? RestartsOftenSince { get; init; }
 
     /// <summary>The update that is under way; null while all tasks are of the current revision.</summary>
     public Rollout? Rollout { get; init; }

@@ -1,6 +1,7 @@
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Notifications;
 using Gantry.Manager.State;
+using Gantry.Model.Conditions;
 using Gantry.Model.Ids;
 using Gantry.Model.Notifications;
 using Gantry.Nodes.Managers;
@@ -21,7 +22,7 @@ internal sealed class QuorumLossNotifier(FollowerApi follower, LeaderTracker tra
 
     private readonly IdGenerator _ids = IdGenerator.CreateSecure();
     private readonly Alert _alert = new(
-        AlertKind.QuorumLost,
+        ConditionType.QuorumLost,
         node,
         $"Manager {node} has no leader",
         "It cannot reach a majority of the managers. Containers keep running, but failed ones may not be replaced.",

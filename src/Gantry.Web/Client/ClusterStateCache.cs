@@ -1,7 +1,6 @@
 using System.Net;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
-using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 using Gantry.Model.Users;
 
@@ -62,8 +61,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
 
     public LiveList<EventItem> Events { get; } = new(WatchableApiLists.ListEvents(stack: null));
 
-    public IEnumerable<NodeItem> TroubledNodes =>
-        Nodes.Items.Where(n => n.Problem is not null || n.State is not (NodeState.Ready or NodeState.Unknown));
+    public IEnumerable<NodeItem> TroubledNodes => Nodes.Items.Where(n => n.Conditions.Count > 0);
 
     public IEnumerable<ServiceSummary> TroubledServices =>
         Services.Items.Where(s => s.Blocked is not null || s.State is "degraded" or ServiceTask.CrashLoop);

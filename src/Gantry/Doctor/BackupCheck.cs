@@ -12,12 +12,6 @@ internal static class BackupCheck
 
     public static IEnumerable<DoctorCheck> Evaluate(ClusterStatus status, DateTimeOffset now)
     {
-        if (status.Restore is not null)
-            yield return DoctorCheck.Fail(
-                "restore",
-                "The cluster is being restored, so no task is started or replaced.",
-                "gantry cluster status"
-            );
         foreach (var backup in status.Backups)
             yield return Evaluate(backup, now);
         if (ClusterStatusCommand.NeedsKeyExport(status))

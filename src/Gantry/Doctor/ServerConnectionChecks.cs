@@ -3,6 +3,7 @@ using Gantry.Cli.Commands;
 using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
+using Gantry.Model.Conditions;
 using Gantry.Model.Nodes;
 
 namespace Gantry.Doctor;
@@ -178,6 +179,18 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
         try
         {
             var status = await ClusterStatusCommand.ReadAsync(context, ct);
+            // The check of the backups tells more of them. Services do not keep the cluster itself from working.
+            foreach (
+                var condition in status.Conditions.Where(condition => condition.Type != ConditionType.BackupFailed)
+            )
+                Add(
+                    ConditionsCommand.FormatSubject(condition),
+                    condition.Kind is Condition.OfNode or Condition.OfCluster
+                        ? DoctorCheckResult.Fail
+                        : DoctorCheckResult.Warn,
+                    condition.Message,
+                    condition.Fix
+                );
             var checks = QuorumCheck.Evaluate(status).Concat(BackupCheck.Evaluate(status, context.Time.GetUtcNow()));
             _checks.AddRange(checks.Select(check => check with { Part = DoctorCheckComponent.Server }));
         }
@@ -201,14 +214,8 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
         );
         foreach (var node in nodes.Items)
         {
-            if (node is { State: NodeState.Ready, Problem: null })
+            if (node is { State: NodeState.Ready, Conditions: [] })
                 AddPassed($"node {node.Name}", $"engine {node.Facts.EngineVersion}, {node.Tasks} tasks");
-            else
-                Fail(
-                    $"node {node.Name}",
-                    node.Problem ?? $"The state of the node is {node.State}.",
-                    $"Run gantry node inspect {node.Name} for details, and gantry doctor on that machine."
-                );
         }
     }
 }

@@ -10,11 +10,13 @@ using Gantry.Manager.Features.Services;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Endpoints;
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.Orchestration.Planning.Explaining;
 using Gantry.Manager.Orchestration.Planning.Rebalancing;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
 using Gantry.Model.Api;
+using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -563,7 +565,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             _store
                 .Current.Nodes.OrderBy(n => n.Name, StringComparer.Ordinal)
                 .Select(n =>
-                    $"{n.Name} {n.State.ToString().ToLowerInvariant()}{(NodeDiskPressureDetector.FindProblem(n) is { } problem ? $": {problem}" : "")}\n"
+                    $"{n.Name} {n.State.ToString().ToLowerInvariant()}{((n.Problem ?? NodeConditions.Derive(State, n).Find(c => c.Type == ConditionType.DiskFilling)?.Message) is { } problem ? $": {problem}" : "")}\n"
                 )
         );
 

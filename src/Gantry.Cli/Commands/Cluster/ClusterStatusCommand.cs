@@ -14,7 +14,7 @@ internal static class ClusterStatusCommand
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
 
     public static Command Create(SharedArguments shared) =>
-        new Command("status", "Show the managers, the latest backups, and the progress of a restore")
+        new Command("status", "Show the managers, what is wrong, the latest backups, and the progress of a restore")
             .With(shared.Common.Output, shared.Common.Format)
             .WithAction(shared, async (context, ct) =>
             {
@@ -95,6 +95,14 @@ internal static class ClusterStatusCommand
             return;
         }
 
+        foreach (var condition in status.Conditions)
+        {
+            printer.WriteWarningLine($"{ConditionsCommand.FormatSubject(condition)}: {condition.Message}");
+            printer.WriteLine($"  {condition.Fix}");
+        }
+
+        if (status.Conditions.Count > 0)
+            printer.WriteLine();
         PrintBackups(printer, status, now);
         WarnAboutKey(printer, status);
     }

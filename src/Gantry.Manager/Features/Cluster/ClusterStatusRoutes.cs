@@ -1,4 +1,5 @@
 using Gantry.Manager.Features.Backups;
+using Gantry.Manager.Features.Conditions;
 using Gantry.Manager.Features.Managers;
 using Gantry.Manager.Features.Restore;
 using Gantry.Manager.State;
@@ -12,7 +13,8 @@ internal sealed class ClusterStatusRoutes(
     ServerRuntimeStatus server,
     MonotonicClock clock,
     RecoveryKeyFile recoveryKey,
-    ManagerHealthTracker managers
+    ManagerHealthTracker managers,
+    ConditionReader conditions
 ) : IApiRoutes
 {
     public void Map(ApiRouteTable routes) =>
@@ -36,6 +38,7 @@ internal sealed class ClusterStatusRoutes(
             RestoreComparison.Compare(state)
         )
         {
+            Conditions = conditions.Read(state),
             Managers = managers.ListManagers(state),
             HasExternalEtcd = managers.HasExternalEtcd,
         };

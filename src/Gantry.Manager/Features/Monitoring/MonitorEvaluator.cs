@@ -1,4 +1,4 @@
-using Gantry.Manager.Features.Services;
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Services;

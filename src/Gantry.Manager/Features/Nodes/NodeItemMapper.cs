@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
@@ -10,8 +11,10 @@ internal static class NodeItemMapper
 {
     /// <param name="current">The node of this server; null when it has no worker.</param>
     /// <param name="usages">The last reported resource usage of the nodes.</param>
-    public static NodeItem ToItem(Snapshot state, Node node, NodeId? current, NodeResourceUsageCache usages) =>
-        new(
+    public static NodeItem ToItem(Snapshot state, Node node, NodeId? current, NodeResourceUsageCache usages)
+    {
+        var conditions = NodeConditions.Derive(state, node);
+        return new(
             node.Id,
             node.Name,
             node.State,
@@ -23,7 +26,7 @@ internal static class NodeItemMapper
             usages.GetUsage(node),
             state.GetReservedResources(node.Id),
             state.CountReservingTasks(node.Id),
-            NodeDiskPressureDetector.FindProblem(node),
+            conditions.FirstOrDefault()?.Message ?? node.Problem,
             node.Labels,
             node.CreatedAt
         )
@@ -32,5 +35,7 @@ internal static class NodeItemMapper
             CpuLastHour = usages.History.GetCpuLastHour(node.Id),
             Version = node.Version,
             GpuSharing = node.GpuSharing,
+            Conditions = conditions,
         };
+    }
 }

@@ -1,10 +1,9 @@
-using Gantry.Manager.Features.Services;
+using System.Globalization;
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.Orchestration.Planning.Explaining;
 using Gantry.Manager.State;
-using Gantry.Model.Backups;
+using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
-using Gantry.Model.Ids;
-using Gantry.Model.Jobs;
 using Gantry.Model.Nodes;
 using Gantry.Model.Notifications;
 using Gantry.Model.Services;
@@ -12,45 +11,122 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Features.Notifications;
 
-/// <summary>Finds the problems that a snapshot shows. Pure.</summary>
-/// <param name="isManagerReachable">Tells whether a manager without a worker is in contact.</param>
-internal sealed class AlertDetector(Snapshot state, Func<NodeId, bool> isManagerReachable, DateTimeOffset now)
+/// <summary>Turns conditions into alerts: how long each must last, and what its message may quote. Pure.</summary>
+internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
 {
     /// <summary>How long a problem must last if restarts and releases also cause it for a moment.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromSeconds(60);
 
-    private const double FullDisk = 0.85;
     private const double RecoveredDisk = 0.80;
     private const int MaxListedServices = 10;
     private const int MaxTextLength = 600;
 
-    /// <summary>A deployment may have to pull images, and to wait for other services.</summary>
-    private static readonly TimeSpan DeploymentGrace = TimeSpan.FromMinutes(10);
+    /// <summary>A deployment may have to pull images, and a backup may pause a container for a while.</summary>
+    private static readonly TimeSpan LongGrace = TimeSpan.FromMinutes(10);
 
-    private static readonly TimeSpan CertificateWarning = TimeSpan.FromDays(14);
+    private static readonly Dictionary<string, string> Titles = new()
+    {
+        [ConditionType.BackupFailed] = "The backup of {0} failed",
+        [ConditionType.CertificateExpiring] = "Certificate {0} expires",
+        [ConditionType.ClockAhead] = "A manager's clock was wrong",
+        [ConditionType.CrashLoop] = "{0} is in a crash loop",
+        [ConditionType.DiskFilling] = "The disk of node {0} is filling up",
+        [ConditionType.FrequentRestarts] = "{0} keeps failing",
+        [ConditionType.IngressBlocked] = "The ingress of node {0} gets no requests",
+        [ConditionType.JobFailed] = "Job {0} failed",
+        [ConditionType.ManagerUnhealthy] = "Manager {0} is unhealthy",
+        [ConditionType.NetworkUnavailable] = "The network of node {0} does not work",
+        [ConditionType.NodeCloned] = "Two machines claim to be node {0}",
+        [ConditionType.NodeDown] = "Node {0} is down",
+        [ConditionType.NodeFlapping] = "Node {0} keeps losing its connection",
+        [ConditionType.RestorePending] = "A restore waits for its confirmation",
+        [ConditionType.SecretsLocked] = "The secrets are locked",
+        [ConditionType.TasksRejected] = "Node {0} could not start a task",
+        [ConditionType.VolumeUnavailable] = "Volume {0} cannot be used",
+    };
 
-    public IEnumerable<DetectedAlert> Detect() =>
-        [
-            .. state.Nodes.Select(DetectNodeDown).OfType<DetectedAlert>(),
-            .. state.Services.Where(IsMeantToRun).SelectMany(DetectUnhealthy),
-            .. DetectFullDisks(),
-            .. DetectFailedReleases()
-                .Concat(DetectFailedJobs())
-                .Concat(DetectFailedBackups())
-                .Concat(DetectExpiringCertificates())
-                .Select(alert => new DetectedAlert(alert, TimeSpan.Zero)),
-        ];
+    public IEnumerable<DetectedAlert> Detect(List<Condition> conditions)
+    {
+        // A release is one alert, with the service that has caused its failure.
+        var alerts = conditions
+            .OrderBy(condition => FindService(condition)?.Rollback?.CausedBy is not null)
+            .Select(ToAlert)
+            .OfType<DetectedAlert>()
+            .DistinctBy(found => found.Alert.GetKey());
 
-    private static bool IsMeantToRun(Service service) =>
-        service is { IsRemoved: false, IsStopped: false, FileSpec.Mode.IsJob: false };
+        // A restored store shows the problems of the past.
+        return state.Settings.IsRestoring
+            ? alerts.Select(found =>
+                found.Alert.Kind == ConditionType.RestorePending ? found : found with { After = null }
+            )
+            : alerts;
+    }
+
+    /// <summary>Whether an alert stays open although its condition has ended, because it would soon return.</summary>
+    public bool Lingers(Alert alert) =>
+        state.Settings.IsRestoring
+        || alert.Kind switch
+        {
+            ConditionType.DiskFilling => state.FindNode(alert.Subject) is { } node
+                && NodeConditions.GetDiskShare(node) >= RecoveredDisk,
+            ConditionType.ServiceDegraded => state.Services.Any(service =>
+                service.FullName == alert.Subject && ReplicaCounts.FromService(state, service).CrashLooping > 0
+            ),
+            _ => false,
+        };
+
+    private Service? FindService(Condition condition) =>
+        condition is { Kind: Condition.OfService, Stack: { } stack }
+            ? state.GetServices(stack).First(service => service.FullName == condition.Subject)
+            : null;
+
+    private DetectedAlert? ToAlert(Condition condition)
+    {
+        var title = string.Format(
+            CultureInfo.InvariantCulture,
+            Titles.GetValueOrDefault(condition.Type, "{0} is degraded"),
+            condition.Subject
+        );
+        var alert = new Alert(condition.Type, condition.Subject, title, Truncate(condition.Message), condition.Fix)
+        {
+            Stacks = condition.Stack is { } stack ? [stack] : [],
+        };
+        if (FindService(condition) is { } service)
+            return ToServiceAlert(
+                condition,
+                service,
+                alert with
+                {
+                    Reason = WithoutOutput(condition.Message, service),
+                }
+            );
+        return condition.Type == ConditionType.NodeDown
+            ? ToNodeAlert(state.FindNode(condition.Subject)!, alert)
+            : new(alert, GetDelay(condition));
+    }
+
+    /// <returns>Null if the alert for a node covers the condition.</returns>
+    private TimeSpan? GetDelay(Condition condition) =>
+        condition switch
+        {
+            { Reason: ConditionReason.NodeUnreachable } => null,
+            { Kind: Condition.OfManager }
+                when state.FindNode(condition.Subject)
+                    is { State: NodeState.Suspected or NodeState.Down, Availability: not NodeAvailability.Drain } =>
+                null,
+            {
+                Type: ConditionType.DiskFilling
+                    or ConditionType.BackupFailed
+                    or ConditionType.CertificateExpiring
+                    or ConditionType.NodeCloned
+            } => TimeSpan.Zero,
+            _ => Grace,
+        };
 
     // A drained node is switched off on purpose.
-    private DetectedAlert? DetectNodeDown(Node node)
+    private DetectedAlert? ToNodeAlert(Node node, Alert alert)
     {
-        var isUnavailable = node.HasNoWorker
-            ? node.IsManager && !isManagerReachable(node.Id)
-            : node.State != NodeState.Ready;
-        if (!isUnavailable || node.Availability == NodeAvailability.Drain)
+        if (node.Availability == NodeAvailability.Drain)
             return null;
         var services = state.Services.Where(s => state.GetTasks(s.Id).Any(task => IsAffected(task, node))).ToList();
         var names = string.Join(
@@ -59,41 +135,66 @@ internal sealed class AlertDetector(Snapshot state, Func<NodeId, bool> isManager
         );
         var more = services.Count > MaxListedServices ? $" and {services.Count - MaxListedServices} more" : "";
         var cause = node.State == NodeState.EngineDown ? "Its Docker Engine does not respond." : "It does not respond.";
-        var alert = new Alert(
-            AlertKind.NodeDown,
-            node.Name,
-            $"Node {node.Name} is down",
-            services.Count == 0 ? cause : $"{cause} It ran tasks of {names}{more}.",
-            $"Check the machine, and run 'gantry doctor' on it. To see what was replaced: gantry node inspect {node.Name}"
-        )
-        {
-            Stacks = [.. services.Select(s => s.Stack).Distinct()],
-        };
-        return new DetectedAlert(alert, node is { State: NodeState.Down, HasNoWorker: false } ? TimeSpan.Zero : Grace);
+        return new(
+            alert with
+            {
+                Reason = services.Count == 0 ? cause : $"{cause} It ran tasks of {names}{more}.",
+                Stacks = [.. services.Select(s => s.Stack).Distinct()],
+            },
+            node.State == NodeState.Down ? TimeSpan.Zero
+                : node.IsHeldBack ? state.Settings.Liveness.RestartGrace
+                : Grace
+        );
     }
 
-    private static bool IsAffected(ServiceTask task, Node node) =>
-        task.NodeId == node.Id && (task.IsLive || task.IsLost);
-
-    private IEnumerable<DetectedAlert> DetectUnhealthy(Service service)
+    private DetectedAlert ToServiceAlert(Condition condition, Service service, Alert alert)
     {
-        var count = ReplicaCounts.FromService(state, service);
-        if (count.CrashLooping > 0)
-            yield return new(
-                Explain(AlertKind.CrashLoop, service, $"{service.FullName} is in a crash loop"),
+        if (condition.Type == ConditionType.ReleaseFailed)
+            return new(
+                alert with
+                {
+                    Subject = service.Stack,
+                    Title = $"The release of {service.Stack} {(service.IsHalted ? "was stopped" : "was rolled back")}",
+                    Reason = $"{service.FullName}: {alert.Reason}",
+                },
                 TimeSpan.Zero
             );
-        else if (count.InService >= count.Wanted)
-            yield break;
+        if (condition.Type != ConditionType.ServiceDegraded)
+            return new(condition.Type == ConditionType.CrashLoop ? Explain(alert, service) : alert, TimeSpan.Zero);
+
+        var count = ReplicaCounts.FromService(state, service);
+        if (count.InService >= count.Wanted)
+            return new(alert, condition.Reason == ConditionReason.Paused ? LongGrace : Grace);
 
         // A problem that another alert covers still counts as present, so that an earlier alert is not reported as over.
         TimeSpan? grace =
             count.CrashLooping > 0 || IsCausedByNode(service) ? null
-            : state.GetDeployments(service.Stack).Any(d => d.State == DeploymentState.Running) ? DeploymentGrace
+            : state.GetDeployments(service.Stack).Any(d => d.State == DeploymentState.Running) ? LongGrace
             : Grace;
-        var title = $"{service.FullName} has {count.InService} of {count.Wanted} replicas";
-        yield return new(Explain(AlertKind.ServiceDegraded, service, title), grace);
+        return new(
+            Explain(
+                alert with
+                {
+                    Title = $"{service.FullName} has {count.InService} of {count.Wanted} replicas",
+                },
+                service
+            ),
+            grace
+        );
     }
+
+    private Alert Explain(Alert alert, Service service)
+    {
+        var explanation = ServiceExplainer.Explain(state, service, now).Explanation;
+        return alert with
+        {
+            Reason = WithoutOutput(explanation.Summary, service),
+            Fix = $"{Truncate(WithoutCommands(explanation.Fix ?? "", service))}\n{alert.Fix}".Trim(),
+        };
+    }
+
+    private static bool IsAffected(ServiceTask task, Node node) =>
+        task.NodeId == node.Id && (task.IsLive || task.IsLost);
 
     /// <summary>Whether the alert for a node covers the service: each task that it lacks is there, or waits for a node.</summary>
     private bool IsCausedByNode(Service service)
@@ -107,99 +208,6 @@ internal sealed class AlertDetector(Snapshot state, Func<NodeId, bool> isManager
             && tasks
                 .Where(task => task is { IsLive: true, IsInService: false })
                 .All(task => task.NodeId is not { } node || failed.Exists(other => other.Id == node));
-    }
-
-    private IEnumerable<Alert> DetectFailedReleases() =>
-        from service in state.Services
-        where !service.IsRemoved && (service.IsHalted || service.Rollback is { IsRequested: false })
-        group service by service.Stack into stack
-        let cause = stack.MinBy(service => service.Rollback?.CausedBy is not null)
-        select new Alert(
-            AlertKind.ReleaseFailed,
-            stack.Key,
-            $"The release of {stack.Key} {(cause.IsHalted ? "was stopped" : "was rolled back")}",
-            $"{cause.FullName}: {WithoutOutput(cause.Rollback?.Reason ?? cause.HaltReason ?? "", cause)}",
-            $"Correct the cause and deploy again. To see the failed tasks: gantry deployment inspect {stack.Key}"
-        )
-        {
-            Stacks = [stack.Key],
-        };
-
-    // A job of a release is reported with the release, and 'gantry run' has a user who waits for it.
-    private IEnumerable<Alert> DetectFailedJobs() =>
-        from job in state.Services
-        where
-            job is { IsRemoved: false, OneOffOf: null, FileSpec.Mode.IsJob: true }
-            && !PreDeployJob.Matches(job.FileSpec)
-        let run = state.GetRuns(job.Id).LastOrDefault(r => r.State is JobRunState.Succeeded or JobRunState.Failed)
-        where run is { State: JobRunState.Failed }
-        select new Alert(
-            AlertKind.JobFailed,
-            job.FullName,
-            $"Job {job.FullName} failed",
-            WithoutOutput($"Run {run.Number}: {run.Reason}", job),
-            $"Read its output with 'gantry logs {job.FullName}'. To run it again: gantry job run {job.FullName}"
-        )
-        {
-            Stacks = [job.Stack],
-        };
-
-    // The reason can contain the output of a backup command.
-    private IEnumerable<Alert> DetectFailedBackups() =>
-        from status in state.GetAll<BackupStatus>()
-        where status.Problem is not null
-        select new Alert(
-            AlertKind.BackupFailed,
-            status.Name,
-            $"The backup of {status.Name} failed",
-            status.LastSuccessAt is { } at ? $"The last good backup was made at {at:u}." : "There is no good backup.",
-            "See why: gantry events --filter type=backup.failed"
-        )
-        {
-            Stacks = [.. state.Services.Where(s => s.FullName == status.Name).Select(s => s.Stack)],
-        };
-
-    // Renewals begin when a third of the lifetime remains, so a quarter means that they have failed for a while.
-    private IEnumerable<Alert> DetectExpiringCertificates() =>
-        from certificate in state.Certificates
-        let remaining = certificate.ValidUntil - now
-        where certificate.Version > 0 && remaining < CertificateWarning
-        where remaining < (certificate.ValidUntil - certificate.ValidFrom) / 4
-        select new Alert(
-            AlertKind.CertificateExpiring,
-            certificate.Name,
-            $"Certificate {certificate.Name} expires at {certificate.ValidUntil:u}",
-            Truncate(certificate.Problem ?? "It has not been renewed."),
-            "Store a new one, or correct what prevents its renewal. See: gantry certificate ls"
-        );
-
-    private IEnumerable<DetectedAlert> DetectFullDisks() =>
-        from node in state.Nodes
-        where node.Facts.DiskBytes > 0
-        let share = (double)node.Usage.DiskUsedBytes / node.Facts.DiskBytes
-        where node.IsDiskFull || share >= RecoveredDisk
-        let alert = new Alert(
-            AlertKind.DiskFilling,
-            node.Name,
-            $"The disk of node {node.Name} is filling up",
-            $"The disk of its Docker Engine is {(int)(100 * share)} % full.",
-            "Free some space. To remove unused images: gantry image prune"
-        )
-        select new DetectedAlert(alert, node.IsDiskFull || share >= FullDisk ? TimeSpan.Zero : null);
-
-    private Alert Explain(string kind, Service service, string title)
-    {
-        var explanation = ServiceExplainer.Explain(state, service, now).Explanation;
-        return new Alert(
-            kind,
-            service.FullName,
-            title,
-            WithoutOutput(explanation.Summary, service),
-            $"{Truncate(WithoutCommands(explanation.Fix ?? "", service))}\nFor details: gantry explain {service.FullName}".Trim()
-        )
-        {
-            Stacks = [service.Stack],
-        };
     }
 
     /// <summary>Cuts a reason off where it quotes a health check, whose output may contain a password.</summary>

@@ -1,4 +1,4 @@
-using Gantry.Manager.Features.Managers;
+using Gantry.Manager.Features.Conditions;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
@@ -10,7 +10,7 @@ namespace Gantry.Manager.Features.Notifications;
 /// <summary>Looks for problems, and queues their messages. It does nothing in a cluster without channels and silences.</summary>
 internal sealed class AlertLoop(
     StateStore store,
-    ManagerHealthTracker managers,
+    ConditionReader conditions,
     IdGenerator ids,
     TimeProvider time,
     ILogger<AlertLoop> log
@@ -32,12 +32,15 @@ internal sealed class AlertLoop(
             var (state, now) = (store.Current, Time.GetUtcNow());
             var channels = state.GetAll<NotificationChannel>().ToList();
 
-            // A restored store shows the problems of the past.
-            if ((channels.Count > 0 || state.GetAll<Silence>().Any()) && !state.Settings.IsRestoring)
+            if (channels.Count > 0 || state.GetAll<Silence>().Any())
             {
+                var detector = new AlertDetector(state, now);
                 var (due, over) = timer.Update(
-                    [.. new AlertDetector(state, managers.IsReachable, now).Detect()],
-                    channels.SelectMany(channel => channel.Open).Select(alert => alert.GetKey()),
+                    [.. detector.Detect(conditions.Read(state))],
+                    channels
+                        .SelectMany(channel => channel.Open)
+                        .Where(alert => !detector.Lingers(alert))
+                        .Select(alert => alert.GetKey()),
                     now
                 );
                 await store.UpdateAsync(tx => NotificationPlanner.Apply(tx, due, over, ids, now), leadership);

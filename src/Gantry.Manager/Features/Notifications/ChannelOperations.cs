@@ -78,7 +78,7 @@ internal sealed class ChannelOperations(StateStore store, DataKeyCipher cipher, 
             tx =>
             {
                 var alert = new Alert(
-                    AlertKind.Test,
+                    "test",
                     name,
                     $"Test of channel {name}",
                     $"{actor} sent this message.",

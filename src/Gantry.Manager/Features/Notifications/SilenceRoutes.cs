@@ -64,7 +64,7 @@ internal sealed class SilenceRoutes(StateStore store, TimeProvider time) : IApiR
         // A misspelt name would silence nothing.
         if (!IsSubject(tx.State, subject))
             throw ApiProblemFactory.CreateNotFound(
-                $"'{subject}' is not a node, a stack, the full name of a service, a certificate, or '{Silence.All}'."
+                $"'{subject}' is not a node, a stack, the full name of a service, a volume, a certificate, or '{Silence.All}'."
             );
         var silence = new Silence(subject, now + duration, request.Actor.Name);
         tx.Put(silence);
@@ -89,6 +89,7 @@ internal sealed class SilenceRoutes(StateStore store, TimeProvider time) : IApiR
         name is Silence.All or BackupStatus.Cluster
         || state.FindNode(name) is not null
         || state.FindStack(name) is not null
+        || state.FindVolume(name) is not null
         || state.FindCertificate(name) is not null
         || state.Services.Any(service => service.FullName == name);
 }

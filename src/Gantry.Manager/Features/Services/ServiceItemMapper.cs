@@ -1,8 +1,10 @@
 using Gantry.Manager.Features.Jobs;
 using Gantry.Manager.Features.Tasks;
 using Gantry.Manager.Operations;
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
@@ -16,12 +18,14 @@ internal static class ServiceItemMapper
     {
         var count = ReplicaCounts.FromService(state, service);
         var spec = service.Spec;
+        var conditions = ServiceConditions.Derive(state, service, count);
+        var worst = conditions.Find(ServiceConditions.IsDegrading);
         return new ServiceItem(
             service.Id,
             service.Stack,
             service.Name,
             service.FullName,
-            GetState(state, service, count),
+            GetState(state, service, count, worst),
             spec.Mode,
             spec.Container.Image,
             count.Wanted,
@@ -30,14 +34,17 @@ internal static class ServiceItemMapper
             service.Revision,
             PublishedPortFormatter.Format(service, spec),
             [.. ServiceOverrideFormatter.Format(service)],
-            GetBlockedReason(state, service, count),
+            GetBlockedReason(state, service, count, worst),
             service.CreatedAt,
             service.UpdatedAt,
             spec
-        );
+        )
+        {
+            Conditions = conditions,
+        };
     }
 
-    public static string GetState(Snapshot state, Service service, ReplicaCounts count)
+    private static string GetState(Snapshot state, Service service, ReplicaCounts count, Condition? worst)
     {
         if (service.IsRemoved)
             return "removing";
@@ -51,27 +58,22 @@ internal static class ServiceItemMapper
             return "complete";
         if (count.CrashLooping > 0)
             return ServiceTask.CrashLoop;
-        return
-            count.InService >= count.Wanted
-            && !service.IsHalted
-            && ConflictingPortDetector.DescribeConflict(state, service) is null
-            ? "running"
-            : "degraded";
+        return worst is null ? "running" : "degraded";
     }
 
     private static Deployment? FindLatestDeployment(Snapshot state, Service service) =>
         state.GetDeployments(service.Stack).LastOrDefault(d => d.Service is null || d.Service == service.Name);
 
-    private static string? GetBlockedReason(Snapshot state, Service service, ReplicaCounts count)
+    private static string? GetBlockedReason(Snapshot state, Service service, ReplicaCounts count, Condition? worst)
     {
-        if (service.IsHalted)
-            return service.HaltReason;
-        if (count.InService >= count.Wanted)
-            return ConflictingPortDetector.DescribeConflict(state, service) ?? service.FindAutoscaleProblem();
-        var progress = FindLatestDeployment(state, service)?.Services.FirstOrDefault(p => p.Service == service.Name);
-        if (progress?.Blocked is { } blocked)
-            return blocked;
-        var stuck = state.GetTasks(service.Id).FirstOrDefault(t => t.WantsNode);
-        return stuck is null ? null : $"{stuck.Name}: {TaskItemMapper.GetStatus(stuck).Message}";
+        if (service.IsHalted || count.InService >= count.Wanted)
+            return worst?.Message ?? service.FindAutoscaleProblem();
+
+        // While a deployment runs, tasks that are not ready yet are no obstacle.
+        var deployment = FindLatestDeployment(state, service);
+        var isExpected =
+            deployment is { State: DeploymentState.Running } && worst is { Reason: ConditionReason.TasksNotReady };
+        return deployment?.Services.FirstOrDefault(p => p.Service == service.Name)?.Blocked
+            ?? (isExpected ? null : worst?.Message);
     }
 }

@@ -1,8 +1,7 @@
-using Gantry.Manager.Features.Services;
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
-using Gantry.Model.Jobs;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
@@ -22,15 +21,7 @@ internal static class StackItemMapper
             desired += count.Wanted;
             inService += count.InService;
             crashLooping += count.CrashLooping;
-            isHealthy &= !(
-                service is { Spec.Mode.IsJob: true, OneOffOf: null }
-                && JobRunQueries.FindLatestRun(state, service) is { State: JobRunState.Failed }
-                && JobRunQueries.FindDecidingRun(state, service) is not { Trigger: JobTrigger.Rollback }
-            );
-            isHealthy &=
-                count.InService >= count.Wanted
-                && !service.IsHalted
-                && ConflictingPortDetector.DescribeConflict(state, service) is null;
+            isHealthy &= !ServiceConditions.Derive(state, service, count).Exists(ServiceConditions.IsDegrading);
         }
 
         var newest = state.GetDeployments(stack.Name).LastOrDefault();

@@ -1,8 +1,10 @@
 using Gantry.Manager.Operations;
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.Orchestration.Planning.Explaining;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Conditions;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Http;
@@ -35,11 +37,22 @@ internal sealed class ExplanationBuilder(StateStore store, WorkerStreamOpener st
     public Task<Explanation> ExplainServiceAsync(HttpContext http, CancellationToken ct)
     {
         var state = store.Current;
-        var (explanation, task) = ServiceExplainer.Explain(
-            state,
-            state.ResolveService(http.GetRouteText("service")),
-            time.GetUtcNow()
-        );
+        var service = state.ResolveService(http.GetRouteText("service"));
+        var (explanation, task) = ServiceExplainer.Explain(state, service, time.GetUtcNow());
+
+        // The explainer looks at the current tasks, which do not show every condition.
+        if (
+            explanation.Fix is null
+            && task is null
+            && ServiceConditions.Derive(state, service).Find(ServiceConditions.IsDegrading)
+                is { Reason: not ConditionReason.TasksNotReady } condition
+        )
+            explanation = explanation with
+            {
+                State = "degraded",
+                Summary = $"{explanation.Summary} {condition.Message}",
+                Fix = condition.Fix,
+            };
         return WithLinesAsync(explanation, task, ct);
     }
 

@@ -2,9 +2,11 @@ using System.Collections.Concurrent;
 using System.Diagnostics.Metrics;
 using System.Runtime.InteropServices;
 using Gantry.Manager.Features.Backups;
-using Gantry.Manager.Features.Services;
+using Gantry.Manager.Features.Conditions;
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
 using Gantry.Model.Certificates;
+using Gantry.Model.Conditions;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
 using Gantry.Model.Nodes;
@@ -37,7 +39,7 @@ internal sealed class ClusterMetrics : IDisposable
     private readonly NodeResourceUsageCache _usages;
     private volatile Summary? _summary;
 
-    public ClusterMetrics(StateStore store, NodeResourceUsageCache usages)
+    public ClusterMetrics(StateStore store, NodeResourceUsageCache usages, ConditionReader conditions)
     {
         (_store, _usages) = (store, usages);
         AddCluster();
@@ -46,6 +48,11 @@ internal sealed class ClusterMetrics : IDisposable
         AddJobs();
         AddIngress();
         AddBackupsAndCertificates();
+        new MetricSeries<Condition>(
+            _meter,
+            () => conditions.Read(store.Current),
+            condition => [new("kind", condition.Kind), new("subject", condition.Subject), new("type", condition.Type)]
+        ).AddGauge("gantry_condition", "1 for each condition that 'gantry conditions' lists.", _ => 1);
     }
 
     private IEnumerable<Service> Services => _store.Current.Services.Where(service => service.OneOffOf is null);

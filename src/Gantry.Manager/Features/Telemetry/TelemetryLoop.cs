@@ -1,3 +1,4 @@
+using Gantry.Manager.Features.Conditions;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.State;
 using Gantry.Model.Certificates;
@@ -14,6 +15,7 @@ namespace Gantry.Manager.Features.Telemetry;
 internal sealed class TelemetryLoop(
     StateStore store,
     NodeResourceUsageCache usages,
+    ConditionReader conditions,
     TimeProvider time,
     TelemetryExporter exporter,
     ILogger<TelemetryLoop> log
@@ -22,7 +24,7 @@ internal sealed class TelemetryLoop(
     protected override async Task WatchAsync(CancellationToken leadership)
     {
         var revision = store.Current.Revision;
-        using var metrics = new ClusterMetrics(store, usages);
+        using var metrics = new ClusterMetrics(store, usages, conditions);
         using var tracer = new DeploymentTracer(store);
         while (true)
         {

@@ -1,4 +1,5 @@
 using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -56,6 +57,7 @@ internal static class VolumeItemMapper
 
         // After a restore, the store may take the copy with the newest data for a stale one.
         var newer = state.FindNewerCopies(volume);
+        var conditions = VolumeConditions.Derive(state, volume);
         return new VolumeItem(
             volume.Name,
             volume.Stack,
@@ -73,9 +75,8 @@ internal static class VolumeItemMapper
                 && !HasPrefixOfStack(state, volume.Name),
             Labels = volume.Spec.Labels,
             StaleNodes = GetNames(state, volume.StaleNodes.Except(newer)),
-            Problem = VolumeProblem.Find(state, volume) is { } problem
-                ? $"{problem.Reason} {problem.Fix}"
-                : volume.Spec.WaitReason,
+            Conditions = conditions,
+            Problem = conditions is [var problem, ..] ? $"{problem.Message} {problem.Fix}" : volume.Spec.WaitReason,
             Move = volume.Move is not { } move
                 ? null
                 : new VolumeMoveItem(

@@ -68,6 +68,9 @@ internal static class ServiceReconciler
 
         RolloutReconciler.Apply(context, service, slots, canStart);
 
+        if (!context.IsPlan)
+            FrequentRestartTracker.Apply(context, service);
+
         // A plan shows no history.
         if (!context.IsPlan || service.IsRemoved)
             TaskHistoryPruner.Apply(context, service);

@@ -1,8 +1,10 @@
 using System.Net;
 using Gantry.Manager.Features.Notifications;
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
 using Gantry.Model.Certificates;
+using Gantry.Model.Conditions;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
 using Gantry.Model.Nodes;
@@ -127,7 +129,7 @@ public sealed class AlertTests : IAsyncLifetime
             ["disk_filling n1", "job_failed shop_job", "backup_failed cluster", "certificate_expiring old"],
             Advance(TimeSpan.FromHours(1))
         );
-        Assert.Equal(AlertKind.JobFailed, Assert.Single(GetQueue("shop")).Alert.Kind);
+        Assert.Equal(ConditionType.JobFailed, Assert.Single(GetQueue("shop")).Alert.Kind);
 
         void PutCertificate(string name, int daysOld, int daysLeft) =>
             _tx.Put(
@@ -189,7 +191,11 @@ public sealed class AlertTests : IAsyncLifetime
     {
         _now += time;
         var (due, over) = _timer.Update(
-            [.. new AlertDetector(_tx.State, _ => true, _now).Detect()],
+            [
+                .. new AlertDetector(_tx.State, _now).Detect(
+                    ClusterConditions.Derive(_tx.State, new ManagerObservations(_now, []))
+                ),
+            ],
             _tx.State.GetAll<NotificationChannel>().SelectMany(c => c.Open).Select(alert => alert.GetKey()),
             _now
         );

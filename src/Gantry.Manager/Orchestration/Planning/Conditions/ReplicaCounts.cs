@@ -3,7 +3,7 @@ using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 
-namespace Gantry.Manager.Features.Services;
+namespace Gantry.Manager.Orchestration.Planning.Conditions;
 
 /// <summary>
 /// How many tasks a service should have, and how many it has. A slot that several tasks hold counts once.

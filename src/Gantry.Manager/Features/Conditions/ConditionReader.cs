@@ -1,0 +1,28 @@
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Managers;
+using Gantry.Manager.Orchestration.Planning.Conditions;
+using Gantry.Manager.State;
+using Gantry.Model.Conditions;
+
+namespace Gantry.Manager.Features.Conditions;
+
+/// <summary>Returns the conditions of the cluster as this manager sees them.</summary>
+internal sealed class ConditionReader(
+    ManagerHealthTracker managers,
+    LocalManager local,
+    MonotonicClock clock,
+    DataKeyCipher cipher
+)
+{
+    public List<Condition> Read(Snapshot state) =>
+        ClusterConditions.Derive(
+            state,
+            new ManagerObservations(
+                clock.Wall.GetUtcNow(),
+                managers.ListManagers(state),
+                clock.Lead,
+                local.IsReadOnly,
+                cipher.IsLocked
+            )
+        );
+}

@@ -1,0 +1,41 @@
+using Gantry.Manager.Operations;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Conditions;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Conditions;
+
+/// <summary>The API route that lists what is wrong.</summary>
+internal sealed class ConditionRoutes(StateStore store, ConditionReader conditions) : IApiRoutes
+{
+    public void Map(ApiRouteTable routes) =>
+        routes.MapStream(
+            "/v1/conditions",
+            new RouteMetadata(AccessLevel.Read, "Returns what is wrong in the cluster, or in the caller's stacks.")
+            {
+                Response = typeof(ListResponse<Condition>),
+                ForStacks = StackScopedRoleAccess.Filtered,
+                IsServedWithoutLeader = true,
+            },
+            (http, ct) =>
+                http.Response.WriteAsJsonAsync(
+                    List(store.Current, http.Caller),
+                    NotificationJsonContext.Default.ListResponseCondition,
+                    cancellationToken: ct
+                )
+        );
+
+    private static bool MaySee(Caller caller, Condition condition) =>
+        condition.Stack is { } stack
+            ? caller.CanSee(stack)
+            : caller is { Access: >= AccessLevel.Read, Stack: null }
+                || condition.Type
+                    is ConditionType.QuorumLost
+                        or ConditionType.RestorePending
+                        or ConditionType.SecretsLocked;
+
+    private ListResponse<Condition> List(Snapshot state, Caller caller) =>
+        new(conditions.Read(state).FindAll(condition => MaySee(caller, condition)), $"{state.Revision}");
+}

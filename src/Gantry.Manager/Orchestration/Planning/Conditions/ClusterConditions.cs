@@ -1,0 +1,122 @@
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Backups;
+using Gantry.Model.Conditions;
+
+namespace Gantry.Manager.Orchestration.Planning.Conditions;
+
+/// <summary>Derives everything that is wrong in a cluster, causes before their effects. Pure. See decision 0056.</summary>
+internal static class ClusterConditions
+{
+    private static readonly TimeSpan CertificateWarning = TimeSpan.FromDays(14);
+
+    public static List<Condition> Derive(Snapshot state, ManagerObservations seen) =>
+        [
+            .. DeriveForCluster(state, seen),
+            .. seen.IsReadOnly ? [] : DeriveForManagers(state, seen.Managers),
+            .. state
+                .Nodes.OrderBy(node => node.Name, StringComparer.Ordinal)
+                .SelectMany(node => NodeConditions.Derive(state, node)),
+            .. state.Volumes.SelectMany(volume => VolumeConditions.Derive(state, volume)),
+            .. state
+                .Services.OrderBy(service => service.FullName, StringComparer.Ordinal)
+                .SelectMany(service => ServiceConditions.Derive(state, service)),
+            .. DeriveForBackups(state),
+            .. DeriveForCertificates(state, seen.Now),
+        ];
+
+    private static IEnumerable<Condition> DeriveForCluster(Snapshot state, ManagerObservations seen)
+    {
+        if (seen.IsReadOnly)
+            yield return Create(
+                ConditionType.QuorumLost,
+                ConditionReason.NoLeader,
+                "This manager has no leader, so all that it shows may be out of date.",
+                "Start or reconnect the other managers. If they are lost for good, run 'gantry cluster recover' on this one."
+            );
+        if (state.Settings is { IsRestoring: true, Restore: { } restore })
+            yield return Create(
+                ConditionType.RestorePending,
+                restore.IsSetBack ? ConditionReason.SetBack : ConditionReason.Restored,
+                "The manager's data is from an earlier time, so no task is started or replaced.",
+                "Review the differences with 'gantry cluster status'. To accept them: gantry cluster confirm-restore"
+            );
+        if (seen.AreSecretsLocked)
+            yield return Create(
+                ConditionType.SecretsLocked,
+                ConditionReason.PassphraseNeeded,
+                "The secrets are locked. Tasks that need one cannot start, and no notification is sent.",
+                "Enter the passphrase: gantry unlock"
+            );
+        if (seen.ClockLead > TimeSpan.Zero)
+            yield return Create(
+                ConditionType.ClockAhead,
+                ConditionReason.ClockWasSet,
+                $"A manager's clock was ahead, so events and tasks show times that are {Math.Ceiling(seen.ClockLead.TotalMinutes)} min too late. Schedules are not affected.",
+                "Check the clocks of the managers. The difference shrinks by 6 minutes an hour."
+            );
+
+        static Condition Create(string type, string reason, string message, string fix) =>
+            new(Condition.OfCluster, Condition.OfCluster, type, reason, message, fix);
+    }
+
+    private static IEnumerable<Condition> DeriveForManagers(Snapshot state, IEnumerable<ManagerItem> managers) =>
+        from manager in managers
+        where
+            manager is { Role: ManagerItem.Leader or ManagerItem.Follower } and not { IsReachable: true, Problem: null }
+        // Without a worker, nothing else tells that its machine is down.
+        let isDown = !manager.IsReachable && state.FindNode(manager.Node) is { HasNoWorker: true }
+        select new Condition(
+            Condition.OfManager,
+            manager.Node,
+            isDown ? ConditionType.NodeDown : ConditionType.ManagerUnhealthy,
+            manager.Problem is null ? ConditionReason.Unreachable : ConditionReason.StoreProblem,
+            manager.Problem ?? "It is not in contact with the leader, and does not count for the quorum.",
+            $"Check the machine and its log. If it is lost, or its data is damaged: gantry node demote {manager.Node}"
+        );
+
+    private static IEnumerable<Condition> DeriveForBackups(Snapshot state) =>
+        from status in state.GetAll<BackupStatus>()
+        where status.Problem is not null
+        let stack = state.Services.FirstOrDefault(service => service.FullName == status.Name)?.Stack
+        select new Condition(
+            stack is null ? Condition.OfCluster : Condition.OfService,
+            status.Name,
+            ConditionType.BackupFailed,
+            ConditionReason.Failed,
+            status.LastSuccessAt is { } at ? $"The last good backup was made at {at:u}." : "There is no good backup.",
+            "See why: gantry events --filter type=backup.failed"
+        )
+        {
+            Stack = stack,
+            Since = status.BackupTime,
+        };
+
+    // Renewals begin when a third of the lifetime remains, so a quarter means that they have failed for a while.
+    private static IEnumerable<Condition> DeriveForCertificates(Snapshot state, DateTimeOffset now) =>
+        from certificate in state.Certificates
+        where certificate.Version > 0
+        let since = certificate.ValidUntil
+            - new[] { CertificateWarning, (certificate.ValidUntil - certificate.ValidFrom) / 4 }.Min()
+        where since < now
+        select new Condition(
+            Condition.OfCertificate,
+            certificate.Name,
+            ConditionType.CertificateExpiring,
+            ConditionReason.NotRenewed,
+            $"It is valid until {certificate.ValidUntil:u}. {certificate.Problem ?? "It has not been renewed."}",
+            "Store a new one, or correct what prevents its renewal. See: gantry certificate ls"
+        )
+        {
+            Since = since,
+        };
+}
+
+/// <summary>What a manager knows beside the store.</summary>
+internal sealed record ManagerObservations(
+    DateTimeOffset Now,
+    IReadOnlyList<ManagerItem> Managers,
+    TimeSpan ClockLead = default,
+    bool IsReadOnly = false,
+    bool AreSecretsLocked = false
+);

@@ -1,0 +1,153 @@
+using Gantry.Manager.Orchestration.Reconcile;
+using Gantry.Manager.State;
+using Gantry.Model.Conditions;
+using Gantry.Model.Nodes;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Planning.Conditions;
+
+/// <summary>Derives what is wrong with a node, the worst first. Pure.</summary>
+internal static class NodeConditions
+{
+    private const double HighDiskShare = 0.85;
+
+    public static List<Condition> Derive(Snapshot state, Node node) =>
+        node.HasNoWorker
+            ? []
+            :
+            [
+                .. new[]
+                {
+                    FindDown(node),
+                    FindNetworkProblem(state, node),
+                    FindClones(node),
+                    FindFlapping(node),
+                    FindRejection(state, node),
+                    FindFullDisk(node),
+                    FindIngressProblem(node),
+                }.OfType<Condition>(),
+            ];
+
+    /// <returns>From 0 to 1; 0 if it is unknown.</returns>
+    public static double GetDiskShare(Node node) =>
+        node.Facts.DiskBytes > 0 ? (double)node.Usage.DiskUsedBytes / node.Facts.DiskBytes : 0;
+
+    private static Condition Create(Node node, string type, string reason, string message, string fix) =>
+        new(Condition.OfNode, node.Name, type, reason, message, fix);
+
+    private static Condition? FindDown(Node node)
+    {
+        const string Check = "Check the machine, and run 'gantry doctor' on it.";
+        if (node.State == NodeState.Ready)
+            return null;
+        var (reason, fix) = node switch
+        {
+            { IsHeldBack: true } => (
+                ConditionReason.MassSilence,
+                $"Check the network of the manager. If the machine is gone, have its tasks replaced: gantry node declare-lost {node.Name}"
+            ),
+            { State: NodeState.Suspected } => (ConditionReason.Suspected, Check),
+            { State: NodeState.Down } => (
+                ConditionReason.Unreachable,
+                $"{Check} To put another machine in its place: gantry node token create --replace {node.Name}"
+            ),
+            { State: NodeState.EngineDown } => (ConditionReason.EngineDown, "Start or restart Docker on the node."),
+            { State: NodeState.Incompatible } => (
+                ConditionReason.Incompatible,
+                "Install the manager's version of Gantry on the node."
+            ),
+            _ => (ConditionReason.NeverConnected, Check),
+        };
+        return Create(node, ConditionType.NodeDown, reason, node.Problem ?? "its worker has not connected", fix) with
+        {
+            Status = node.State == NodeState.Suspected ? ConditionStatus.Unknown : ConditionStatus.True,
+            Since = node.StateSince ?? node.CreatedAt,
+        };
+    }
+
+    private static Condition? FindNetworkProblem(Snapshot state, Node node) =>
+        NodeIsolationReconciler.FindProblem(state, node) is not { } problem
+            ? null
+            : Create(
+                node,
+                ConditionType.NetworkUnavailable,
+                node is { MeshProblem: null, RulesProblem: not null }
+                    ? ConditionReason.RulesFailed
+                    : ConditionReason.MeshDown,
+                problem,
+                "Run 'gantry doctor' on the node. To see its connections: gantry network mesh"
+            ) with
+            {
+                Since = node.IsolatedSince,
+            };
+
+    private static Condition? FindClones(Node node) =>
+        node.Clones is not [var first, ..] clones
+            ? null
+            : Create(
+                node,
+                ConditionType.NodeCloned,
+                ConditionReason.DuplicateKey,
+                $"another machine has a copy of its key, and is refused: {string.Join(", ", clones.Select(clone => clone.Addresses is [var address, ..] ? address : node.Address).Distinct())}",
+                $"Switch off the machine that is not to be {node.Name}, or run 'gantry worker uninstall' on it. Then run: gantry node update {node.Name} --forget-clones"
+            ) with
+            {
+                Since = first.RefusedAt,
+            };
+
+    private static Condition? FindFlapping(Node node) =>
+        node is not { State: NodeState.Ready, SettledAt: not null }
+            ? null
+            : Create(
+                node,
+                ConditionType.NodeFlapping,
+                ConditionReason.Unreachable,
+                node.Problem ?? "it was lost repeatedly",
+                "Check the network and the load of the machine."
+            ) with
+            {
+                Since = node.StateSince,
+            };
+
+    // The task runs elsewhere by now, so nothing else would tell of the fault.
+    private static Condition? FindRejection(Snapshot state, Node node) =>
+        state.GetTasksOnNode(node.Id).Where(task => task.State == TaskState.Rejected).MaxBy(task => task.EndedAt)
+            is not { } rejected
+        || rejected.EndedAt < node.StateSince
+        || state
+            .GetTasksOnNode(node.Id)
+            .Any(task => task.ServiceId == rejected.ServiceId && task.InServiceSince > rejected.EndedAt)
+            ? null
+            : Create(
+                node,
+                ConditionType.TasksRejected,
+                ConditionReason.Failed,
+                $"it could not start {rejected.Name}: {rejected.Observed.Message}",
+                "Correct the cause, and restart Docker on the node."
+            ) with
+            {
+                Since = rejected.EndedAt,
+            };
+
+    private static Condition? FindFullDisk(Node node) =>
+        !node.IsDiskFull && GetDiskShare(node) < HighDiskShare
+            ? null
+            : Create(
+                node,
+                ConditionType.DiskFilling,
+                node.IsDiskFull ? ConditionReason.DiskFull : ConditionReason.DiskUsageHigh,
+                $"disk {GetDiskShare(node) * 100:0} % full{(node.IsDiskFull ? ": it cannot pull new images" : "")}",
+                "Free some space. To remove unused images: gantry image prune"
+            );
+
+    private static Condition? FindIngressProblem(Node node) =>
+        node is { State: NodeState.Ready, IngressProblem: { } problem }
+            ? Create(
+                node,
+                ConditionType.IngressBlocked,
+                ConditionReason.Failed,
+                problem,
+                "Correct the cause on the node. To see the routes: gantry ingress routes"
+            )
+            : null;
+}

@@ -1,0 +1,197 @@
+using Gantry.Manager.Orchestration.Planning.Explaining;
+using Gantry.Manager.Orchestration.Reconcile.Restarts;
+using Gantry.Manager.Orchestration.Schedule;
+using Gantry.Manager.State;
+using Gantry.Model.Conditions;
+using Gantry.Model.Jobs;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Orchestration.Planning.Conditions;
+
+/// <summary>Derives what is wrong with a service, the worst first. Pure.</summary>
+internal static class ServiceConditions
+{
+    public static List<Condition> Derive(Snapshot state, Service service) =>
+        Derive(state, service, ReplicaCounts.FromService(state, service));
+
+    public static List<Condition> Derive(Snapshot state, Service service, ReplicaCounts count)
+    {
+        if (service is { IsRemoved: true } or { OneOffOf: not null })
+            return [];
+        Condition?[] found =
+            service.FileSpec.Mode.IsJob ? [FindFailedRun(state, service)]
+            : service.IsStopped ? []
+            :
+            [
+                count.CrashLooping > 0 ? DescribeCrashLoop(state, service) : null,
+                count.InService < count.Wanted
+                    ? DescribeMissingReplicas(state, service)
+                    : FindUnusableReplicas(state, service, count),
+                FindFrequentRestarts(service),
+            ];
+        var release = FindFailedRelease(service);
+        return [.. (service.IsHalted ? found.Prepend(release) : found.Append(release)).OfType<Condition>()];
+    }
+
+    /// <summary>Whether the condition affects what runs now. After a rollback, the previous version does its work.</summary>
+    public static bool IsDegrading(Condition condition) => condition.Reason != ConditionReason.RolledBack;
+
+    private static Condition Create(
+        Service service,
+        string type,
+        string reason,
+        string message,
+        DateTimeOffset? since
+    ) =>
+        new(
+            Condition.OfService,
+            service.FullName,
+            type,
+            reason,
+            message,
+            $"For details: gantry explain {service.FullName}"
+        )
+        {
+            Stack = service.Stack,
+            Since = since,
+        };
+
+    private static Condition DescribeCrashLoop(Snapshot state, Service service)
+    {
+        var task = state.GetTasks(service.Id).First(task => task is { IsLive: true, IsCrashLooping: true });
+        var last = TaskExplanationDetailCollector.FindPredecessor(state, task);
+        var first = state
+            .GetTasks(service.Id)
+            .Where(other => other.Slot == task.Slot && other.IsCrashLooping)
+            .Min(other => other.CreatedAt);
+        return Create(
+            service,
+            ConditionType.CrashLoop,
+            ConditionReason.BackOff,
+            $"{task.Name} was restarted {task.RestartCount} times in a row. {last?.Observed.Reason}".Trim(),
+            first
+        );
+    }
+
+    private static Condition DescribeMissingReplicas(Snapshot state, Service service)
+    {
+        var tasks = state.GetTasks(service.Id).ToList();
+        var missing = tasks.FindAll(task => task.IsLive && !state.IsKnownInService(task));
+        if (missing.Find(task => task.Observed.IsUnschedulable) is { } waiting)
+            return Describe(waiting, ConditionReason.Unschedulable);
+        if (missing.Find(task => NodeLossTracker.FindUnreachableNode(state, task) is null) is { } starting)
+            return Describe(starting, ConditionReason.TasksNotReady);
+        if (missing is [var silent, ..] && NodeLossTracker.FindUnreachableNode(state, silent) is { } node)
+            return Create(
+                service,
+                ConditionType.ServiceDegraded,
+                ConditionReason.NodeUnreachable,
+                $"{silent.Name}: node {node.Name} does not report its state.",
+                node.StateSince
+            ) with
+            {
+                Status = ConditionStatus.Unknown,
+            };
+
+        var vacant = tasks.Where(task => !tasks.Exists(other => other.IsLive && other.Slot == task.Slot));
+        return vacant.MaxBy(task => task.CreatedAt) is { } ended
+            ? Describe(ended, ConditionReason.TasksNotReady)
+            : Create(
+                service,
+                ConditionType.ServiceDegraded,
+                ConditionReason.TasksNotReady,
+                "Its tasks are not created yet.",
+                service.UpdatedAt
+            );
+
+        Condition Describe(ServiceTask task, string reason) =>
+            Create(
+                service,
+                ConditionType.ServiceDegraded,
+                reason,
+                $"{task.Name}: {DescribeStatus(task)}",
+                task.EndedAt ?? task.CreatedAt
+            );
+    }
+
+    private static string DescribeStatus(ServiceTask task) =>
+        task switch
+        {
+            { NotBefore: { } due, Observed.IsQueued: true } => $"Restarts at {due:HH:mm:ss} UTC.",
+            { State: TaskState.Running, Observed.Health: TaskHealth.Starting } =>
+                "Its health check has not passed yet.",
+            _ => task.Observed.Reason,
+        };
+
+    private static Condition? FindUnusableReplicas(Snapshot state, Service service, ReplicaCounts count)
+    {
+        if (
+            count is { Wanted: 0, Completed: 0 }
+            && PendingTaskScheduler.DescribeNoEligibleNode(state, service) is { } missing
+        )
+            return Create(service, ConditionType.ServiceDegraded, ConditionReason.Unschedulable, missing, since: null);
+        if (ConflictingPortDetector.DescribeConflict(state, service) is { } conflict)
+            return Create(service, ConditionType.ServiceDegraded, ConditionReason.PortInUse, conflict, since: null);
+        return
+            state.GetTasks(service.Id).FirstOrDefault(task => task is { IsLive: true, Observed.IsPaused: true })
+                is { } paused
+            ? Create(
+                service,
+                ConditionType.ServiceDegraded,
+                ConditionReason.Paused,
+                $"The container of {paused.Name} is paused.",
+                paused.Observed.At
+            )
+            : null;
+    }
+
+    private static Condition? FindFrequentRestarts(Service service) =>
+        service.RestartsOftenSince is not { } since
+            ? null
+            : Create(
+                service,
+                ConditionType.FrequentRestarts,
+                ConditionReason.Failed,
+                $"A replica has failed {FrequentRestartTracker.MinFailures} times within an hour.",
+                since
+            ) with
+            {
+                Fix = $"To see why: gantry service ps {service.FullName}",
+            };
+
+    private static Condition? FindFailedRelease(Service service) =>
+        service is not ({ IsHalted: true } or { Rollback.IsRequested: false })
+            ? null
+            : Create(
+                service,
+                ConditionType.ReleaseFailed,
+                service.IsHalted ? ConditionReason.Halted : ConditionReason.RolledBack,
+                (service.IsHalted ? service.HaltReason : service.Rollback?.Reason) ?? "",
+                service.UpdatedAt
+            ) with
+            {
+                Fix =
+                    $"Correct the cause and deploy again. To see the failed tasks: gantry deployment inspect {service.Stack}",
+            };
+
+    // A job of a release is reported with the release.
+    private static Condition? FindFailedRun(Snapshot state, Service job) =>
+        PreDeployJob.Matches(job.FileSpec)
+        || state.GetRuns(job.Id).LastOrDefault(run => run.State is JobRunState.Succeeded or JobRunState.Failed)
+            is not { State: JobRunState.Failed } failed
+            ? null
+            : Create(
+                job,
+                ConditionType.JobFailed,
+                JobRunQueries.FindDecidingRun(state, job) is { Trigger: JobTrigger.Rollback }
+                    ? ConditionReason.RolledBack
+                    : ConditionReason.Failed,
+                $"Run {failed.Number}: {failed.Reason}",
+                failed.FinishedAt
+            ) with
+            {
+                Fix =
+                    $"Read its output with 'gantry logs {job.FullName}'. To run it again: gantry job run {job.FullName}",
+            };
+}

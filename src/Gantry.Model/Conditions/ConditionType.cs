@@ -1,0 +1,26 @@
+namespace Gantry.Model.Conditions;
+
+/// <summary>The types of conditions and of alerts. Receivers depend on these names; docs/conditions.md describes them.</summary>
+public static class ConditionType
+{
+    public const string BackupFailed = "backup_failed";
+    public const string CertificateExpiring = "certificate_expiring";
+    public const string ClockAhead = "clock_ahead";
+    public const string CrashLoop = "crash_loop";
+    public const string DiskFilling = "disk_filling";
+    public const string FrequentRestarts = "frequent_restarts";
+    public const string IngressBlocked = "ingress_blocked";
+    public const string JobFailed = "job_failed";
+    public const string ManagerUnhealthy = "manager_unhealthy";
+    public const string NetworkUnavailable = "network_unavailable";
+    public const string NodeCloned = "node_cloned";
+    public const string NodeDown = "node_down";
+    public const string NodeFlapping = "node_flapping";
+    public const string QuorumLost = "quorum_lost";
+    public const string ReleaseFailed = "release_failed";
+    public const string RestorePending = "restore_pending";
+    public const string SecretsLocked = "secrets_locked";
+    public const string ServiceDegraded = "service_degraded";
+    public const string TasksRejected = "tasks_rejected";
+    public const string VolumeUnavailable = "volume_unavailable";
+}
