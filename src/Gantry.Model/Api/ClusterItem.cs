@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
 
@@ -37,6 +38,10 @@ public sealed record ClusterItem(
 
     /// <inheritdoc cref="ClusterSettings.RunAsNonRoot"/>
     public bool RunAsNonRoot { get; init; }
+
+    /// <inheritdoc cref="ClusterSettings.Name"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Name { get; init; }
 
     /// <inheritdoc cref="ClusterSettings.Types"/>
     public IReadOnlyList<InstanceType>? Types { get; init; }

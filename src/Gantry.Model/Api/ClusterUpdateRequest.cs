@@ -22,6 +22,7 @@ namespace Gantry.Model.Api;
 /// <param name="RunAsNonRoot">Whether root in a container needs the role operator or an allow rule.</param>
 /// <param name="TypeAdd">Defines or replaces types. Existing services keep their amounts.</param>
 /// <param name="RegistryMaxBytes">The disk space that the cluster's registry may use on each manager. Zero: no limit.</param>
+/// <param name="Name">What notifications call the cluster.</param>
 public sealed record ClusterUpdateRequest(
     SchedulingStrategy? Strategy = null,
     string? AddressPool = null,
@@ -36,5 +37,6 @@ public sealed record ClusterUpdateRequest(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? RunAsNonRoot = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<InstanceType>? TypeAdd = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? TypeRemove = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? RegistryMaxBytes = null
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? RegistryMaxBytes = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Name = null
 );

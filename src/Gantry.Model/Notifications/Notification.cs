@@ -4,4 +4,5 @@ namespace Gantry.Model.Notifications;
 /// <param name="Id">The same in every attempt, so that a receiver can ignore a repeated message.</param>
 /// <param name="At">When the problem was noticed or had ended, however late the message arrives.</param>
 /// <param name="IsResolved">True if the problem is over.</param>
-public sealed record Notification(string Id, DateTimeOffset At, bool IsResolved, Alert Alert);
+/// <param name="Cluster">The name of the cluster, or its ID if it has none.</param>
+public sealed record Notification(string Id, DateTimeOffset At, bool IsResolved, Alert Alert, string? Cluster = null);

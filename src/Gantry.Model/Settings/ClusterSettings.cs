@@ -29,6 +29,10 @@ public sealed record ClusterSettings(
     /// </summary>
     public HeartbeatSettings? ChosenLiveness { get; init; }
 
+    /// <summary>What notifications call the cluster. Null: its ID.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public string? Name { get; init; }
+
     public RebalanceMode Rebalance { get; init; } = RebalanceMode.Manual;
 
     public NodeTrafficEncryptionMode Mesh { get; init; } = NodeTrafficEncryptionMode.WireGuard;

@@ -48,19 +48,24 @@ internal sealed class QuorumLossNotifier(FollowerApi follower, LeaderTracker tra
             state
                 .GetAll<NotificationChannel>()
                 .Where(channel => !isSilenced && NotificationPlanner.Wants(channel, _alert))
-                .Select(channel => NotifyAsync(sender, channel, ct))
+                .Select(channel => NotifyAsync(state, sender, channel, ct))
         );
     }
 
-    private async Task NotifyAsync(NotificationSender sender, NotificationChannel channel, CancellationToken ct)
+    private async Task NotifyAsync(
+        Snapshot state,
+        NotificationSender sender,
+        NotificationChannel channel,
+        CancellationToken ct
+    )
     {
         const int MaxFinalAttempts = 12;
-        var lost = NotificationPlanner.Create(_alert, isResolved: false, _ids, time.GetUtcNow());
+        var lost = NotificationPlanner.Create(state, _alert, isResolved: false, _ids, time.GetUtcNow());
         var isTold = false;
         for (; tracker.Silence > Grace; await Task.Delay(Interval, time, ct))
             isTold = isTold || await sender.SendAsync(channel, lost, ct) is null;
 
-        var over = NotificationPlanner.Create(_alert, isResolved: true, _ids, time.GetUtcNow());
+        var over = NotificationPlanner.Create(state, _alert, isResolved: true, _ids, time.GetUtcNow());
         for (var i = 0; isTold && i < MaxFinalAttempts && await sender.SendAsync(channel, over, ct) is not null; i++)
             await Task.Delay(Interval, time, ct);
     }

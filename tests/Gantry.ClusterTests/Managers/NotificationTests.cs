@@ -26,6 +26,7 @@ public sealed class NotificationTests
             $"""
             gantry notification add a-slow {receiver.Url}/slow; gantry notification test a-slow >/dev/null 2>&1 &
             HOOK={receiver.Url}/hook
+            gantry cluster update --name prod
             {Guide.ReadScript("notifications.md", "Add a channel")}
             {Guide.ReadScript("notifications.md", "Silence alerts")}
             for type in slack ntfy heartbeat; do echo {receiver.Url}/$type | gantry notification add $type - --type $type; done
@@ -45,7 +46,7 @@ public sealed class NotificationTests
             $"{JsonNode.Parse(receiver.List("/slack")[0].Body)?["text"]}",
             StringComparison.Ordinal
         );
-        Assert.Equal("Test of channel ntfy", receiver.List("/ntfy")[0].Headers["Title"]);
+        Assert.Equal("Test of channel ntfy (cluster prod)", receiver.List("/ntfy")[0].Headers["Title"]);
         await cluster.WaitUntilAsync(() => receiver.List("/heartbeat").Count > 0, "a heartbeat arrives");
 
         receiver.Status = 500;

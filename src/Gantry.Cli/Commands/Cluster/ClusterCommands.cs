@@ -111,6 +111,11 @@ internal static class ClusterCommands
             Description =
                 "Require the role operator or an allow rule to run containers and commands as root (default false). Deployers must set a numeric user and no-new-privileges",
         };
+        var name = new Option<string?>("--name")
+        {
+            Description = "Name of the cluster in notifications (default: its ID)",
+            HelpName = "NAME",
+        };
         var typeAdd = new Option<string[]>("--type-add")
         {
             Description = "Define a type for 'gantry service create --type', for example db=2,8g",
@@ -122,6 +127,7 @@ internal static class ClusterCommands
             "Update cluster settings. Running tasks are not moved, except with --rebalance auto"
         )
             .With(
+                name,
                 strategy,
                 addressPool,
                 heartbeat,
@@ -154,7 +160,8 @@ internal static class ClusterCommands
                     context.Get(nonRoot),
                     context.IsGiven(typeAdd) ? [.. context.GetAll(typeAdd).Select(ParseType)] : null,
                     context.IsGiven(typeRemove) ? context.GetAll(typeRemove) : null,
-                    ParseRegistrySize(context.Get(registrySize))
+                    ParseRegistrySize(context.Get(registrySize)),
+                    context.Get(name)
                 );
                 if (request == new ClusterUpdateRequest())
                     throw CliException.CreateUsageError(
@@ -222,6 +229,8 @@ internal static class ClusterCommands
     {
         printer.WriteLine($"cluster {cluster.Id}");
         printer.WriteLine($"strategy {cluster.Strategy.ToString().ToLowerInvariant()}");
+        if (cluster.Name is { } name)
+            printer.WriteLine($"name {name}");
         printer.WriteLine($"address pool {cluster.AddressPool}, room for {cluster.MostNodes} nodes");
         printer.WriteLine($"nodes: {cluster.Liveness}");
         printer.WriteLine($"rebalance {cluster.Rebalance.ToString().ToLowerInvariant()}");

@@ -22,6 +22,7 @@ internal static class ClusterItemMapper
             settings.CreatedAt
         )
         {
+            Name = settings.Name,
             Liveness = settings.Liveness,
             Rebalance = settings.Rebalance,
             Mesh = settings.Mesh,

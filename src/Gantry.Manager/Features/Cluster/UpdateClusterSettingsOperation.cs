@@ -1,3 +1,4 @@
+using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Allocate;
 using Gantry.Manager.State;
@@ -42,6 +43,9 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
         if ((Validate(tx.State, request) ?? InstanceTypeChanges.Validate(tx.State.Settings, request)) is { } invalid)
             return new ObjectChangeOutcome<ClusterSettings>.Rejected(invalid);
 
+        if (request.Name is { } name && NodeIdentityRules.ValidateName(name) is { } rule)
+            return new ObjectChangeOutcome<ClusterSettings>.Rejected($"Invalid cluster name: {rule}.");
+
         var settings = tx.State.Settings;
         var liveness = MergeHeartbeatSettings(settings, request);
         if (liveness.Validate() is { } impossible)
@@ -69,6 +73,7 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
     ) =>
         settings with
         {
+            Name = request.Name ?? settings.Name,
             Scheduling = request.Strategy ?? settings.Scheduling,
             AddressPool = request.AddressPool ?? settings.AddressPool,
             ChosenLiveness = liveness == settings.Liveness ? settings.ChosenLiveness : liveness,
@@ -126,6 +131,8 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
 
     private static IEnumerable<string> ListChanges(ClusterSettings before, ClusterSettings after)
     {
+        if (before.Name != after.Name)
+            yield return $"name {after.Name}";
         if (before.Scheduling != after.Scheduling)
             yield return $"strategy {after.Scheduling.ToString().ToLowerInvariant()}";
         if (before.AddressPool != after.AddressPool)

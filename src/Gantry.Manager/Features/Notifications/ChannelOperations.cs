@@ -84,7 +84,13 @@ internal sealed class ChannelOperations(StateStore store, DataKeyCipher cipher, 
                     $"{actor} sent this message.",
                     "There is nothing to do."
                 );
-                var message = NotificationPlanner.Create(alert, isResolved: false, ids, time.GetUtcNow());
+                var message = NotificationPlanner.Create(
+                    store.Current,
+                    alert,
+                    isResolved: false,
+                    ids,
+                    time.GetUtcNow()
+                );
                 var channel = NotificationPlanner.Enqueue(Get(tx.State, name), [message]) with
                 {
                     Problem = null,

@@ -36,8 +36,8 @@ internal static class NotificationPlanner
                             Open = [.. channel.Open.Except(ended), .. begun],
                         },
                         [
-                            .. begun.Select(alert => Create(alert, isResolved: false, ids, now)),
-                            .. ended.Select(alert => Create(alert, isResolved: true, ids, now)),
+                            .. begun.Select(alert => Create(tx.State, alert, isResolved: false, ids, now)),
+                            .. ended.Select(alert => Create(tx.State, alert, isResolved: true, ids, now)),
                         ]
                     )
                 );
@@ -54,6 +54,11 @@ internal static class NotificationPlanner
             Queue = [.. channel.Queue.Concat(messages).TakeLast(MaxQueued)],
         };
 
-    public static Notification Create(Alert alert, bool isResolved, IdGenerator ids, DateTimeOffset now) =>
-        new($"{ids.CreateTaskId()}", now, isResolved, alert);
+    public static Notification Create(
+        Snapshot state,
+        Alert alert,
+        bool isResolved,
+        IdGenerator ids,
+        DateTimeOffset now
+    ) => new($"{ids.CreateTaskId()}", now, isResolved, alert, state.Settings.Name ?? $"{state.Settings.ClusterId}");
 }

@@ -47,7 +47,7 @@ internal sealed class NotificationSender(DataKeyCipher cipher, TimeProvider time
     }
 
     private static string FormatTitle(Notification message) =>
-        message.IsResolved ? $"Resolved: {message.Alert.Title}" : message.Alert.Title;
+        $"{(message.IsResolved ? "Resolved: " : "")}{message.Alert.Title}{(message.Cluster is { } name ? $" (cluster {name})" : "")}";
 
     private static string FormatBody(Notification message) =>
         message.IsResolved
