@@ -199,4 +199,31 @@ public sealed class NodeFailureTests
         Assert.Contains("nowhere", node.Error, StringComparison.Ordinal);
         Assert.Contains("active, pause or drain", availability.Error, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task A_deploy_without_a_change_does_not_succeed_while_the_node_with_the_data_is_off()
+    {
+        const string Database =
+            "services: {db: {image: 'sim:runs', volumes: [/data], deploy: {placement: {constraints: [node.name == two]}}}}";
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.DeployAsync("shop", Database);
+        cluster["two"].PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(4));
+
+        await cluster.DeployAsync("shop", Database, "--timeout 20s", ExitCode.Timeout);
+    }
+
+    [Fact]
+    public async Task A_deploy_without_a_change_starts_a_service_that_was_given_up()
+    {
+        const string Once = "services: {web: {image: 'sim:runs', restart: 'no'}}";
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Once);
+        cluster.RunningContainers().Single().Exit(1);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+
+        await cluster.DeployAsync("shop", Once);
+
+        Assert.Single(cluster.RunningContainers());
+    }
 }

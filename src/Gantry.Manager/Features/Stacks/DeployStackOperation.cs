@@ -8,9 +8,11 @@ using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.ImageStore;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.ProjectFiles;
@@ -383,7 +385,17 @@ internal sealed class DeployStackOperation(
                 service: null,
                 $"{stack.Name} is already up to date; its last deployment is still in progress."
             );
-        if (newest is not { State: DeploymentState.Failed, Reason: var failure })
+        var state = context.Tx.State;
+        var problem =
+            newest is { State: DeploymentState.Failed } ? $"its last deployment, which failed: {newest.Reason}"
+            : state
+                .GetServices(stack.Name)
+                .SelectMany(service => ServiceConditions.Derive(state, service))
+                .FirstOrDefault(condition => condition.Type is ConditionType.ServiceDegraded or ConditionType.CrashLoop)
+                is { } degraded
+                ? $"its last deployment, but {degraded.Subject} is degraded: {degraded.Message}"
+            : null;
+        if (problem is null)
             return new StackChangeOutcome.Unchanged(stack.Name);
 
         // Retry services that were given up: the cause may have been outside the file.
@@ -398,7 +410,7 @@ internal sealed class DeployStackOperation(
         );
         return new StackChangeOutcome.DeploymentStarted(stack.Name, deployment.Id)
         {
-            Warnings = [$"{stack.Name} has not changed since its last deployment, which failed: {failure}"],
+            Warnings = [$"{stack.Name} has not changed since {problem}"],
         };
     }
 

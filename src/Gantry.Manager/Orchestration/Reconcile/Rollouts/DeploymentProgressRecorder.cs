@@ -363,6 +363,8 @@ internal static class DeploymentProgressRecorder
     ) =>
         current
             .Where(t => IsDone(context, service, t, failures))
+            // A global service has no other place for the task of a silent node, and must not hold up every deploy.
+            .Where(t => t.Slot == 0 || NodeLossTracker.FindUnreachableNode(context.Tx.State, t) is null)
             .Select(t => (t.Slot, t.Slot == 0 ? t.NodeId : null))
             .Distinct()
             .Count();
@@ -423,8 +425,17 @@ internal static class DeploymentProgressRecorder
             ? context.DescribeFailure(lastFailure)
             : CheckSays(current)
                 ?? TaskStartupStatusFormatter.Format(context, service, current)
+                ?? DescribeSilentTask(context.Tx.State, current)
                 ?? ConflictingPortDetector.DescribeConflict(context.Tx.State, service);
     }
+
+    private static string? DescribeSilentTask(Snapshot state, List<ServiceTask> tasks) =>
+        (
+            from task in tasks
+            let node = NodeLossTracker.FindUnreachableNode(state, task)
+            where task.IsLive && node is not null
+            select $"{task.Name}: node {node.Name} does not report its state"
+        ).FirstOrDefault();
 
     private static string? DescribeSilentMigration(Snapshot state, Service service) =>
         (
