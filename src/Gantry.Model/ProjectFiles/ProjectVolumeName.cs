@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Gantry.Model.Ids;
+using Gantry.Model.Volumes;
 
 namespace Gantry.Model.ProjectFiles;
 
@@ -15,9 +16,10 @@ public sealed partial record ProjectVolumeName(string Stack, string Key, int Num
     public static string GetKey(string path) =>
         string.Concat(path.Split('/').Where(name => name != ".").Select(name => $".{Encode(name)}"));
 
-    /// <returns>Null for any other volume.</returns>
+    /// <returns>Null for any other volume, and for a stale copy that was set aside.</returns>
     public static ProjectVolumeName? Parse(string volume) =>
-        NameRegex().Match(volume) is { Success: true, Groups: var groups }
+        SetAsideVolumeName.FindOriginal(volume) is null
+        && NameRegex().Match(volume) is { Success: true, Groups: var groups }
             ? new(
                 groups[1].Value,
                 groups[3].Value,

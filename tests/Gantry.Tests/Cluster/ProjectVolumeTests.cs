@@ -280,6 +280,20 @@ public sealed class ProjectVolumeTests
         Assert.Contains("gantry stack stop shop", refused.Error, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task The_stale_copy_of_a_move_does_not_keep_a_removed_stack_from_its_data()
+    {
+        await using var cluster = await StartAsync(Compose(Folder), nodes: 2);
+        GetDatabase(cluster).WriteFile(Rows, "orders");
+        await MoveAsync(cluster);
+        await MoveAsync(cluster);
+        await cluster.RunAsync("stack rm shop --yes");
+
+        await cluster.DeployAsync("shop", Compose(Folder));
+
+        Assert.Equal("orders", GetDatabase(cluster).ReadFile(Rows));
+    }
+
     private static string Compose(string mount, string image = "sim:runs", string more = "") =>
         $"services:\n  db: {{image: '{image}', volumes: ['{mount}'], {more}}}";
 
