@@ -84,6 +84,7 @@ public sealed class ProjectVolumeTests
         await cluster.RunAsync("plan shop --detailed-exitcode");
         Assert.Equal("v1", GetDatabase(cluster).ReadFile(Rows));
 
+        await cluster.RunAsync("service rollback shop_db", ExitCode.Error);
         await cluster.RunAsync("stack rollback shop");
         await cluster.DeployAsync("shop", Compose(Folder, "sim:v2"));
         Assert.Equal("orders", GetDatabase(cluster).ReadFile(Rows));

@@ -3,6 +3,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
+using Gantry.Model.Services;
 
 namespace Gantry.Manager.Features.Services;
 
@@ -28,6 +29,11 @@ internal sealed class RollBackServiceOperation(ControlOperationExecutor executor
                 return new StackChangeOutcome.Rejected(
                     $"Service '{service.FullName}' has no earlier working version to roll back to. To roll back the whole stack: gantry stack rollback {service.Stack} REVISION"
                 );
+            if (FindLeftVolume(service.Container, earlier.Container) is { } mount)
+                return new StackChangeOutcome.Rejected(
+                    $"The earlier version of {service.FullName} does not get {mount.ProjectPath} from volume {mount.Source}, which may have data. Roll back the whole stack instead: gantry stack rollback {service.Stack}"
+                );
+
             var privileges = StackHostPrivilegeDetector
                 .Detect(context.Tx.State, service.Stack, service.Name, earlier.Container)
                 .Concat(StackHostPrivilegeDetector.InspectCreation(context.Tx.State, service.Name, earlier.Container));
@@ -47,4 +53,8 @@ internal sealed class RollBackServiceOperation(ControlOperationExecutor executor
                 $"rolled {service.FullName} back to its version {earlier.Number}"
             );
         });
+
+    // Other services may share the volume, and only its node knows whether it has data.
+    private static Mount? FindLeftVolume(ContainerSpec current, ContainerSpec earlier) =>
+        current.Mounts.FirstOrDefault(mount => mount.IsProjectVolume() && !earlier.MountsVolume(mount.Source!));
 }
