@@ -295,6 +295,17 @@ public sealed class ProjectVolumeTests
         Assert.Equal("orders", GetDatabase(cluster).ReadFile(Rows));
     }
 
+    [Fact]
+    public async Task A_plan_warns_that_files_beside_a_single_file_are_not_kept()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        cluster.WriteFile("data/rows", "v1");
+
+        var plan = await cluster.DeployAsync("shop", Compose(SingleFile), "--plan");
+
+        Assert.Contains("write-ahead log", plan.Out, StringComparison.Ordinal);
+    }
+
     private static string Compose(string mount, string image = "sim:runs", string more = "") =>
         $"services:\n  db: {{image: '{image}', volumes: ['{mount}'], {more}}}";
 

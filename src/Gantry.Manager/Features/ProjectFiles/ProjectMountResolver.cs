@@ -259,6 +259,10 @@ internal sealed class ProjectMountResolver(
 
     private void MountVolume(ProjectMountGroup group, ProjectVolumeName volume, string root, string? tree)
     {
+        if (!IsMounted(volume) && FindSource(root)?.Tree is { Files: [{ IsFolder: false }] })
+            _warnings.Add(
+                $"{root} is a single file. What a program writes beside it, such as SQLite's write-ahead log, is lost with the container. For a database, mount its folder instead."
+            );
         if (group.Uses.Any(use => use.Mount.SeLinux == "Z"))
             _warnings.Add(
                 $"{group.Root} is in a volume, which gets the shared SELinux label (z) instead of a private one (Z)."
@@ -368,7 +372,7 @@ internal sealed class ProjectMountResolver(
             where
                 mount.Target == old.Mount.Target
                 && (service.Name == old.Service || state.FindService(stack.Name, service.Name) is null)
-            select $"{stack.Name}_{service.Name} would start without its data at {mount.Target}, which is in volume {volume}. To keep the data, mount {old.Mount.ProjectPath} there without --in-place, or a volume with `name: {volume}`. To go on without it, repeat the command with --allow-empty-volumes."
+            select $"{stack.Name}_{service.Name} would start without its data at {mount.Target}, which is in volume {volume}. To keep the data, mount {old.Mount.ProjectPath} there{(request.InPlace is null ? "" : " without --in-place")}, or a volume with `name: {volume}`. To go on without it, repeat the command with --allow-empty-volumes."
         );
 
     private ServiceSpec Rewrite(ServiceSpec service) =>

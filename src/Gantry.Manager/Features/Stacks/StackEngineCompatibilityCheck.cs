@@ -34,7 +34,7 @@ internal static class StackEngineCompatibilityCheck
             c.Mounts.Any(m => m is { Type: MountType.Volume, Subpath: not null, ProjectPath: null })
         ),
         (
-            "a relative mount that lies in another one, where one of them is writable,",
+            "a relative mount of a path inside a folder that is, or was, mounted as writable",
             VersionNumber.Create(1, 45),
             "26.0",
             c => c.Mounts.Any(m => m is { Subpath: not null, ProjectPath: not null })
