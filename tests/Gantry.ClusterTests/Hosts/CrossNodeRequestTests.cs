@@ -58,6 +58,7 @@ public sealed class CrossNodeRequestTests(SharedCluster shared) : IAsyncDisposab
         Assert.True(response is [.., '5', '0', _], await Cluster.FormatDiagnosticsAsync($"expected 50x: {response}"));
     }
 
+    // The client keeps connecting: if a busy machine repeats a FIN, the kernel takes that connection for closed.
     [Fact]
     public async Task The_kernel_keeps_the_translation_of_a_half_closed_connection()
     {
@@ -69,7 +70,7 @@ public sealed class CrossNodeRequestTests(SharedCluster shared) : IAsyncDisposab
               cli:
                 image: busybox:1.36
                 stop_signal: SIGKILL
-                command: sh -c 'while :; do echo | nc srv 7001; usleep 99999; done'
+                command: sh -c 'while :; do echo | nc srv 7001 & sleep 2; done'
                 deploy: {placement: {constraints: [node.hostname == m2]}}
             """,
             Ct
