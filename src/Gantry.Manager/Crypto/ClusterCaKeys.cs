@@ -77,10 +77,14 @@ internal sealed record ClusterCaKeys(
     ) => IssueForHost(names, addresses, [ServerAuthOid], ClusterCertificateAuthority.ServerLifetime, now);
 
     /// <summary>A certificate for an etcd member, which is both server and client of the others.</summary>
-    public X509Certificate2 IssuePeer(string host, DateTimeOffset now) =>
-        IPAddress.TryParse(host, out var address)
-            ? IssueForHost([], [address], [ServerAuthOid, ClientAuthOid], AuthorityLifetime, now)
-            : IssueForHost([host], [], [ServerAuthOid, ClientAuthOid], AuthorityLifetime, now);
+    public X509Certificate2 IssuePeer(IReadOnlyList<string> hosts, DateTimeOffset now) =>
+        IssueForHost(
+            hosts.Where(host => !IPAddress.IsValid(host)),
+            hosts.Where(host => IPAddress.IsValid(host)).Select(IPAddress.Parse),
+            [ServerAuthOid, ClientAuthOid],
+            AuthorityLifetime,
+            now
+        );
 
     private X509Certificate2 IssueForHost(
         IEnumerable<string> names,

@@ -4,4 +4,11 @@ namespace Gantry.Model.Managers;
 /// <param name="MemberId">The sender's <see cref="ManagerMember.Id"/>.</param>
 /// <param name="Version">The sender's version of Gantry.</param>
 /// <param name="UnlockKey">Opens secrets that have a passphrase; null if the sender cannot. Kept in memory only.</param>
-public sealed record ManagerPing(string MemberId, string Version, EtcdMemberStatus Etcd, byte[]? UnlockKey = null);
+public sealed record ManagerPing(string MemberId, string Version, EtcdMemberStatus Etcd, byte[]? UnlockKey = null)
+{
+    /// <summary>Where the sender's API is now. Null from an older version.</summary>
+    public string? Address { get; init; }
+
+    /// <summary>Where the sender's etcd member is now. Null from an older version.</summary>
+    public string? PeerUrl { get; init; }
+}

@@ -90,6 +90,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
                         local with
                         {
                             Address = node.Settings.ManagerAddress,
+                            PeerUrl = node.Settings.PeerUrl,
                             FindEtcdBinary = node.FindEtcd,
                             HasExternalEtcd = node.Settings.Etcd is not null,
                         }

@@ -39,6 +39,7 @@ internal sealed record NodeContext(ServerSettings Settings, NodePlatform Platfor
         {
             IsFounder = isFounder,
             IsIsolated = isIsolated,
+            CurrentPeerUrl = Settings.PeerUrl,
         };
         return new EtcdSupervisor(Platform.Etcd, launch, Time, Logs.CreateLogger<EtcdSupervisor>());
     }

@@ -27,11 +27,17 @@ internal sealed record EtcdLaunch(
     /// <summary>Makes the member forget all others, and keeps them out. Only for a copy of the data.</summary>
     public bool IsIsolated { get; init; }
 
+    /// <summary>Where the member is now, if the address of its machine may have changed since the promotion.</summary>
+    public string? CurrentPeerUrl { get; init; }
+
     /// <summary>Writes the member's certificate, and returns its command.</summary>
     public ProcessStartInfo Prepare(string[] launcher, DateTimeOffset now)
     {
         using var authority = X509Certificate2.CreateFromPem(Membership.Group.Authority, Membership.Group.Authority);
-        using var peer = new ClusterCaKeys(authority).IssuePeer(new Uri(Membership.PeerUrl).DnsSafeHost, now);
+        using var peer = new ClusterCaKeys(authority).IssuePeer(
+            [new Uri(Membership.PeerUrl).DnsSafeHost, new Uri(CurrentPeerUrl ?? Membership.PeerUrl).DnsSafeHost],
+            now
+        );
         DurableFile.Write(Folder.GetPath("ca.pem"), Encoding.ASCII.GetBytes(authority.ExportCertificatePem()));
         DurableFile.Write(Folder.GetPath("peer.pem"), Encoding.ASCII.GetBytes(ExportWithKey(peer)));
 

@@ -33,6 +33,9 @@ internal sealed class LeaderTracker(
     /// <summary>The version of Gantry, which each ping tells the leader.</summary>
     public required string Version { get; init; }
 
+    /// <inheritdoc cref="ManagerPing.PeerUrl"/>
+    public string? PeerUrl { get; init; }
+
     /// <summary>How long requests wait for a leader.</summary>
     public TimeSpan MaxWait => 16 * etcd.ElectionTimeout;
 
@@ -132,7 +135,11 @@ internal sealed class LeaderTracker(
 
     private async Task PingAsync(string address, ManagerConnection connection, CancellationToken ct)
     {
-        var ping = new ManagerPing(etcd.Membership.MemberId, Version, etcd.Status, keys.UnlockKey);
+        var ping = new ManagerPing(etcd.Membership.MemberId, Version, etcd.Status, keys.UnlockKey)
+        {
+            Address = ownAddress,
+            PeerUrl = PeerUrl,
+        };
         try
         {
             var call = connection.CallAsync<ManagerPing, ManagerPingResponse>(

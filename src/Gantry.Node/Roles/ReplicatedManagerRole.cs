@@ -47,6 +47,7 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
             )
             {
                 Version = node.Version,
+                PeerUrl = node.Settings.PeerUrl,
             };
             await RunMemberAsync(new ManagerReplica(etcd, tracker, keys, client), recovery, ct);
             dismissedInEpoch = tracker.Dismissed.IsCompleted ? await tracker.Dismissed : null;

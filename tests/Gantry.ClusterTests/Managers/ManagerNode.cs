@@ -18,6 +18,7 @@ internal sealed class ManagerNode : IAsyncDisposable
         (Name, _machine) = ($"m{number}", machine);
         Process = new GantryProcess(machine?.Network, workingDirectory: null);
         Api = new ServerApi(SocketPath);
+        Host = machine?.Address ?? "127.0.0.1";
     }
 
     public string Name { get; }
@@ -53,7 +54,8 @@ internal sealed class ManagerNode : IAsyncDisposable
     /// <summary>A command line on this node's socket.</summary>
     public GantryCommand Admin => new(Folder) { ["GANTRY_HOST"] = $"unix://{SocketPath}" };
 
-    private string Host => _machine?.Address ?? "127.0.0.1";
+    /// <summary>Its address from the next start on.</summary>
+    public string Host { get; set; }
 
     /// <summary>Starts it and does not wait.</summary>
     public void Start(string failpoint = "") =>

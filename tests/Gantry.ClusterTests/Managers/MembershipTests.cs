@@ -210,6 +210,32 @@ public sealed class MembershipTests
         }
     }
 
+    [Fact]
+    public async Task Two_managers_that_have_changed_their_addresses_keep_the_quorum_without_the_third()
+    {
+        await using var cluster = new ManagerCluster(lab: null, size: 3, Ct);
+        await cluster.StartAsync();
+        foreach (var node in cluster.Nodes.Skip(1))
+        {
+            await node.Process.TerminateAsync(Ct);
+            node.Host = "127.0.0.2";
+            node.Start();
+            await cluster.WaitUntilAsync(
+                async () =>
+                    (await cluster.RunAsync(cluster.Nodes[0], "gantry events -o json")).Contains(
+                        $"{node.Name} has moved",
+                        StringComparison.Ordinal
+                    ),
+                $"the move of {node.Name} is recorded"
+            );
+        }
+
+        await cluster.Nodes[0].Process.KillAsync(Ct);
+
+        await cluster.WaitForManagersAsync(cluster.Nodes[1], 2);
+        await cluster.RunAsync(cluster.Nodes[2], "echo 1 | gantry secret create after -");
+    }
+
     /// <summary>Each time the node dies at a failpoint, starts it with the next.</summary>
     private static async Task RestartAfterEachAsync(
         ManagerCluster cluster,

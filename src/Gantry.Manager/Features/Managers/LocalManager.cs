@@ -9,6 +9,9 @@ internal sealed record LocalManager
     /// <summary>Its API, <c>https://host:port</c>.</summary>
     public string Address { get; init; } = "";
 
+    /// <inheritdoc cref="ManagerPing.PeerUrl"/>
+    public string? PeerUrl { get; init; }
+
     /// <summary>The term that it leads; 0 for a single manager.</summary>
     public long Term { get; init; }
 

@@ -8,6 +8,7 @@ internal static class ManagerEventType
     public const string Failed = "manager.failed";
     public const string Joined = "manager.joined";
     public const string Left = "manager.left";
+    public const string Moved = "manager.moved";
     public const string Promoted = "manager.promoted";
     public const string Transferring = "manager.transferring";
 }

@@ -32,7 +32,11 @@ internal sealed class ManagerHealthTracker(
     public ManagerPing? FindPing(NodeId node)
     {
         if (node == server.NodeId())
-            return new ManagerPing("", server.Version, local.GetEtcdStatus());
+            return new ManagerPing("", server.Version, local.GetEtcdStatus())
+            {
+                Address = local.Address,
+                PeerUrl = local.PeerUrl,
+            };
         return _pings.TryGetValue(node, out var last) && time.GetElapsedTime(last.At) < MaxSilence ? last.Ping : null;
     }
 
@@ -68,6 +72,25 @@ internal sealed class ManagerHealthTracker(
             ).OrderBy(item => item.Node, StringComparer.Ordinal),
         ];
 
+    /// <returns>The member with the addresses that it reports, if they differ from the stored ones; otherwise null.</returns>
+    public ManagerMember? FindMoved(ManagerMember member) =>
+        // A machine that starts before its network detects a loopback address.
+        member.Phase == ManagerPhase.Active
+        && FindPing(member.NodeId) is { Address: { } address, PeerUrl: { } url }
+        && (address, url) != (member.Address, member.PeerUrl)
+        && (!new Uri(url).IsLoopback || new Uri(member.PeerUrl ?? url).IsLoopback)
+            ? member with
+            {
+                Address = address,
+                PeerUrl = url,
+            }
+            : null;
+
+    private string? FindProblem(ManagerMember? member, ManagerPing? ping) =>
+        member is not null && FindMoved(member) is { } moved
+            ? $"It has moved to {moved.PeerUrl}, but the other managers still look for it at {member.PeerUrl}."
+            : member?.Problem ?? ping?.Etcd.Problem;
+
     private ManagerItem ToItem(Node node, ManagerMember? member)
     {
         var ping = FindPing(node.Id);
@@ -89,7 +112,7 @@ internal sealed class ManagerHealthTracker(
                 ? null
                 : Math.Max(0, local.GetEtcdStatus().AppliedIndex - etcd.AppliedIndex),
             local.HasExternalEtcd ? null : etcd?.DatabaseBytes,
-            member?.Problem ?? ping?.Etcd.Problem
+            FindProblem(member, ping)
         );
     }
 }

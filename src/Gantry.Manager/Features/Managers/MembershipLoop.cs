@@ -2,6 +2,7 @@ using Gantry.Manager.Leadership;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
 using Gantry.Manager.Transport;
+using Gantry.Model.Events;
 using Gantry.Model.Faults;
 using Gantry.Model.Managers;
 using Microsoft.Extensions.Logging;
@@ -20,18 +21,62 @@ internal sealed class MembershipLoop(
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>Pings do not change the store.</summary>
+    private static readonly TimeSpan MoveInterval = TimeSpan.FromSeconds(5);
+
     protected override async Task WatchAsync(CancellationToken leadership)
     {
         await health.WaitForFollowersAsync(leadership);
         while (true)
         {
+            foreach (var moved in store.Current.GetMembers().Select(health.FindMoved).OfType<ManagerMember>())
+                await RecordMoveAsync(moved, leadership);
             var state = store.Current;
             if (state.GetAll<ManagerMember>().All(member => member.Phase == ManagerPhase.Active))
-                await store.WaitForChangeAsync(state.Revision, leadership);
+                await store.TryWaitForChangeAsync(state.Revision, MoveInterval, Time, leadership);
             else
                 await AdvanceAsync(leadership);
             await Task.Delay(PollInterval, Time, leadership);
         }
+    }
+
+    // etcd comes first, because the stored address says that the move is done.
+    private async Task RecordMoveAsync(ManagerMember moved, CancellationToken ct)
+    {
+        try
+        {
+            if (
+                local.Etcd is { } etcd
+                && (await etcd.ListPeersAsync(ct)).Find(peer => peer.BelongsTo(moved)) is { } own
+                && own.PeerUrl != moved.PeerUrl
+            )
+                await etcd.UpdatePeerUrlAsync(own.Id, moved.PeerUrl!, ct);
+        }
+        catch (EtcdRequestException)
+        {
+            // Another member may still have the address on record. The manager's condition stays meanwhile.
+            return;
+        }
+
+        await store.UpdateAsync(
+            tx =>
+            {
+                if (tx.State.FindMember(moved.NodeId) is not { } member || member.Id != moved.Id)
+                    return;
+                tx.Put(member with { Address = moved.Address, PeerUrl = moved.PeerUrl });
+                tx.AddEvent(
+                    new ClusterEvent(
+                        Time.GetUtcNow(),
+                        ManagerEventType.Moved,
+                        $"Manager {tx.State.Find(moved.NodeId)?.Name} has moved to {moved.Address}."
+                    )
+                    {
+                        NodeId = moved.NodeId,
+                    }
+                );
+            },
+            ct
+        );
     }
 
     private async Task AdvanceAsync(CancellationToken ct)

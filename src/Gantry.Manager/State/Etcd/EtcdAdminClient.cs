@@ -42,6 +42,13 @@ internal sealed class EtcdAdminClient(EtcdConnection connection)
             ct
         );
 
+    public Task UpdatePeerUrlAsync(ulong id, string peerUrl, CancellationToken ct) =>
+        connection.CallAsync(
+            (invoker, options) =>
+                new ClusterClient(invoker).MemberUpdateAsync(new() { ID = id, PeerURLs = { peerUrl } }, options),
+            ct
+        );
+
     public Task RemoveAsync(ulong id, CancellationToken ct) =>
         connection.CallAsync(
             (invoker, options) => new ClusterClient(invoker).MemberRemoveAsync(new() { ID = id }, options),

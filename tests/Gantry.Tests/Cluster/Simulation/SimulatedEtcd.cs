@@ -81,6 +81,7 @@ internal sealed class SimulatedEtcd(TimeProvider time)
             MemberListRequest => (state, new MemberListResponse { Members = { state.Members } }),
             MemberAddRequest add => (AddLearner(state, add.PeerURLs[0]), new MemberAddResponse()),
             MemberPromoteRequest promote => (Promote(leader, state, promote.ID), new MemberPromoteResponse()),
+            MemberUpdateRequest update => (Move(state, update), new MemberUpdateResponse()),
             MemberRemoveRequest remove => (
                 state with
                 {
@@ -94,6 +95,14 @@ internal sealed class SimulatedEtcd(TimeProvider time)
             Commit(leader, next);
         return response;
     }
+
+    private static EtcdState Move(EtcdState state, MemberUpdateRequest update) =>
+        state with
+        {
+            Members = state.Members.ConvertAll(m =>
+                m.ID == update.ID ? new Member(m) { PeerURLs = { [0] = update.PeerURLs[0] } } : m
+            ),
+        };
 
     private EtcdState AddLearner(EtcdState state, string url) =>
         state.Members.Exists(m => m.IsLearner)
@@ -225,6 +234,7 @@ internal sealed class SimulatedEtcd(TimeProvider time)
             && other.State?.ClusterId == state.ClusterId
             && state.Members.Exists(m => m.Name == other.Name)
             && from.Host.CanReach(other.Host)
+            && !(from != other && from.HasMoved && other.HasMoved)
         );
 
     private sealed class RunningMember(EtcdLaunch launch, SimulatedTransport host)
@@ -241,6 +251,9 @@ internal sealed class SimulatedEtcd(TimeProvider time)
         public EtcdState? State { get; set; }
 
         public Member? Entry => State?.Members.Find(m => m.Name == Name);
+
+        /// <summary>Others cannot connect to it. It still works with those that it can connect to.</summary>
+        public bool HasMoved => Entry?.PeerURLs[0] != launch.CurrentPeerUrl;
 
         public ulong Id => Entry?.ID ?? 0;
 
