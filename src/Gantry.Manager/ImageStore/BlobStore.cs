@@ -36,6 +36,8 @@ internal sealed class BlobStore(string dataDirectory, TimeProvider time)
     /// <returns>The size in bytes; null if this manager does not have the blob.</returns>
     public long? FindSize(string digest) => new FileInfo(GetPath(digest)) is { Exists: true } file ? file.Length : null;
 
+    public bool Contains(string digest) => FindSize(digest) is not null;
+
     public HashSet<string> ListDigests() =>
         [.. ListFiles().Select(file => Algorithm + file.Name).Where(ClusterRegistry.IsDigest)];
 

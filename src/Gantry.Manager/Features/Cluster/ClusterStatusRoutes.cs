@@ -2,6 +2,7 @@ using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Conditions;
 using Gantry.Manager.Features.Managers;
 using Gantry.Manager.Features.Restore;
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -14,7 +15,8 @@ internal sealed class ClusterStatusRoutes(
     MonotonicClock clock,
     RecoveryKeyFile recoveryKey,
     ManagerHealthTracker managers,
-    ConditionReader conditions
+    ConditionReader conditions,
+    BlobStore blobs
 ) : IApiRoutes
 {
     public void Map(ApiRouteTable routes) =>
@@ -35,7 +37,7 @@ internal sealed class ClusterStatusRoutes(
             [.. BackupPlan.FindAll(state).Select(plan => plan.ToItem(clock.Wall.GetUtcNow()))],
             recoveryKey.HasKey(settings.ExportedKeyId),
             settings.S3,
-            RestoreComparison.Compare(state)
+            RestoreComparison.Compare(state, blobs.Contains)
         )
         {
             Conditions = conditions.Read(state),

@@ -1,8 +1,10 @@
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Features.Restore;
@@ -11,7 +13,8 @@ namespace Gantry.Manager.Features.Restore;
 internal static class RestoreComparison
 {
     /// <returns>Null unless the cluster is being restored.</returns>
-    public static RestoreItem? Compare(Snapshot state)
+    /// <param name="hasBlob">Tells whether this manager has the blob with a digest.</param>
+    public static RestoreItem? Compare(Snapshot state, Func<string, bool> hasBlob)
     {
         if (state.Settings is not { IsRestoring: true, Restore: { } restore })
             return null;
@@ -30,6 +33,8 @@ internal static class RestoreComparison
                 .. DescribeUnknownNodes(nodes),
                 .. nodes.Where(HasReported).SelectMany(node => DescribeContainers(state, node)),
                 .. DescribeVolumes(state),
+                .. DescribeMissingImages(state, hasBlob),
+                .. DescribeMissingFiles(state, hasBlob),
                 .. DescribeUnfinishedWork(state),
             ]
         )
@@ -82,6 +87,28 @@ internal static class RestoreComparison
         from volume in state.Volumes
         from home in RestoredVolumeDecision.AdoptNewerCopies(state, volume).Homes.Except(volume.Homes)
         select $"Volume {volume.Name} has newer data on {state.GetNodeName(home.Node)}, which will be used.";
+
+    private static IEnumerable<string> DescribeMissingImages(Snapshot state, Func<string, bool> hasBlob) =>
+        from service in state.Services
+        where !service.IsRemoved
+        from image in RegistryQueries.GetPinnedImages(
+            service.Container,
+            state.FindRevision(service.Id, service.Revision)?.ImageIdentity
+        )
+        let manifest = state.FindRegistryImage(image)
+        where
+            manifest is not null
+            && !state.Expand(manifest).SelectMany(part => part.GetBlobs()).All(blob => hasBlob(blob.Digest))
+        select $"Image {image} of {service.FullName} is not in the backup. Unless a node still has it, push it again with 'gantry image push', or deploy with --build.";
+
+    private static IEnumerable<string> DescribeMissingFiles(Snapshot state, Func<string, bool> hasBlob) =>
+        state
+            .GetAll<StoredProjectTree>()
+            .Where(tree => state.IsCurrent(tree) && !tree.GetBlobs().All(hasBlob))
+            .Select(tree =>
+                $"Project files of stack {tree.Stack} are not in the backup. Deploy it again from its folder."
+            )
+            .Distinct();
 
     private static IEnumerable<string> DescribeUnfinishedWork(Snapshot state) =>
         [

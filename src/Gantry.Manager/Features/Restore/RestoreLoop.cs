@@ -1,3 +1,4 @@
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.State;
 using Microsoft.Extensions.Logging;
@@ -5,7 +6,8 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Manager.Features.Restore;
 
 /// <summary>Advances a restore as the nodes report.</summary>
-internal sealed class RestoreLoop(StateStore store, TimeProvider time, ILogger<RestoreLoop> log) : LeaderLoop(time, log)
+internal sealed class RestoreLoop(StateStore store, BlobStore blobs, TimeProvider time, ILogger<RestoreLoop> log)
+    : LeaderLoop(time, log)
 {
     protected override async Task WatchAsync(CancellationToken leadership)
     {
@@ -13,7 +15,7 @@ internal sealed class RestoreLoop(StateStore store, TimeProvider time, ILogger<R
         {
             await store.WaitUntilAsync(current => current.Settings.IsRestoring, leadership);
             var state = store.Current;
-            await store.UpdateAsync(tx => RestoreTransitions.Advance(tx, Time.GetUtcNow()), leadership);
+            await store.UpdateAsync(tx => RestoreTransitions.Advance(tx, blobs.Contains, Time.GetUtcNow()), leadership);
             await store.WaitForChangeAsync(state.Revision, leadership);
         }
     }

@@ -1,3 +1,4 @@
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -7,7 +8,7 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Restore;
 
 /// <summary>The API route that confirms a restore.</summary>
-internal sealed class RestoreRoutes(StateStore store, TimeProvider time) : IApiRoutes
+internal sealed class RestoreRoutes(StateStore store, BlobStore blobs, TimeProvider time) : IApiRoutes
 {
     public void Map(ApiRouteTable routes) =>
         routes.MapMutation(
@@ -29,7 +30,7 @@ internal sealed class RestoreRoutes(StateStore store, TimeProvider time) : IApiR
         request.RejectPrecondition("A restore");
         var isForced = request.Read(BackupJsonContext.Default.ConfirmRestoreRequest).Force;
         var outcome = await store.UpdateAsync(
-            tx => RestoreTransitions.Confirm(tx, isForced, request.Actor, time.GetUtcNow()),
+            tx => RestoreTransitions.Confirm(tx, blobs.Contains, isForced, request.Actor, time.GetUtcNow()),
             request.IsDryRun,
             request.Aborted
         );

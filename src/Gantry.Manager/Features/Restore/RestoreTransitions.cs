@@ -8,8 +8,6 @@ using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
-using Gantry.Model.Upgrades;
-using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.Restore;
 
@@ -34,12 +32,13 @@ internal static class RestoreTransitions
     /// <summary>Lets the workers follow the backup. Safe to repeat.</summary>
     public static ObjectChangeOutcome<RestoreItem> Confirm(
         Transaction tx,
+        Func<string, bool> hasBlob,
         bool isForced,
         Actor actor,
         DateTimeOffset now
     )
     {
-        if (RestoreComparison.Compare(tx.State) is not { } restore)
+        if (RestoreComparison.Compare(tx.State, hasBlob) is not { } restore)
             return new ObjectChangeOutcome<RestoreItem>.Rejected("No restore is waiting for a confirmation.");
         if (restore.IsConfirmed)
             return new ObjectChangeOutcome<RestoreItem>.Succeeded(restore);
@@ -54,10 +53,10 @@ internal static class RestoreTransitions
     }
 
     /// <summary>Takes the next step that needs no user, if there is one.</summary>
-    public static void Advance(Transaction tx, DateTimeOffset now)
+    public static void Advance(Transaction tx, Func<string, bool> hasBlob, DateTimeOffset now)
     {
         var state = tx.State;
-        var restore = RestoreComparison.Compare(state);
+        var restore = RestoreComparison.Compare(state, hasBlob);
         if (restore is { IsConfirmed: false, SilentNodes: [], Differences: [] })
             Confirm(
                 tx,

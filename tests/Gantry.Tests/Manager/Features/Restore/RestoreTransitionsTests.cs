@@ -151,13 +151,13 @@ public sealed class RestoreTransitionsTests : IAsyncLifetime
     private void Begin(Transaction tx) =>
         RestoreTransitions.Begin(tx, new ClusterRestore("checksum", Now), Node.Id, Now);
 
-    private void Confirm(bool isForced) => RestoreTransitions.Confirm(_tx, isForced, new Actor("ann"), Now);
+    private void Confirm(bool isForced) => RestoreTransitions.Confirm(_tx, _ => true, isForced, new Actor("ann"), Now);
 
     private RestoreItem? Report(NodeInventory? inventory)
     {
         _tx.Put(Node with { Inventory = inventory });
-        RestoreTransitions.Advance(_tx, Now);
-        RestoreTransitions.Advance(_tx, Now);
-        return RestoreComparison.Compare(_tx.State);
+        RestoreTransitions.Advance(_tx, _ => true, Now);
+        RestoreTransitions.Advance(_tx, _ => true, Now);
+        return RestoreComparison.Compare(_tx.State, _ => true);
     }
 }
