@@ -33,7 +33,7 @@ internal static class DataFolderCheck
                 problem,
                 "Restore the data directory from a backup, or follow the instructions in the message."
             ),
-            { HasServer: true, HasNode: true } => DoctorCheck.Warn(
+            { HasServer: true, HasNode: true, IsReplicated: false } => DoctorCheck.Warn(
                 "role",
                 $"{folder.Path} is used by both a server and a worker.",
                 "Give the server and the worker different data directories (--data-dir), or stop the worker: a server already includes one."

@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Manager.State.Etcd;
 using Gantry.Nodes.Storage;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Usage;
@@ -15,7 +16,12 @@ internal sealed class MachineProbe(MachineProbeSettings target, TimeProvider tim
     {
         var (folder, credentials) = ReadFolder();
         var engine = await new EngineProbe(target.Engine, time).ReadAsync(ct);
-        var manager = target.Manager ?? (credentials?.Managers.Count > 0 ? new Uri(credentials.Managers[0]) : null);
+        List<Uri> managers = target.Manager is { } given
+            ? [given]
+            : [.. (credentials?.Managers ?? []).Select(address => new Uri(address))];
+        var answers = await Task.WhenAll(
+            managers.Select(manager => new ManagerProbe(manager, credentials?.Authorities, time).ReadAsync(ct))
+        );
         List<DiskSpaceProbeResult?> disks =
         [
             DiskSpaceProbe.Read("data disk", target.DataDirectory),
@@ -31,7 +37,7 @@ internal sealed class MachineProbe(MachineProbeSettings target, TimeProvider tim
             [.. disks.OfType<DiskSpaceProbeResult>()],
             ProbeMemory(),
             MtuProbe.Read(engine.Bridge),
-            manager is null ? null : await new ManagerProbe(manager, credentials?.Authorities, time).ReadAsync(ct),
+            answers.MinBy(answer => answer.Problem is not null),
             TimeServiceProbe.Find()
         );
     }
@@ -63,6 +69,7 @@ internal sealed class MachineProbe(MachineProbeSettings target, TimeProvider tim
                     facts with
                     {
                         HasNode = true,
+                        IsReplicated = EtcdStoreMarker.Read(path) is { IsReplicated: true },
                         CertificateEnd = ToUtc(credentials.Certificate.NotAfter),
                         RenewAt = credentials.RenewAt,
                     },

@@ -36,6 +36,7 @@ internal sealed record DiskSpaceProbeResult(string What, string Folder, long Tot
 /// <param name="Problem">Why the node's credentials cannot be read.</param>
 /// <param name="CertificateEnd">Expiry of the node's certificate.</param>
 /// <param name="RenewAt">When the worker starts to request the next certificate.</param>
+/// <param name="IsReplicated">Whether it is one of several managers, which have both a state and credentials.</param>
 internal sealed record DataFolderProbeResult(
     string Path,
     UnixFileMode? Mode,
@@ -44,7 +45,8 @@ internal sealed record DataFolderProbeResult(
     bool HasNode = false,
     string? Problem = null,
     DateTimeOffset? CertificateEnd = null,
-    DateTimeOffset? RenewAt = null
+    DateTimeOffset? RenewAt = null,
+    bool IsReplicated = false
 );
 
 /// <summary>The kernel's version and networking capabilities.</summary>
