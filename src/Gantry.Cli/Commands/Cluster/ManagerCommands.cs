@@ -152,6 +152,8 @@ internal static class ManagerCommands
             type,
             ct
         );
+        foreach (var warning in selection.Warnings ?? [])
+            context.Printer.WriteWarning(warning);
         if (!context.IsDryRun)
             await context.Api.SendAsync(request, ct);
         return selection.Nodes;

@@ -1,4 +1,6 @@
 using Gantry.Manager.Operations;
+using Gantry.Manager.Orchestration.Schedule.Filters;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
@@ -11,6 +13,9 @@ namespace Gantry.Manager.Features.Managers;
 internal sealed class ManagerChanges(ChangeContext change, Func<NodeId, bool> isReachable, bool hasExternalEtcd)
 {
     private readonly Snapshot _state = change.Tx.State;
+
+    /// <summary>What the changes so far put at risk.</summary>
+    public List<string> Warnings { get; } = [];
 
     public string? Promote(IReadOnlyList<Node> nodes)
     {
@@ -28,6 +33,7 @@ internal sealed class ManagerChanges(ChangeContext change, Func<NodeId, bool> is
         )
             return $"Manager {dead.Name} is unreachable. Start it, or demote it before you add another: gantry node demote {dead.Name}";
 
+        Warnings.AddRange(DescribeStrandedServices(added, isManager: true));
         foreach (var node in added)
             Put(
                 ManagerMember.CreateJoining(node.Id, change.Ids, change.Now),
@@ -52,6 +58,7 @@ internal sealed class ManagerChanges(ChangeContext change, Func<NodeId, bool> is
         if (hasExternalEtcd ? dead.Count == remaining.Count : dead.Count * 2 >= remaining.Count)
             return $"The remaining managers would have no quorum, because these are unreachable: {string.Join(", ", dead)}. Start them, or demote them first.";
 
+        Warnings.AddRange(DescribeStrandedServices(nodes, isManager: false));
         foreach (var node in nodes)
         {
             if (_state.FindMember(node.Id) is { Phase: not ManagerPhase.Leaving } member)
@@ -83,6 +90,19 @@ internal sealed class ManagerChanges(ChangeContext change, Func<NodeId, bool> is
         );
         return null;
     }
+
+    private IEnumerable<string> DescribeStrandedServices(IEnumerable<Node> nodes, bool isManager) =>
+        from node in nodes
+        from task in _state.GetTasksOnNode(node.Id).Where(task => task is { IsLive: true, Slot: > 0 })
+        from use in _state.GetUses(task).Take(1)
+        where
+            !new LoadIndependentNodeRequirements(use.Service.Spec.Placement).MeetsConstraints(
+                node with
+                {
+                    IsManager = isManager,
+                }
+            )
+        select $"{task.Name} has its volume {use.Volume.Name} on {node.Name}, where its constraints then no longer let it start. Change them, or move the volume with 'gantry volume move'.";
 
     private bool IsMember(Node node) => node.IsManager || _state.FindMember(node.Id) is not null;
 

@@ -104,7 +104,10 @@ internal sealed class ManagerRoutes(
                 );
                 return apply(changes, nodes) is { } problem
                     ? throw ApiProblemFactory.CreateRefused(problem)
-                    : new ManagerSelection([.. nodes.Select(node => node.Name)]);
+                    : new ManagerSelection([.. nodes.Select(node => node.Name)])
+                    {
+                        Warnings = changes.Warnings is [] ? null : changes.Warnings,
+                    };
             },
             request.IsDryRun,
             request.Aborted

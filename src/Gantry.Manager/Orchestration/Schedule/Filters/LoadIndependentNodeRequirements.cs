@@ -17,6 +17,8 @@ internal sealed class LoadIndependentNodeRequirements(Placement placement, bool 
 
     public bool AreMetBy(Node node) => GetFailedFilters(node) == 0;
 
+    public bool MeetsConstraints(Node node) => _constraints.All(desired => desired.Constraint?.IsMetBy(node) == true);
+
     /// <summary>The filters that reject the node, as bits <c>1 &lt;&lt; filter</c>.</summary>
     public int GetFailedFilters(Node node)
     {
@@ -25,7 +27,7 @@ internal sealed class LoadIndependentNodeRequirements(Placement placement, bool 
             failedFilters |= 1 << (int)NodeFilterKind.Availability;
         if (!PlatformFilter.Accepts(_platform, node))
             failedFilters |= 1 << (int)NodeFilterKind.Platform;
-        if (_constraints.Any(desired => desired.Constraint?.IsMetBy(node) != true))
+        if (!MeetsConstraints(node))
             failedFilters |= 1 << (int)NodeFilterKind.Constraint;
         return failedFilters;
     }
