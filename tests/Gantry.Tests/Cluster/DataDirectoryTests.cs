@@ -1,4 +1,3 @@
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
@@ -14,7 +13,7 @@ public sealed class DataDirectoryTests
         "services: {web: {image: 'sim:runs', environment: [V], deploy: {placement: {constraints: [node.name == two]}}}}";
 
     [Fact]
-    public async Task A_cloned_machine_is_refused_with_instructions_and_can_then_join_as_a_new_node()
+    public async Task A_cloned_machine_is_refused_with_instructions_and_can_then_join_with_a_key_of_its_own()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3);
         var (original, clone) = (cluster["two"], cluster["three"]);
@@ -32,9 +31,9 @@ public sealed class DataDirectoryTests
         await clone.StopAsync();
         File.Delete(Path.Combine(clone.Settings.DataDirectory, "node.key"));
         File.Delete(Path.Combine(clone.Settings.DataDirectory, "node.json"));
-        await cluster.JoinAsync(clone);
+        await cluster.JoinAsync(clone, "--replace three");
         var ready = (await cluster.ListAsync<NodeItem>("node ls")).Where(node => node.State == NodeState.Ready);
-        Assert.Equal(["one", "three-2", "two"], ready.Select(node => node.Name).Order());
+        Assert.Equal(["one", "three", "two"], ready.Select(node => node.Name).Order());
     }
 
     [Fact]
@@ -49,6 +48,8 @@ public sealed class DataDirectoryTests
 
         cluster["one"].ReplaceDataDirectory(copy);
         await cluster["one"].StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        await cluster.RunAsync("cluster confirm-restore --yes");
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
 
         Assert.DoesNotContain(Assert.Single(cluster.ListContainerIds()), seen);
@@ -62,12 +63,7 @@ public sealed class DataDirectoryTests
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 2);
         await cluster.DeployAsync("shop", Web);
-        var path = (await cluster.RunAsync("cluster backup run")).Out.Trim();
-        var backup = await new BackupLocation(
-            path,
-            endpoint: null,
-            cluster.Client.CreateEnvironment(Stream.Null, Stream.Null)
-        ).ReadClusterArchiveAsync(TestContext.Current.CancellationToken);
+        var backup = await cluster.BackUpAsync();
         await cluster.DeployAsync("newer", Web);
         cluster.History.Clear();
 

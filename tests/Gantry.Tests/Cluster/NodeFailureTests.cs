@@ -210,7 +210,7 @@ public sealed class NodeFailureTests
         cluster["two"].PowerOff();
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(4));
 
-        await cluster.DeployAsync("shop", Database, "--timeout 20s", ExitCode.Timeout);
+        await cluster.DeployAsync("shop", Database, "--timeout 20s", ExitCode.PlacementBlocked);
     }
 
     [Fact]

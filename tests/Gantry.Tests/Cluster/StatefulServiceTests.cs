@@ -106,7 +106,7 @@ public sealed class StatefulServiceTests
     }
 
     [Fact]
-    public async Task The_removal_of_a_live_node_names_its_data_and_its_containers()
+    public async Task The_removal_of_a_live_node_names_its_data_and_stops_its_containers()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 2);
         await cluster.DeployAsync("shop", Compose("sim:v1", "deploy: {placement: {constraints: [node.name == two]}}"));
@@ -119,7 +119,7 @@ public sealed class StatefulServiceTests
         Assert.All([refused, planned, forced], run =>
             Assert.Contains("only copy of the data of volume shop_data", run.Error, StringComparison.Ordinal)
         );
-        Assert.Contains("gantry worker uninstall", forced.Error, StringComparison.Ordinal);
+        await cluster.AdvanceUntilAsync(() => cluster.RunningContainers() is []);
     }
 
     [Theory]

@@ -23,6 +23,11 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
 
     public bool AreContainersListening { get; set; } = true;
 
+    /// <summary>Why the mesh cannot be set up; null if it can.</summary>
+    public string? MeshFault { get; set; }
+
+    public HashSet<string> MeshInterfaces { get; } = [];
+
     public bool SupportsIpv6 => false;
 
     public string? Ipv6Problem => null;
@@ -35,7 +40,11 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
         return Task.FromResult<WireGuardKey?>(new(key, new WireGuardIdentity(key, port)));
     }
 
-    public IMeshInterface CreateMeshInterface(string name, WireGuardKey? key) => this;
+    public IMeshInterface CreateMeshInterface(string name, WireGuardKey? key)
+    {
+        MeshInterfaces.Add(name);
+        return this;
+    }
 
     public void ServeDns(DnsServer server, IReadOnlySet<IPEndPoint> addresses) { }
 
@@ -78,7 +87,8 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
 
     public Task<string> ResolveNameAsync(MeshConfig config, CancellationToken ct) => Task.FromResult("gantry0");
 
-    public Task<bool> ApplyAsync(MeshConfig config, CancellationToken ct) => Task.FromResult(false);
+    public Task<bool> ApplyAsync(MeshConfig config, CancellationToken ct) =>
+        MeshFault is { } fault ? throw new NetworkingException(fault) : Task.FromResult(false);
 
     public Task RemoveAsync(CancellationToken ct) => Task.CompletedTask;
 

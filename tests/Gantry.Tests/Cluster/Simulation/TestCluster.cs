@@ -2,8 +2,11 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Gantry.Backup.Archive;
+using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
+using Gantry.Model.Conditions;
 using Gantry.Model.Nodes;
 using Gantry.Tests.Cli;
 using Gantry.Tests.Worker.Docker.Simulated;
@@ -97,9 +100,12 @@ internal sealed partial class TestCluster : IAsyncDisposable
     }
 
     /// <summary>Starts a worker with a new join token.</summary>
-    public async Task JoinAsync(TestNode node)
+    /// <param name="options">For <c>node token create</c>.</param>
+    public async Task JoinAsync(TestNode node, string options = "")
     {
-        Assert.True(EncodedJoinToken.TryParse((await RunAsync("node token create -q")).Out.Trim(), out var token));
+        Assert.True(
+            EncodedJoinToken.TryParse((await RunAsync($"node token create -q {options}")).Out.Trim(), out var token)
+        );
         node.Settings = node.Settings with { Join = new Uri(GetManager().Settings.ManagerAddress), JoinToken = token };
         await node.StartAsync();
     }
@@ -109,15 +115,24 @@ internal sealed partial class TestCluster : IAsyncDisposable
     /// <param name="on">Null for the first manager that runs.</param>
     public async Task<CliResult> RunAsync(string command, int exitCode = ExitCode.Ok, TestNode? on = null)
     {
+        var result = await TryRunAsync(command, on);
+        Assert.True(
+            result.ExitCode == exitCode,
+            $"'gantry {command}' exited with {result.ExitCode} instead of {exitCode}:\n{result.Out}{result.Error}"
+        );
+        return result;
+    }
+
+    /// <summary>Like <see cref="RunAsync"/>, but accepts any exit code.</summary>
+    public async Task<CliResult> TryRunAsync(string command, TestNode? on = null)
+    {
         Log("client", LogLevel.Information, $"gantry {command}", null);
         Client["GANTRY_HOST"] = $"unix://{(on ?? GetManager()).Settings.SocketPath}";
         var running = Client.RunAsync([.. WordRegex().Matches(command).Select(word => word.Value.Trim('\''))]);
         await AdvanceUntilAsync(() => running.IsCompleted, $"the end of 'gantry {command}'");
         var result = await running;
-        Assert.True(
-            result.ExitCode == exitCode,
-            $"'gantry {command}' exited with {result.ExitCode} instead of {exitCode}:\n{result.Out}{result.Error}"
-        );
+        if (result.ExitCode != ExitCode.Ok)
+            Log("client", LogLevel.Information, result.Error, null);
         return result;
     }
 
@@ -127,6 +142,13 @@ internal sealed partial class TestCluster : IAsyncDisposable
         WriteFile("compose.yaml", compose);
         return RunAsync($"deploy {stack} --yes {options}", exitCode);
     }
+
+    public async Task<ClusterArchive> BackUpAsync() =>
+        await new BackupLocation(
+            (await RunAsync("cluster backup run")).Out.Trim(),
+            endpoint: null,
+            Client.CreateEnvironment(Stream.Null, Stream.Null)
+        ).ReadClusterArchiveAsync(TestContext.Current.CancellationToken);
 
     public string GetClientPath(string name) => Path.Combine(Client.WorkingDirectory, name);
 
@@ -143,13 +165,22 @@ internal sealed partial class TestCluster : IAsyncDisposable
         (T)
             JsonSerializer.Deserialize(
                 (await RunAsync($"{command} -o json", on: on)).Out,
-                typeof(T),
-                ApiJsonContext.Default
+                ApiJsonContext.Default.GetTypeInfo(typeof(T))
+                    ?? NotificationJsonContext.Default.GetTypeInfo(typeof(T))
+                    ?? BackupJsonContext.Default.GetTypeInfo(typeof(T))!
             )!;
 
     /// <inheritdoc cref="GetAsync"/>
     public async Task<IReadOnlyList<T>> ListAsync<T>(string command) =>
         (await GetAsync<ListResponse<T>>(command)).Items;
+
+    /// <summary>Returns what is wrong, each as <c>TYPE SUBJECT REASON</c>.</summary>
+    public async Task<List<string>> ListConditionsAsync() =>
+        [
+            .. (await ListAsync<Condition>("conditions")).Select(condition =>
+                $"{condition.Type} {condition.Subject} {condition.Reason}"
+            ),
+        ];
 
     /// <summary>Lets the time pass, with every heartbeat and every timer on the way.</summary>
     public Task AdvanceAsync(TimeSpan span) => StepUntilAsync(() => false, span);

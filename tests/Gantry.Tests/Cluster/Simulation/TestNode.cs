@@ -70,6 +70,9 @@ internal sealed class TestNode : IAsyncDisposable
     /// <summary>The options of the next start.</summary>
     public ServerSettings Settings { get; set; }
 
+    /// <summary>Whether it runs <c>gantry server --join</c> instead of <c>gantry worker</c>.</summary>
+    public bool JoinsAsManager { get; set; }
+
     public string Name => Settings.Name;
 
     public string Address => Settings.Advertise;
@@ -83,7 +86,9 @@ internal sealed class TestNode : IAsyncDisposable
     /// <summary>The messages that Gantry has logged on this machine, in all its runs.</summary>
     public ConcurrentQueue<string> Log { get; } = [];
 
-    public bool IsRunningManager => _process is { IsRunning: true } && File.Exists(Settings.SocketPath);
+    public bool IsRunning => _process is { IsRunning: true };
+
+    public bool IsRunningManager => IsRunning && File.Exists(Settings.SocketPath);
 
     /// <summary>Powers the machine on if it is off, starts Gantry, and waits until it serves.</summary>
     /// <param name="backup">As with <c>--restore</c>.</param>
@@ -109,7 +114,7 @@ internal sealed class TestNode : IAsyncDisposable
             Logs = process,
             Root = _root,
         };
-        var command = Settings.Join is null ? NodeRole.Manager : NodeRole.Worker;
+        var command = Settings.Join is null || JoinsAsManager ? NodeRole.Manager : NodeRole.Worker;
         process.Start(new NodeRunner(command, Settings, platform) { Backup = backup, RecoveryKey = key });
         await _cluster.AdvanceUntilAsync(() => process.IsReady || process.Exit.IsCompleted);
         if (process.Exit.IsCompleted)
@@ -198,6 +203,7 @@ internal sealed class TestNode : IAsyncDisposable
     private SimulatedHostNetwork Boot()
     {
         RemoveSecretFiles();
+        Directory.Delete($"{_root}/run", recursive: true);
         Engine.ComeUp();
         Reconnect();
         return new SimulatedHostNetwork(_cluster.Network, Address, $"{_root}/proc");

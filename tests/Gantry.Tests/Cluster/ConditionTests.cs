@@ -1,0 +1,186 @@
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Nodes;
+using Gantry.Tests.Cluster.Simulation;
+using Gantry.Tests.Worker.Docker.Simulated;
+
+namespace Gantry.Tests.Cluster;
+
+/// <summary>What Gantry shows and sends while something is broken.</summary>
+[Collection(nameof(InProcess))]
+public sealed class ConditionTests
+{
+    private const string Web = "services: {web: {image: 'sim:v1', ports: ['8080:80'], deploy: {replicas: 3}}}";
+    private const string Database =
+        "services: {db: {image: 'sim:v1', volumes: ['data:/d'], deploy: {placement: {constraints: [node.name == two]}}}}\nvolumes: {data: {}}";
+
+    [Fact]
+    public async Task Two_of_three_nodes_that_are_off_are_not_counted_get_no_traffic_and_are_notified()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await using var alerts = await AlertReceiver.StartAsync(cluster);
+        await cluster.RunAsync("cluster update --name prod");
+        await cluster.DeployAsync("shop", Web);
+
+        cluster["two"].PowerOff();
+        cluster["three"].PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(4));
+
+        Assert.Equal([true], cluster["one"].GetBackends(8080).Select(backend => backend?.IsHealthy));
+        Assert.Equal(
+            ["node_down three MassSilence", "node_down two MassSilence", "service_degraded shop_web NodeUnreachable"],
+            await cluster.ListConditionsAsync()
+        );
+        Assert.Equal(
+            [("degraded", 1)],
+            (await cluster.ListAsync<ServiceItem>("service ls")).Select(web => (web.State, web.InService))
+        );
+        Assert.Equal(
+            ["running", "unknown", "unknown"],
+            (await cluster.ListAsync<TaskItem>("ps")).Select(task => task.State).Order()
+        );
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(90));
+        Assert.Equal(["node_down three", "node_down two"], alerts.Keys.Order());
+        Assert.All(alerts.Messages, message => Assert.Equal("prod", message.Cluster));
+
+        foreach (var alert in alerts.Open)
+            await cluster.RunAsync(alert.Fix.Split(": gantry ")[^1]);
+        await cluster.AdvanceUntilAsync(() => cluster.RunningContainers().Count == 3);
+    }
+
+    [Fact]
+    public async Task A_restart_of_the_manager_does_not_make_silent_nodes_ready()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        cluster["two"].PowerOff();
+        cluster["three"].PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        cluster["one"].Kill();
+        await cluster["one"].StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
+
+        Assert.Single(await cluster.ListAsync<NodeItem>("node ls"), node => node.State == NodeState.Ready);
+    }
+
+    [Fact]
+    public async Task A_service_that_crashes_every_few_minutes_is_notified_once_and_resolved_once()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await using var alerts = await AlertReceiver.StartAsync(cluster);
+        await cluster.DeployAsync("shop", "services: {web: {image: 'sim:v1'}}");
+
+        for (var crash = 0; crash < 5; crash++)
+        {
+            await cluster.SkipAsync(TimeSpan.FromMinutes(4));
+            cluster.RunningContainers().Single().Exit(1);
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        }
+
+        Assert.Equal("degraded", (await cluster.GetAsync<Explanation>("explain shop_web")).State);
+        await cluster.SkipAsync(TimeSpan.FromMinutes(61));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(60));
+        Assert.Equal(["frequent_restarts shop_web", "over frequent_restarts shop_web"], alerts.Keys);
+    }
+
+    [Fact]
+    public async Task A_node_without_a_mesh_gets_neither_new_tasks_nor_the_traffic_of_others_until_it_works()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync("shop", Web);
+
+        cluster["two"].Kernel.MeshFault = "Address already in use.";
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        await cluster.RunAsync("service scale shop_web=6");
+
+        Assert.Equal(["network_unavailable two MeshDown"], await cluster.ListConditionsAsync());
+        Assert.Equal(5, cluster["one"].GetBackends(8080).Count);
+        Assert.Equal("two", Assert.Single(cluster["two"].GetBackends(8080))?.Node.Name);
+
+        cluster["two"].Kernel.MeshFault = null;
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        Assert.Empty(await cluster.ListConditionsAsync());
+        Assert.Equal(6, cluster["one"].GetBackends(8080).Count);
+    }
+
+    [Fact]
+    public async Task Tasks_still_start_if_no_node_has_a_mesh()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        foreach (var node in cluster.Nodes)
+            node.Kernel.MeshFault = "No WireGuard.";
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        await cluster.DeployAsync("shop", Web);
+    }
+
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_node_that_cannot_create_networks_is_named_and_fails_no_deploy(bool isUpdate)
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        if (isUpdate)
+            await cluster.DeployAsync("shop", Web);
+        BreakNetworks(cluster["two"]);
+
+        await cluster.DeployAsync(
+            "shop",
+            "services: {web: {image: 'sim:v1', networks: [new], deploy: {replicas: 9}}}\nnetworks: {new: {}}"
+        );
+
+        Assert.Equal(["tasks_rejected two Failed"], await cluster.ListConditionsAsync());
+        cluster["two"].Engine.Gate.Fault = _ => null;
+        await cluster["two"].RestartEngineAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        Assert.Empty(await cluster.ListConditionsAsync());
+    }
+
+    [Fact]
+    public async Task A_deploy_fails_if_no_node_can_create_its_network()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        foreach (var node in cluster.Nodes)
+            BreakNetworks(node);
+
+        await cluster.DeployAsync("shop", Web, exitCode: ExitCode.DeploymentFailed);
+    }
+
+    [Fact]
+    public async Task A_role_for_one_stack_sees_only_the_conditions_of_that_stack()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.DeployAsync("shop", Database);
+        await cluster.DeployAsync("blog", Database);
+        cluster["two"].PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
+
+        cluster.Client.Input = "a long enough password";
+        await cluster.RunAsync("user create ana --role deployer:shop --password-stdin");
+        cluster.Client["GANTRY_TOKEN"] = (await cluster.RunAsync("token create ci --user ana")).Out.Trim();
+
+        Assert.Equal(
+            ["volume_unavailable shop_data NodeUnreachable", "service_degraded shop_db Unschedulable"],
+            await cluster.ListConditionsAsync()
+        );
+    }
+
+    [Fact]
+    public async Task A_promotion_warns_of_a_database_that_must_run_on_a_worker()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.DeployAsync("shop", Database.Replace("name == two", "role == worker", StringComparison.Ordinal));
+
+        Assert.Contains(
+            "shop_data",
+            (await cluster.RunAsync("node promote two --dry-run")).Error,
+            StringComparison.Ordinal
+        );
+    }
+
+    private static void BreakNetworks(TestNode node) =>
+        node.Engine.Gate.Fault = call =>
+            call.Operation == "create network"
+                ? SimulatedErrorFactory.ServerError(call, "No chain by that name")
+                : null;
+}
