@@ -99,6 +99,11 @@ check() {
   test_fast "$@"
 }
 
+simulate() {
+  export GANTRY_SEEDS="${2:-$((RANDOM * 32768))} ${1:-100}"
+  test_fast --filter-method '*.The_steps_of_a_seed_break_no_rule'
+}
+
 test_fast() {
   local filter=(--filter-not-trait Needs=WebUi)
   [ "$(id -u)" = 0 ] || filter+=(--filter-not-trait Needs=Root)

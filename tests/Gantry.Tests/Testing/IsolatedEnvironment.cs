@@ -29,6 +29,8 @@ internal static class IsolatedEnvironment
         "GANTRY_EARLIER",
         "GANTRY_FUZZ",
         "GANTRY_LONG",
+        "GANTRY_SEEDS",
+        "GANTRY_SHRINK",
         "GANTRY_PACKAGES",
         "GANTRY_SEED",
         "GANTRY_STEPS",

@@ -17,6 +17,8 @@ internal sealed class EngineFaultInjector(TimeProvider time, EngineTimeouts time
 
     public EngineTimeouts Deadlines => timeouts;
 
+    public bool IsDown => Volatile.Read(ref _isDown);
+
     /// <summary>Delay before a call takes effect.</summary>
     public Func<EngineCallDescription, TimeSpan> Duration { get; set; } = _ => TimeSpan.Zero;
 

@@ -1,0 +1,262 @@
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Conditions;
+using Gantry.Nodes;
+using Gantry.Tests.Cluster.Simulation;
+using Microsoft.Extensions.Logging;
+using Xunit.Sdk;
+
+namespace Gantry.Tests.Cluster.Faults;
+
+/// <summary>Runs a list of steps on a new cluster with the default timeouts, ends all faults, and checks the result.</summary>
+internal sealed class SimulationRun(TestCluster cluster, Workload workload, ClusterChecker checker)
+{
+    private const int MaxRepairRounds = 25;
+
+    private readonly Dictionary<string, string> _versions = [];
+    private readonly TestNode _spare = cluster.AddMachine();
+    private int _lastVersion;
+
+    private IEnumerable<TestNode> Nodes => cluster.Nodes.Take(Step.Nodes);
+
+    /// <inheritdoc cref="Workload.Violation"/>
+    public static async Task<string?> FindViolationAsync(int managers, IEnumerable<Step> steps)
+    {
+        try
+        {
+            await using var cluster = await TestCluster.StartAsync(Step.Nodes, managers);
+            await using var alerts = await AlertReceiver.StartAsync(cluster);
+            var workload = new Workload(cluster);
+            await new SimulationRun(cluster, workload, new ClusterChecker(cluster, workload, alerts)).RunAsync(steps);
+            return workload.Violation;
+        }
+        catch (Exception ex) when (ex is XunitException or NodeException)
+        {
+            return $"Error: {ex.Message}";
+        }
+    }
+
+    private async Task RunAsync(IEnumerable<Step> steps)
+    {
+        foreach (var stack in Workload.Stacks)
+            await DeployAsync(stack);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        foreach (var step in steps.TakeWhile(_ => workload.Violation is null))
+        {
+            cluster.Log("test", LogLevel.Information, $"{step}", null);
+            await (step.Kind < StepKind.Heal ? RunCommandAsync(step) : DisturbAsync(step));
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(step.Seconds));
+        }
+
+        if (workload.Violation is null)
+            await checker.CheckTruthAsync();
+        if (workload.Violation is null && await RepairAsync())
+            await checker.CheckConvergenceAsync(_versions);
+    }
+
+    private Task RunCommandAsync(Step step)
+    {
+        var (node, stack) = (cluster.Nodes[step.Node], Workload.Stacks[step.Choice]);
+        return step switch
+        {
+            { Kind: StepKind.Deploy } => DeployAsync(stack),
+            { Kind: StepKind.DeployBroken } => ChangeAsync(stack, WriteDeploy(stack, "broken")),
+            { Kind: StepKind.RollBack } => ChangeAsync(stack, $"stack rollback {stack} --detach"),
+            { Kind: StepKind.Remove } when stack != "quorum" => ChangeAsync(stack, $"stack rm {stack} --yes --detach"),
+            { Kind: StepKind.Scale } => TryRunAsync($"service scale web_app={1 + step.Choice} --detach"),
+            { Kind: StepKind.Drain } => TryRunAsync($"node drain {node} --move-volumes --timeout 20s"),
+            { Kind: StepKind.Move } => TryRunAsync(
+                $"volume move {(step.Choice == 0 ? "db_data" : $"quorum_{step.Choice}")} --to {node} --detach"
+            ),
+            { Kind: StepKind.Promote } => TryRunAsync($"node promote {node}"),
+            { Kind: StepKind.Demote } => TryRunAsync($"node demote {node}"),
+            _ => Task.CompletedTask,
+        };
+    }
+
+    private async Task DisturbAsync(Step step)
+    {
+        var node = cluster.Nodes[step.Node];
+        workload.DisturbedAt = cluster.Time.Clock.GetUtcNow();
+        if (step.Kind == StepKind.Heal)
+            await HealAsync(node);
+        else if (step.Kind == StepKind.Terminate)
+            await node.StopAsync();
+        else if (step.Kind is StepKind.Crash or StepKind.StopContainer)
+            await EndContainerAsync(step);
+        else if (step.Kind < StepKind.Crash)
+            Break(node, step);
+        else if (step.Kind == StepKind.Blackout)
+            await BlackOutAsync();
+        else if (await RepairAsync())
+            await (
+                step.Kind == StepKind.Clone ? CloneAsync(node) : SetBackAsync(isRestore: step.Kind == StepKind.Restore)
+            );
+        workload.DisturbedAt = cluster.Time.Clock.GetUtcNow();
+    }
+
+    private void Break(TestNode node, Step step)
+    {
+        if (step.Kind == StepKind.PowerOff)
+            node.PowerOff();
+        else if (step.Kind == StepKind.Kill)
+            node.Kill();
+        else if (step.Kind == StepKind.Unplug)
+            node.Disconnect();
+        else if (step.Kind == StepKind.CutLink)
+            node.Disconnect(cluster.Nodes[step.Choice]);
+        else if (step.Kind == StepKind.StopEngine)
+            node.Engine.GoDown(withContainers: step.Choice > 0);
+        else if (node.IsRunning)
+            node.Kernel.MeshFault = "WireGuard cannot be set up.";
+    }
+
+    private async Task EndContainerAsync(Step step)
+    {
+        var running = cluster
+            .RunningContainers($"{Workload.Stacks[step.Choice]}_app")
+            .OrderBy(container => container.Slot)
+            .ToList();
+        if (running.Count == 0)
+            return;
+        var victim = running[step.Node % running.Count];
+
+        // Without a worker to see the signal, nothing tells a stop from a completion.
+        var isStopped =
+            step.Kind == StepKind.StopContainer && victim.Node is { IsRunning: true, Engine.Gate.IsDown: false };
+        if (isStopped)
+            await victim.Node.Engine.Containers.KillAsync(victim.Id, "15", TestContext.Current.CancellationToken);
+        victim.Exit(isStopped ? 0 : 1);
+    }
+
+    private async Task HealAsync(TestNode node)
+    {
+        workload.DisturbedAt = cluster.Time.Clock.GetUtcNow();
+        node.Reconnect();
+        foreach (var other in Nodes)
+            node.Reconnect(other);
+        if (node.Engine.Gate.IsDown)
+            node.Engine.ComeUp();
+        if (!node.IsRunning)
+            await node.StartAsync();
+        node.Kernel.MeshFault = null;
+    }
+
+    private async Task BlackOutAsync()
+    {
+        foreach (var worker in Nodes.Where(node => !node.IsRunningManager))
+            worker.PowerOff();
+        await checker.CheckTruthAsync();
+    }
+
+    private async Task SetBackAsync(bool isRestore)
+    {
+        var copies = Nodes
+            .Where(node => node.IsRunningManager)
+            .ToDictionary(node => node, node => node.CopyDataDirectory());
+        var (leader, backup) = ((await checker.FindLeaderAsync())!, await cluster.BackUpAsync());
+        await cluster.DeployAsync("newer", "services: {each: {image: 'sim:runs', deploy: {mode: global}}}");
+        foreach (var (node, copy) in copies)
+            node.ReplaceDataDirectory(isRestore ? node.CopyDataDirectory() : copy);
+        await leader.StartAsync(isRestore ? backup : null);
+        foreach (var node in copies.Keys.Where(node => !isRestore && node != leader))
+            await node.StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
+        workload.Check(
+            cluster.RunningContainers("newer_each").Count == Step.Nodes,
+            "Durability: a stack was removed unasked"
+        );
+        await TryRunAsync("cluster confirm-restore --force --yes");
+    }
+
+    private async Task CloneAsync(TestNode original)
+    {
+        if (original.IsRunningManager)
+            return;
+        _spare.Settings = _spare.Settings with { Join = original.Settings.Join };
+        _spare.ReplaceDataDirectory(original.CopyDataDirectory());
+        await _spare.StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        await original.StopAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        workload.Check(
+            (await cluster.GetAsync<NodeItem>($"node inspect {original}")).Address == original.Address,
+            $"Data: a clone has taken the place of {original}"
+        );
+        _spare.PowerOff();
+    }
+
+    /// <summary>Ends all faults, and does what the conditions say until there are none.</summary>
+    private async Task<bool> RepairAsync()
+    {
+        foreach (var node in Nodes)
+            await HealAsync(node);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        foreach (var node in Nodes)
+            await cluster.RunAsync($"node update {node} --availability active");
+        for (var round = 0; round < MaxRepairRounds && workload.Violation is null; round++)
+        {
+            var conditions = await cluster.ListAsync<Condition>("conditions");
+            var updating = (await cluster.ListAsync<StackItem>("stack ls"))
+                .Where(stack => stack.State is "updating" or "removing")
+                .Select(stack => stack.Name)
+                .ToList();
+            foreach (var condition in conditions.Where(condition => !updating.Contains(condition.Stack ?? "")))
+                await FixAsync(condition);
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+            if (conditions.Count + updating.Count == 0 && await cluster.ListConditionsAsync() is [])
+                return true;
+        }
+
+        workload.Check(
+            false,
+            $"Convergence: {(await cluster.RunAsync("conditions --no-trunc")).Out}{(await cluster.RunAsync("service ls --no-trunc")).Out}"
+        );
+        return false;
+    }
+
+    private Task FixAsync(Condition condition) =>
+        condition switch
+        {
+            {
+                Type: ConditionType.ReleaseFailed or ConditionType.CrashLoop or ConditionType.FrequentRestarts,
+                Stack: { } stack
+            } => DeployAsync(stack),
+            { Type: ConditionType.NodeCloned or ConditionType.JobFailed } => TryRunAsync(
+                condition.Fix.Split(": gantry ")[^1]
+            ),
+            _ => Task.CompletedTask,
+        };
+
+    private async Task DeployAsync(string stack)
+    {
+        var version = $"{++_lastVersion}";
+        if (await ChangeAsync(stack, WriteDeploy(stack, version)))
+            _versions[stack] = version;
+    }
+
+    private string WriteDeploy(string stack, string version)
+    {
+        cluster.WriteFile("compose.yaml", Workload.Compose(stack, version));
+        return $"deploy {stack} --yes --detach";
+    }
+
+    // A command that fails may still have taken effect.
+    private Task<bool> ChangeAsync(string stack, string command)
+    {
+        _versions.Remove(stack);
+        return TryRunAsync(command);
+    }
+
+    private async Task<bool> TryRunAsync(string command)
+    {
+        if (await checker.FindLeaderAsync() is not { } leader)
+            return false;
+        var result = await cluster.TryRunAsync(command, leader);
+        workload.Check(
+            result.ExitCode != ExitCode.Usage && !result.Error.Contains("Unexpected error", StringComparison.Ordinal),
+            $"Error: gantry {command}: {result.Error}"
+        );
+        return result.ExitCode == ExitCode.Ok;
+    }
+}

@@ -1,0 +1,77 @@
+namespace Gantry.Tests.Cluster.Faults;
+
+/// <summary>One command or fault of a simulation. A step that does not apply, such as the crash of nothing, only waits.</summary>
+/// <param name="Node">An index into the nodes.</param>
+/// <param name="Choice">Selects a stack, a second node, or a variant.</param>
+/// <param name="Seconds">The time that passes after it.</param>
+internal sealed record Step(StepKind Kind, int Node, int Choice, int Seconds)
+{
+    public const int Nodes = 4;
+
+    private const int StepsPerRun = 24;
+    private static readonly int[] Pauses = [0, 1, 1, 2, 4, 10, 30];
+
+    /// <summary>Each run uses only some kinds of steps, so that these meet more often (source: Groce et al., Swarm Testing).</summary>
+    public static List<Step> Generate(int seed)
+    {
+        var random = new Random(seed);
+        StepKind[] kinds =
+        [
+            StepKind.Deploy,
+            StepKind.Deploy,
+            StepKind.Heal,
+            StepKind.Heal,
+            .. random.GetItems(Enum.GetValues<StepKind>(), 7),
+        ];
+        return
+        [
+            .. random
+                .GetItems(kinds, StepsPerRun)
+                .Select(kind => new Step(
+                    kind,
+                    random.Next(Nodes),
+                    random.Next(Nodes),
+                    Pauses[random.Next(Pauses.Length)]
+                )),
+        ];
+    }
+
+    /// <summary>Reads what <see cref="ToString"/> has written, separated by commas.</summary>
+    public static List<Step> ParseList(string text) =>
+        [
+            .. from step in text.Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries)
+            let words = step.Split(' ')
+            let numbers = Array.ConvertAll(words[1..], int.Parse)
+            select new Step(Enum.Parse<StepKind>(words[0]), numbers[0], numbers[1], numbers[2]),
+        ];
+
+    public override string ToString() => $"{Kind} {Node} {Choice} {Seconds}";
+}
+
+/// <summary>The commands, and from <see cref="PowerOff"/> on the faults.</summary>
+internal enum StepKind
+{
+    Deploy,
+    DeployBroken,
+    RollBack,
+    Scale,
+    Drain,
+    Move,
+    Promote,
+    Demote,
+    Remove,
+    Heal,
+    PowerOff,
+    Kill,
+    Terminate,
+    Unplug,
+    CutLink,
+    StopEngine,
+    BreakMesh,
+    Crash,
+    StopContainer,
+    Blackout,
+    SetBack,
+    Restore,
+    Clone,
+}

@@ -1,0 +1,98 @@
+using Gantry.Tests.Cluster.Simulation;
+using Gantry.Tests.Worker.Docker.Simulated;
+
+namespace Gantry.Tests.Cluster.Faults;
+
+/// <summary>The stacks of a simulation. It acts as their programs, and checks what must hold whenever a container starts or ends.</summary>
+internal sealed class Workload
+{
+    public const int Members = 3;
+
+    /// <summary>Gantry may need this long to learn of a fault, and for a stop that it had decided before.</summary>
+    private static readonly TimeSpan DetectionTime = TimeSpan.FromSeconds(25);
+
+    private readonly TestCluster _cluster;
+    private readonly Lock _lock = new();
+    private readonly Dictionary<string, (TestContainer Container, DateTimeOffset StartedAt)> _running = [];
+    private readonly Dictionary<string, string> _written = [];
+
+    public Workload(TestCluster cluster)
+    {
+        _cluster = cluster;
+        cluster.AddImage("app", variables => new SimulatedImage
+        {
+            StopsAfter = TimeSpan.FromSeconds(1),
+            HealthyAfter = StartTime,
+            RunsFor = variables["V"] == "broken" ? TimeSpan.FromSeconds(1) : null,
+            ExitCode = 1,
+        });
+        cluster.StartedOrEnded += Record;
+    }
+
+    /// <summary>Each has a service <c>app</c>.</summary>
+    public static IReadOnlyList<string> Stacks { get; } = ["web", "db", "quorum", "migrated"];
+
+    /// <summary>When a fault last began or ended.</summary>
+    public DateTimeOffset DisturbedAt { get; set; }
+
+    /// <summary>The first rule that was broken, as <c>PROPERTY: details</c>; null if none was.</summary>
+    public string? Violation { get; private set; }
+
+    private static TimeSpan StartTime => TimeSpan.FromSeconds(3);
+
+    public static string Compose(string stack, string version) =>
+        $"services:\n  app:\n    image: app\n    environment: [V={version}]\n    "
+        + stack switch
+        {
+            "web" =>
+                "ports: ['8080:80']\n    deploy: {replicas: 3}\n  cron: {image: 'sim:exit-0-after-2s', x-gantry: {cron: {schedule: '* * * * *'}}}",
+            "db" => "restart: on-failure\n    volumes: ['data:/d']\nvolumes: {data: {}}",
+            "quorum" =>
+                "deploy: {replicas: 3}\n    volumes: ['data:/d']\nvolumes: {data: {name: 'quorum_{{.Task.Slot}}'}}",
+            _ =>
+                $"depends_on: {{job: {{condition: service_completed_successfully}}}}\n  job: {{image: 'sim:exit-0-after-15s', environment: [V={version}]}}",
+        };
+
+    public void Check(bool holds, string violation) => Violation ??= holds ? null : violation;
+
+    // Called by the engines, each under its own lock, so it must not ask them anything.
+    private void Record(TestContainer container)
+    {
+        lock (_lock)
+        {
+            var now = _cluster.Time.Clock.GetUtcNow();
+            var wasReady = _running.Remove(container.Id, out var own) && now - own.StartedAt >= StartTime;
+            var peers = _running.Values.Where(other => other.Container.Service == container.Service).ToList();
+            if (container.IsRunning)
+                _running[container.Id] = (container, now);
+            if (container.Details.Mounts is [{ Name: { } volume }])
+            {
+                Check(
+                    peers.TrueForAll(peer => peer.Container.Slot != container.Slot),
+                    $"Data: {container} is a second writer of {volume}"
+                );
+                Write(container, volume);
+            }
+
+            Check(
+                container.Service != "migrated_job" || peers.Count == 0,
+                $"Budget: {container} overlaps another migration"
+            );
+            if (container.Service == "quorum_app" && wasReady && now - DisturbedAt > DetectionTime)
+                Check(
+                    peers.Count(peer => now - peer.StartedAt >= StartTime) == Members - 1,
+                    $"Budget: {container} was stopped while another member was down"
+                );
+        }
+    }
+
+    private void Write(TestContainer container, string volume)
+    {
+        var path = container.GetPath("rows");
+        Check(
+            (File.Exists(path) ? File.ReadAllText(path) : null) == _written.GetValueOrDefault(volume),
+            $"Data: {container} has an empty or older copy of {volume}"
+        );
+        File.WriteAllText(path, _written[volume] = $"{container.Id} {container.IsRunning}");
+    }
+}
