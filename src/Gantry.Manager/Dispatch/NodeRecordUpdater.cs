@@ -24,6 +24,9 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
     /// <summary>A disk counts as full for that purpose from this share on, which is below the limits of conditions.</summary>
     private const double WatchedDiskShare = 0.75;
 
+    /// <summary>Longer than a handshake of WireGuard and the next check of the peers.</summary>
+    private static readonly TimeSpan MeshRecoveryTime = TimeSpan.FromSeconds(30);
+
     /// <summary>
     /// Registers the server's own node before its worker connects, so that a new server never reports an empty list of
     /// nodes. A restored store may still have the node of an earlier data folder: it becomes an ordinary one, which can
@@ -165,7 +168,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
         );
     }
 
-    private static Node ApplyReport(Node node, NodeReport report) =>
+    private Node ApplyReport(Node node, NodeReport report) =>
         WithUsage(WithProperties(node, report.Facts, report.ForeignRanges), report.Usage) with
         {
             EngineProblem = report.EngineProblem,
@@ -183,7 +186,22 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
             IngressProblem = report.IngressProblem,
             MeshProblem = report.MeshProblem,
             RulesProblem = report.RulesProblem,
+            SilentPeers = FindSilentPeers(node, report),
         };
+
+    // A node that is away, or has only just returned, is silent for that reason.
+    private IReadOnlyList<string>? FindSilentPeers(Node node, NodeReport report)
+    {
+        var settled = time.GetUtcNow() - MeshRecoveryTime;
+        var silent = report
+            .SilentPeers.Where(name =>
+                node.StateSince < settled
+                && store.Current.FindNode(name) is { State: NodeState.Ready, MeshProblem: null } peer
+                && peer.StateSince < settled
+            )
+            .ToList();
+        return silent.Count == 0 ? null : MergeList(node.SilentPeers ?? [], silent);
+    }
 
     private static Node WithInventory(Node node, NodeInventory? reported, ClusterSettings settings) =>
         reported is not null && settings.IsRestoring && !JsonWithoutDefaults.AreEqual([node.Inventory], [reported])

@@ -176,6 +176,10 @@ public sealed record Node(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? RulesProblem { get; init; }
 
+    /// <summary>The names of the ready nodes that it cannot reach through the mesh. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<string>? SilentPeers { get; init; }
+
     /// <summary>Since when its network has not worked while that of another node did. Null: it is not avoided for that.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public DateTimeOffset? IsolatedSince { get; init; }

@@ -79,6 +79,13 @@ public sealed record NodeReport(
 
     /// <inheritdoc cref="Node.RulesProblem"/>
     public string? RulesProblem { get; init; }
+
+    /// <summary>The names of the nodes from which no packet arrives through the mesh.</summary>
+    public IReadOnlyList<string> SilentPeers
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }
 
 /// <summary>The resource usage of a running task, from its cgroup.</summary>

@@ -55,7 +55,8 @@ internal sealed record ReachableReplicaAddresses(
         from service in network.Services ?? []
         let address = GetVirtualAddress(service)
         where address is not null
-        select new ServiceVirtualAddress(address, [.. GetReplicas(service).Select(r => r.Address)]);
+        let backends = GetReplicas(service).Select(r => r.Address).ToList()
+        select new ServiceVirtualAddress(address, Mesh?.PreferResponding(backends, backend => backend) ?? backends);
 
     private IPAddress? GetVirtualAddress(ServiceNetworkEndpoints service) =>
         !IPAddress.TryParse(service.VirtualAddress, out var ipv4) ? null

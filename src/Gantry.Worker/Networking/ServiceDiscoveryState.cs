@@ -53,10 +53,11 @@ internal sealed record ServiceDiscoveryState(
             .. Routes.Select(r =>
                 r with
                 {
-                    Backends =
-                    [
-                        .. r.Backends.Where(b => !b.IsRemote || mesh?.CanReach(IPAddress.Parse(b.Address)) == true),
-                    ],
+                    Backends = mesh?.PreferResponding(
+                        [.. r.Backends.Where(b => !b.IsRemote || mesh.CanReach(IPAddress.Parse(b.Address)))],
+                        b => IPAddress.Parse(b.Address)
+                    )
+                        ?? [.. r.Backends.Where(b => !b.IsRemote)],
                 }
             ),
         ];

@@ -256,6 +256,7 @@ internal sealed partial class WorkerSession(
                 IngressProblem = ingress.Problem,
                 MeshProblem = mesh.Link is null ? mesh.Problem : null,
                 RulesProblem = discovery.Failure,
+                SilentPeers = mesh.Link?.SilentPeers ?? [],
             };
             if (_sendsInventory)
                 report = await statusCollector.AddInventoryAsync(report, mesh.Assigned, ct);

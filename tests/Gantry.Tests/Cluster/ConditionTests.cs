@@ -178,6 +178,26 @@ public sealed class ConditionTests
         );
     }
 
+    [Fact]
+    public async Task Nodes_that_cannot_reach_each_other_are_named_and_keep_their_clients_apart()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync("shop", Web);
+
+        cluster["two"].Disconnect(cluster["three"]);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(45));
+
+        Assert.Equal(
+            ["network_unavailable three MeshDown", "network_unavailable two MeshDown"],
+            await cluster.ListConditionsAsync()
+        );
+        Assert.Equal([3, 2, 2], cluster.Nodes.Select(node => node.GetBackends(8080).Count));
+        cluster["two"].Reconnect(cluster["three"]);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
+        Assert.Empty(await cluster.ListConditionsAsync());
+        Assert.Equal(3, cluster["two"].GetBackends(8080).Count);
+    }
+
     private static void BreakNetworks(TestNode node) =>
         node.Engine.Gate.Fault = call =>
             call.Operation == "create network"

@@ -104,8 +104,8 @@ internal sealed record ReconcileScope(
         && ReferenceEquals(before.Labels, after.Labels)
         && HasSameVolumes(before, after)
         && (before.Name, before.Availability) == (after.Name, after.Availability)
-        && (before.State, before.Mesh, before.MeshProblem, before.RulesProblem)
-            == (after.State, after.Mesh, after.MeshProblem, after.RulesProblem);
+        && (before.State, before.Mesh, before.MeshProblem, before.RulesProblem, before.SilentPeers)
+            == (after.State, after.Mesh, after.MeshProblem, after.RulesProblem, after.SilentPeers);
 
     private static bool HasSameVolumes(Node before, Node after) =>
         ReferenceEquals(before.ForeignVolumes, after.ForeignVolumes)

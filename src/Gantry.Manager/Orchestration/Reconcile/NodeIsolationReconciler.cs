@@ -42,5 +42,14 @@ internal static class NodeIsolationReconciler
         && state.Settings.Mesh != NodeTrafficEncryptionMode.Off
         && state.Nodes.Any(other => other.Id != node.Id && other.State != NodeState.Unknown)
             ? "WireGuard is not installed. Install the packages wireguard-tools and wireguard-go, and restart Gantry."
-        : node.MeshProblem ?? node.RulesProblem;
+        : node.MeshProblem
+            ?? node.RulesProblem
+            ?? (IsCutOff(state, node) ? DescribeSilentPeers(node, node.SilentPeers!) : null);
+
+    public static string DescribeSilentPeers(Node node, IEnumerable<string> peers) =>
+        $"Its containers cannot reach those on {string.Join(", ", peers)}. Open UDP port {node.Mesh?.Port} between the nodes.";
+
+    private static bool IsCutOff(Snapshot state, Node node) =>
+        node.SilentPeers is { } silent
+        && 2 * silent.Count >= state.Nodes.Count(other => other.State == NodeState.Ready);
 }

@@ -16,4 +16,24 @@ internal sealed record AppliedMeshConfig(MeshConfig Plan, string Interface)
 
     /// <summary>Whether a container with this address runs on another node that can be reached.</summary>
     public bool CanReach(IPAddress address) => _ranges.Any(r => r.Contains(address));
+
+    /// <inheritdoc cref="SilentPeerDetector.Silent"/>
+    public IReadOnlyList<string> SilentPeers { get; init; } = [];
+
+    /// <summary>Leaves out the backends on silent nodes, unless there are no others: the link may be back already.</summary>
+    public IReadOnlyList<T> PreferResponding<T>(IReadOnlyList<T> backends, Func<T, IPAddress> getAddress)
+    {
+        if (SilentPeers.Count == 0)
+            return backends;
+        var ranges = Plan
+            .Others.Where(node => SilentPeers.Contains(node.Name))
+            .SelectMany(MeshConfig.GetAllRanges)
+            .Select(range => IPNetwork.Parse(range))
+            .ToList();
+        return
+            backends.Where(backend => !ranges.Exists(range => range.Contains(getAddress(backend)))).ToList()
+                is [_, ..] responding
+            ? responding
+            : backends;
+    }
 }

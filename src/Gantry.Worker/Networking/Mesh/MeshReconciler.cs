@@ -30,6 +30,7 @@ internal sealed partial class MeshReconciler(
 
     private readonly ChangeSignal _changed = new();
     private readonly ChangeSignal _settled = new();
+    private readonly SilentPeerDetector _peers = new();
     private volatile AssignedMesh? _assigned;
     private AssignedMesh? _applied;
     private IReadOnlyList<string> _foreign = [];
@@ -79,6 +80,33 @@ internal sealed partial class MeshReconciler(
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
+        // Pings to a silent node take seconds, and must not delay a change of the mesh.
+        using var running = CancellationTokenSource.CreateLinkedTokenSource(stoppingToken);
+        Task[] loops = [ReconcileAsync(running.Token), WatchPeersAsync(running.Token)];
+        await Task.WhenAny(loops);
+        await running.CancelAsync();
+        await Task.WhenAll(loops);
+    }
+
+    private async Task WatchPeersAsync(CancellationToken ct)
+    {
+        while (true)
+        {
+            await Task.Delay(SilentPeerDetector.Interval, time, ct);
+            try
+            {
+                // Without WireGuard there are no counters, and a ping alone proves nothing.
+                _peers.Record(_appliedMesh is { Plan.IsEncrypted: true } ? await ReadPeersAsync(ct) : []);
+            }
+            catch (NetworkingException)
+            {
+                // The interface is gone, which the other loop repairs or reports.
+            }
+        }
+    }
+
+    private async Task ReconcileAsync(CancellationToken stoppingToken)
+    {
         while (!stoppingToken.IsCancellationRequested)
         {
             var (change, network) = (_changed.Next, created());
@@ -107,7 +135,7 @@ internal sealed partial class MeshReconciler(
                 await link.RemoveAsync(ct);
             else if (await link.ApplyAsync(desired.Plan, ct) && isRepair)
                 RecordRepair();
-            onJoined(_appliedMesh = desired);
+            onJoined(_appliedMesh = desired is null ? null : desired with { SilentPeers = _peers.Silent });
             (_applied, _foreign, _problem) = (mesh, foreign, null);
         }
         catch (NetworkingException ex)

@@ -66,7 +66,7 @@ internal static class NodeConditions
     }
 
     private static Condition? FindNetworkProblem(Snapshot state, Node node) =>
-        NodeIsolationReconciler.FindProblem(state, node) is not { } problem
+        (NodeIsolationReconciler.FindProblem(state, node) ?? FindBrokenLinks(state, node)) is not { } problem
             ? null
             : Create(
                 node,
@@ -80,6 +80,13 @@ internal static class NodeConditions
             {
                 Since = node.IsolatedSince,
             };
+
+    // A node that reaches few others is named alone, not each of those others.
+    private static string? FindBrokenLinks(Snapshot state, Node node) =>
+        node.State == NodeState.Ready
+        && node.SilentPeers?.Where(name => state.FindNode(name) is { IsolatedSince: null }).ToList() is [_, ..] peers
+            ? NodeIsolationReconciler.DescribeSilentPeers(node, peers)
+            : null;
 
     private static Condition? FindClones(Node node) =>
         node.Clones is not [var first, ..] clones
