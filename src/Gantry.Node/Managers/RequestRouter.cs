@@ -1,3 +1,4 @@
+using Gantry.Manager.Features.Managers;
 using Gantry.Manager.Transport;
 using Gantry.Nodes.Http;
 using Microsoft.AspNetCore.Http;
@@ -51,10 +52,11 @@ internal sealed class RequestRouter(TimeProvider time)
     /// <returns>False if the request has ended instead.</returns>
     private async Task<bool> HoldAsync(HttpContext http, long start)
     {
+        // With a long election timeout, a recovery may have to wait longer. The error would advise to run it.
         await Task.Delay(RetryDelay, time, CancellationToken.None);
         if (_isClosed || http.RequestAborted.IsCancellationRequested)
             http.Abort();
-        else if (time.GetElapsedTime(start) > MaxHold)
+        else if (time.GetElapsedTime(start) > MaxHold && http.Request.Path != ManagerRoutes.RecoverPath)
             await ProblemResponseMiddleware.WriteAsync(http, ApiProblemFactory.CreateNoLeader().Problem);
         else
             return true;
