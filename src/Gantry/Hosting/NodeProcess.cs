@@ -18,8 +18,13 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Hosting;
 
 /// <summary>Runs a node on this machine, for <c>gantry server</c> and <c>gantry worker</c>.</summary>
-internal sealed class NodeProcess(ServerSettings settings, CliEnvironment environment) : INodeProcess, IDisposable
+internal sealed partial class NodeProcess(ServerSettings settings, CliEnvironment environment)
+    : INodeProcess,
+        IDisposable
 {
+    /// <summary>Shorter than TimeoutStopSec in the systemd units. A write to an etcd without a quorum can take longer.</summary>
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(8);
+
     private readonly TimeProvider _time = TimeProvider.System;
     private readonly ILoggerFactory _logs = ServerLoggerFactory.Create(settings.LogsAsJson);
     private readonly ContainerExitWatcher _exits = new();
@@ -59,10 +64,16 @@ internal sealed class NodeProcess(ServerSettings settings, CliEnvironment enviro
         };
 
         var stopping = NotifyWhenStoppingAsync(ct);
+        using var overdue = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _time);
+        await using var deadline = ct.Register(() => overdue.CancelAfter(StopTimeout));
         await using var trimmer = new ComponentGroup([new IdleMemoryTrimmer(_time)], [], _time, _logs);
         try
         {
-            await node.RunAsync(ct);
+            await node.RunAsync(ct).WaitAsync(overdue.Token);
+        }
+        catch (OperationCanceledException) when (overdue.IsCancellationRequested)
+        {
+            LogOverdue(_logs.CreateLogger<NodeProcess>(), StopTimeout.TotalSeconds);
         }
         catch (NodeException ex)
         {
@@ -121,4 +132,10 @@ internal sealed class NodeProcess(ServerSettings settings, CliEnvironment enviro
         await Task.Delay(Timeout.InfiniteTimeSpan, _time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await SystemdNotifier.NotifyAsync("STOPPING=1", environment.Variable);
     }
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "Exiting although some work has not stopped within {Seconds} s. All confirmed changes are saved"
+    )]
+    private static partial void LogOverdue(ILogger log, double seconds);
 }
