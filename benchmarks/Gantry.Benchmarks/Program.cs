@@ -40,6 +40,7 @@ Benchmark[] all =
     UpdateLossBesideSwarm.Benchmark,
     StatefulSpeed.Benchmark,
     DatabaseUpdateSpeed.Benchmark,
+    MassFailureLoss.Benchmark,
     ProjectFileSpeed.Benchmark,
     ProvisioningSpeed.Benchmark,
     ImageTransferSpeed.Benchmark,
