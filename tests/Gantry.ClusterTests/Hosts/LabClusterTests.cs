@@ -21,7 +21,14 @@ public sealed class LabClusterTests
         );
 
         await cluster.ServerMachine.PowerOffAsync(ct);
-        Assert.True(cluster.Server.HasExited);
+
+        // A process leaves its namespace before the runtime learns of its exit.
+        await Eventually.HoldsAsync(
+            _ => Task.FromResult(cluster.Server.HasExited),
+            Eventually.WaitTimeout,
+            () => Task.FromResult("the server has exited"),
+            ct
+        );
         Assert.Empty(cluster.Running());
         await cluster.ServerMachine.PowerOnAsync(ct);
         await cluster.Server.StartAgainAsync(ct);
