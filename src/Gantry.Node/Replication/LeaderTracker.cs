@@ -66,7 +66,12 @@ internal sealed class LeaderTracker(
         }
     }
 
-    public void EndLeading() => (_ledAt, IsLeading) = (time.GetTimestamp(), false);
+    /// <summary>Safe to repeat. A term can take long to close, which must not look like a new contact with a leader.</summary>
+    public void EndLeading()
+    {
+        if (IsLeading)
+            (_ledAt, IsLeading) = (time.GetTimestamp(), false);
+    }
 
     /// <summary>Waits until no other manager can still take this one for the leader.</summary>
     public Task WaitUntilForgottenAsync() =>
