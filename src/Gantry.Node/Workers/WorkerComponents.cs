@@ -56,7 +56,7 @@ internal sealed class WorkerComponents : IDisposable
             Version = platform.Process.Version,
         };
 
-        var machineFolder = MachineMemory.CreateFolder(platform, clusterId, settings.Engine);
+        var machineFolder = MachineMemory.CreateFolder(platform.Root, clusterId, settings.Engine);
         var stateFiles = new WorkerStateFiles(
             settings.DataDirectory,
             machineFolder,

@@ -72,10 +72,11 @@ internal static class WorkerUninstallCommand
                 )
                     return ExitCode.Error;
 
-                using var docker = new DockerEngine(
-                    EngineAddress.From(configuration.FindValue(engine), configuration.GetVariable("DOCKER_HOST")),
-                    TimeProvider.System
+                var address = EngineAddress.From(
+                    configuration.FindValue(engine),
+                    configuration.GetVariable("DOCKER_HOST")
                 );
+                using var docker = new DockerEngine(address, TimeProvider.System);
                 var (containers, networks) = await RemoveAsync(docker, node.ClusterId, ct);
                 await new PortRouteReconciler(
                     node.ClusterId[..RandomId.ShownLength],
@@ -93,11 +94,15 @@ internal static class WorkerUninstallCommand
                 await provisioned.StopAllAsync(ct);
                 await new MeshInterface(meshName, key: null).RemoveAsync(ct);
                 TaskSecretFiles.RemoveFolder(TaskSecretFiles.GetFolder(firstId));
+                if (MachineMemory.CreateFolder("/", node.ClusterId, address) is { } memory)
+                    Directory.Delete(memory, recursive: true);
                 Directory.Delete(folder, recursive: true);
                 printer.WriteLine(
                     $"Removed {containers} containers, {networks} networks, the firewall rules and the data directory {folder}."
                 );
-                printer.WriteNote($"The cluster still lists the node. Remove it with 'gantry node rm {node.Name}'.");
+                printer.WriteNote(
+                    $"If this machine was a clone of {node.Name}, run 'gantry node update {node.Name} --forget-clones'. Otherwise remove the node with 'gantry node rm {node.Name}'."
+                );
                 return ExitCode.Ok;
             }
         );
