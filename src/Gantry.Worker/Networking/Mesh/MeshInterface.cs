@@ -160,8 +160,11 @@ internal sealed class MeshInterface(string name, WireGuardKey? key) : IMeshInter
             ?? throw CreateNotInstalledError(
                 "this kernel does not support WireGuard, and wireguard-go is not installed"
             );
+        // It logs to standard output. Standard error may have only its banner.
         if (!started.IsOk)
-            throw new NetworkingException($"wireguard-go did not start: {started.Errors.Trim()}");
+            throw new NetworkingException(
+                $"wireguard-go did not start: {(started.Output.Length > 0 ? started.Output : started.Errors).Trim()}"
+            );
     }
 
     /// <param name="device">The interface that gets the node's own address.</param>
