@@ -42,7 +42,7 @@ internal sealed record VolumeProblem(string Reason, string? Fix)
         if (state.Find(home.Node) is not { } node)
             return new VolumeProblem(
                 $"The data of volume {volume.Name} was on a node that has been removed from the cluster.",
-                $"If that machine still exists, join it again. {FormatRecovery(state, volume, "NODE --use")}"
+                $"If that machine still exists, join it again and use its copy, even if that is listed as stale. Other copies are older. {FormatRecovery(state, volume, "NODE --use")}"
             );
         var marker = node.FindMarker(volume.Name);
         var reason = marker?.Generation >= home.Generation ? DescribeLoss(marker, node.Name) : null;
