@@ -11,6 +11,10 @@ internal static class CloneRules
     /// <summary>Enough for a cluster whose machines were all made from one image.</summary>
     private const int MaxClones = 64;
 
+    /// <summary>Whether this is certainly another process, not the same one reconnecting.</summary>
+    public static bool IsAnotherProcess(WorkerHello? registered, WorkerHello hello) =>
+        registered?.Process is { } known && hello.Process is { } other && known != other;
+
     public static bool IsRefused(Node node, WorkerHello hello) =>
         hello.Process != node.WorkerProcess
         && (node.Clones ?? []).Any(clone =>

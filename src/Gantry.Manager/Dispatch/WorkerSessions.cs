@@ -45,7 +45,7 @@ internal sealed class WorkerSessions(
     private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(3);
 
     private readonly ConcurrentDictionary<NodeId, WorkerConnection> _connections = new();
-    private readonly ConcurrentDictionary<NodeId, WorkerInstance> _registered = new();
+    private readonly ConcurrentDictionary<NodeId, WorkerHello> _registered = new();
     private readonly ConcurrentDictionary<NodeId, TaskCompletionSource> _reconnected = new(
         store.Current.Nodes.ToDictionary(
             node => node.Id,
@@ -83,11 +83,7 @@ internal sealed class WorkerSessions(
         // have a heartbeat by the time that it is stored as ready.
         if (store.Current.Find(hello.NodeId) is { } known && !ServingTaskSelector.IsSilent(known))
             heartbeats.RecordHeartbeat(hello.NodeId);
-        _registered.AddOrUpdate(
-            hello.NodeId,
-            _ => new WorkerInstance(hello),
-            (_, before) => before.IsAnother(hello) ? new WorkerInstance(hello) : before
-        );
+        _registered[hello.NodeId] = hello;
         var node = await nodeUpdater.RegisterAsync(hello, ct);
         heartbeats.RecordStart(hello.NodeId);
         var state = store.Current;
@@ -119,7 +115,7 @@ internal sealed class WorkerSessions(
         using var connection = new WorkerConnection(
             new AssignmentUpdateBuilder(node, _throttle, time, IsEverywhere)
             {
-                Version = _registered.GetValueOrDefault(node)?.Version ?? WorkerProtocolVersion.Oldest,
+                Version = _registered.GetValueOrDefault(node)?.MaxVersion ?? WorkerProtocolVersion.Oldest,
             }
         );
         _connections.AddOrUpdate(node, connection, (_, before) =>
@@ -357,7 +353,7 @@ internal sealed class WorkerSessions(
         if (!CloneRules.IsRefused(node, hello))
         {
             if (
-                _registered.GetValueOrDefault(node.Id)?.IsAnother(hello) is not true
+                !CloneRules.IsAnotherProcess(_registered.GetValueOrDefault(node.Id), hello)
                 || !await IsThereAsync(node.Id, ct)
             )
                 return;
