@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Model.Wire;
 
 namespace Gantry.Worker.Networking.Mesh;
 
@@ -6,13 +7,7 @@ namespace Gantry.Worker.Networking.Mesh;
 /// <param name="Interface">Name of the interface that leads to the other nodes.</param>
 internal sealed record AppliedMeshConfig(MeshConfig Plan, string Interface)
 {
-    private readonly IReadOnlyList<IPNetwork> _ranges =
-    [
-        .. Plan
-            .Others.Where(node => !node.IsUnreachable)
-            .SelectMany(MeshConfig.GetAllRanges)
-            .Select(n => IPNetwork.Parse(n)),
-    ];
+    private readonly IReadOnlyList<IPNetwork> _ranges = ParseRanges(Plan.Others.Where(node => !node.IsUnreachable));
 
     /// <summary>Whether a container with this address runs on another node that can be reached.</summary>
     public bool CanReach(IPAddress address) => _ranges.Any(r => r.Contains(address));
@@ -25,15 +20,14 @@ internal sealed record AppliedMeshConfig(MeshConfig Plan, string Interface)
     {
         if (SilentPeers.Count == 0)
             return backends;
-        var ranges = Plan
-            .Others.Where(node => SilentPeers.Contains(node.Name))
-            .SelectMany(MeshConfig.GetAllRanges)
-            .Select(range => IPNetwork.Parse(range))
-            .ToList();
+        var ranges = ParseRanges(Plan.Others.Where(node => SilentPeers.Contains(node.Name)));
         return
             backends.Where(backend => !ranges.Exists(range => range.Contains(getAddress(backend)))).ToList()
                 is [_, ..] responding
             ? responding
             : backends;
     }
+
+    private static List<IPNetwork> ParseRanges(IEnumerable<MeshNode> nodes) =>
+        [.. nodes.SelectMany(MeshConfig.GetAllRanges).Select(range => IPNetwork.Parse(range))];
 }
