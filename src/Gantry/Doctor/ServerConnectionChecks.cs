@@ -179,7 +179,7 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
         try
         {
             var status = await ClusterStatusCommand.ReadAsync(context, ct);
-            // The check of the backups tells more of them. Services do not keep the cluster itself from working.
+            // BackupCheck reports failed backups with their cause. A broken service is only a warning.
             foreach (
                 var condition in status.Conditions.Where(condition => condition.Type != ConditionType.BackupFailed)
             )
@@ -214,8 +214,17 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
         );
         foreach (var node in nodes.Items)
         {
-            if (node is { State: NodeState.Ready, Conditions: [] })
+            // Conditions are listed with the status of the cluster. An older server has none.
+            if (node.Conditions.Count > 0)
+                continue;
+            if (node is { State: NodeState.Ready, Problem: null })
                 AddPassed($"node {node.Name}", $"engine {node.Facts.EngineVersion}, {node.Tasks} tasks");
+            else
+                Fail(
+                    $"node {node.Name}",
+                    node.Problem ?? $"The state of the node is {node.State}.",
+                    $"Run gantry node inspect {node.Name} for details, and gantry doctor on that machine."
+                );
         }
     }
 }
