@@ -84,7 +84,9 @@ internal static class ClusterConditions
             status.Name,
             ConditionType.BackupFailed,
             ConditionReason.Failed,
-            status.LastSuccessAt is { } at ? $"The last good backup was made at {at:u}." : "There is no good backup.",
+            status.LastSuccessAt is { } at
+                ? $"The last backup failed. The last good one was made at {at:u}."
+                : "The last backup failed, and there is no good one.",
             "See why: gantry events --filter type=backup.failed"
         )
         {

@@ -96,7 +96,7 @@ internal static class NodeConditions
                 ConditionType.NodeCloned,
                 ConditionReason.DuplicateKey,
                 $"another machine has a copy of its key, and is refused: {string.Join(", ", clones.Select(clone => clone.Addresses is [var address, ..] ? address : node.Address).Distinct())}",
-                $"Switch off the machine that is not to be {node.Name}, or run 'gantry worker uninstall' on it. Then run: gantry node update {node.Name} --forget-clones"
+                $"Switch off the machine that you do not want to keep, or run 'gantry worker uninstall' on it. Then run: gantry node update {node.Name} --forget-clones"
             ) with
             {
                 Since = first.RefusedAt,

@@ -15,7 +15,8 @@ internal static class NodeStateFilter
             NodeState.Down => "down",
             NodeState.Suspected => "unreachable",
             NodeState.Incompatible => "its worker has an unsupported version",
-            NodeState.Ready when node.IsolatedSince is not null => "its network does not work; connected",
+            NodeState.Ready when node.IsolatedSince is not null =>
+                "cut off from other nodes, but connected to the manager",
             NodeState.Ready => node.SettledAt is null ? "ready" : "back",
             NodeState.Unrecognized => "in a state that this version of Gantry does not know",
             _ => throw new ArgumentOutOfRangeException(nameof(node), node.State, "No such node state."),
