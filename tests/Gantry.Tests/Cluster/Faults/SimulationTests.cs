@@ -35,7 +35,7 @@ public sealed class SimulationTests
         1,
         "Drain 0 0 30, Deploy 0 3 1, Unplug 1 0 0, Unplug 2 0 30, Heal 1 0 0, Heal 2 0 30, Deploy 0 3 1, Unplug 3 0 30"
     )]
-    public async Task Steps_that_once_failed_break_no_rule(int managers, string steps) =>
+    public async Task Fixed_lists_of_steps_break_no_rule(int managers, string steps) =>
         Assert.Null(await SimulationRun.FindViolationAsync(managers, Step.ParseList(steps)));
 
     /// <summary>Leaves out ever smaller parts, as long as the same property fails (source: Zeller, delta debugging).</summary>
