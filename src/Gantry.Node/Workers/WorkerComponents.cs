@@ -186,7 +186,10 @@ internal sealed class WorkerComponents : IDisposable
             ),
             time,
             logs.CreateLogger<IngressProcessSupervisor>()
-        );
+        )
+        {
+            SelectBackends = mesh.PreferReachable,
+        };
         var provisioned = new ProvisionedServices(
             settings.Provisioning,
             meshName,

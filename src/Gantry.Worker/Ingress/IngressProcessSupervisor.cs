@@ -54,6 +54,9 @@ internal sealed partial class IngressProcessSupervisor(
     private Process? _supervisor;
     private string? _missing;
 
+    /// <summary>Returns the backends of a service that get requests from this node. It is asked every second.</summary>
+    public Func<IReadOnlyList<string>, IReadOnlyList<string>> SelectBackends { get; init; } = backends => backends;
+
     /// <summary>Why requests do not reach the ingress, for display; null if they do, or if it is not needed.</summary>
     public string? Problem { get; private set; }
 
@@ -97,7 +100,7 @@ internal sealed partial class IngressProcessSupervisor(
         {
             null => ([], "The ingress does not respond. The log of the worker says why."),
             { Config: var hash } when hash != _sentHash => ([], "The ingress has not applied its current routes."),
-            _ => (desired.Services, Problem),
+            _ => (SelectServices(desired), Problem),
         };
     }
 
@@ -165,6 +168,7 @@ internal sealed partial class IngressProcessSupervisor(
         var (config, missing) = await secrets.CompleteAsync(
             desired with
             {
+                Services = SelectServices(desired),
                 HttpsPort = httpsPort,
                 TrustedProxies = settings.TrustedProxies,
                 Limits = settings.Limits,
@@ -179,6 +183,9 @@ internal sealed partial class IngressProcessSupervisor(
         Problem = await FindProblemAsync(desired, ct);
         return isRunning;
     }
+
+    private List<IngressBackendService> SelectServices(IngressConfig desired) =>
+        [.. desired.Services.Select(service => service with { Backends = SelectBackends(service.Backends) })];
 
     // Services that publish a port themselves, such as another proxy, go first: they were written for it.
     private void Yield(IngressConfig desired)

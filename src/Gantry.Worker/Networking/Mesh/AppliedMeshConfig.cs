@@ -15,17 +15,22 @@ internal sealed record AppliedMeshConfig(MeshConfig Plan, string Interface)
     /// <inheritdoc cref="SilentPeerDetector.Silent"/>
     public IReadOnlyList<string> SilentPeers { get; init; } = [];
 
-    /// <summary>Leaves out the backends on silent nodes, unless there are no others: the link may be back already.</summary>
-    public IReadOnlyList<T> PreferResponding<T>(IReadOnlyList<T> backends, Func<T, IPAddress> getAddress)
+    /// <summary>Leaves out the backends on silent and broken nodes, unless there are no others: the link may be back already.</summary>
+    public IReadOnlyList<T> PreferResponding<T>(IReadOnlyList<T> backends, Func<T, IPAddress> getAddress) =>
+        Avoid(Plan.Others.Where(node => node.IsUnreachable || SilentPeers.Contains(node.Name)), backends, getAddress);
+
+    /// <summary>Leaves out the backends on these nodes, unless there are no others.</summary>
+    public static IReadOnlyList<T> Avoid<T>(
+        IEnumerable<MeshNode> nodes,
+        IReadOnlyList<T> backends,
+        Func<T, IPAddress> getAddress
+    )
     {
-        if (SilentPeers.Count == 0)
+        var ranges = ParseRanges(nodes);
+        if (ranges.Count == 0)
             return backends;
-        var ranges = ParseRanges(Plan.Others.Where(node => SilentPeers.Contains(node.Name)));
-        return
-            backends.Where(backend => !ranges.Exists(range => range.Contains(getAddress(backend)))).ToList()
-                is [_, ..] responding
-            ? responding
-            : backends;
+        var others = backends.Where(backend => !ranges.Exists(range => range.Contains(getAddress(backend)))).ToList();
+        return others.Count > 0 ? others : backends;
     }
 
     private static List<IPNetwork> ParseRanges(IEnumerable<MeshNode> nodes) =>

@@ -1,3 +1,4 @@
+using System.Net;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Threading;
@@ -73,6 +74,19 @@ internal sealed partial class MeshReconciler(
         _changed.Raise();
         await Task.WhenAny(settled, Task.Delay(MaxWait, time, ct));
     }
+
+    /// <summary>Returns the container addresses that the mesh reaches, or all if it reaches none.</summary>
+    public IReadOnlyList<string> PreferReachable(IReadOnlyList<string> addresses) =>
+        (Link, Problem, Assigned) switch
+        {
+            ({ } applied, _, _) => applied.PreferResponding(addresses, ParseBackend),
+            (null, not null, { } mesh) => AppliedMeshConfig.Avoid(
+                mesh.Nodes.Where(node => node.Id != self),
+                addresses,
+                ParseBackend
+            ),
+            _ => addresses,
+        };
 
     /// <inheritdoc cref="IMeshInterface.ReadPeersAsync"/>
     public async Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(CancellationToken ct) =>
@@ -152,6 +166,10 @@ internal sealed partial class MeshReconciler(
             _problem = ex.Message;
         }
     }
+
+    // A host name is not behind the mesh.
+    private static IPAddress ParseBackend(string address) =>
+        IPAddress.TryParse(address, out var ip) ? ip : IPAddress.None;
 
     private void RecordRepair()
     {
