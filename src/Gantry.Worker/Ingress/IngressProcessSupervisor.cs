@@ -38,6 +38,9 @@ internal sealed partial class IngressProcessSupervisor(
     /// </summary>
     private static readonly TimeSpan MaxDelay = TimeSpan.FromSeconds(5);
 
+    /// <summary>An ingress that fails for this long is reported. A start on a busy machine takes several seconds.</summary>
+    private static readonly TimeSpan ReportAfter = TimeSpan.FromSeconds(20);
+
     private static readonly string Program = IngressStatus.GetProgramIdentity(Environment.ProcessPath ?? "");
 
     private readonly SemaphoreSlim _changed = new(0);
@@ -49,6 +52,7 @@ internal sealed partial class IngressProcessSupervisor(
     private volatile IngressConfig? _desired;
     private (long Version, long Since)? _pending;
     private volatile string? _sentHash;
+    private long? _failingSince;
     private int? _reported;
     private int? _ending;
     private Process? _supervisor;
@@ -113,7 +117,7 @@ internal sealed partial class IngressProcessSupervisor(
         while (!stoppingToken.IsCancellationRequested)
         {
             var desired = _desired;
-            var isDone = desired is null || await IsAsync(desired, stoppingToken);
+            var isDone = desired is null || await ReconcileAsync(desired, stoppingToken);
             if (isDone || desired?.Services.Count == 0)
                 Acknowledge(desired);
             await WaitAsync(isDone ? CheckInterval : RetryInterval, stoppingToken);
@@ -156,12 +160,12 @@ internal sealed partial class IngressProcessSupervisor(
     }
 
     /// <returns>Whether the ingress is in the desired state, or cannot reach it until something else changes.</returns>
-    private async Task<bool> IsAsync(IngressConfig desired, CancellationToken ct)
+    private async Task<bool> ReconcileAsync(IngressConfig desired, CancellationToken ct)
     {
         if (!settings.IsOn || desired.Services.Count == 0)
         {
-            (Problem, Traffic) = (null, []);
-            return IsEnded();
+            (Problem, Traffic, _failingSince) = (null, [], null);
+            return Terminate();
         }
 
         var httpsPort = FindPublisher(settings.Https, desired) is null ? settings.Https?.Port ?? 0 : 0;
@@ -179,8 +183,12 @@ internal sealed partial class IngressProcessSupervisor(
             LogMissing(missing);
         _missing = missing;
         Yield(desired);
-        var isRunning = await IsRunningAsync(JsonWithoutDefaults.WriteBytes(config), ct);
-        Problem = await FindProblemAsync(desired, ct);
+        var isRunning = await TryConfigureAsync(JsonWithoutDefaults.WriteBytes(config), ct);
+        _failingSince = isRunning ? null : _failingSince ?? time.GetTimestamp();
+        Problem =
+            _failingSince is { } since && time.GetElapsedTime(since) > ReportAfter
+                ? "The ingress does not respond, or does not accept its routes. See the log of the node."
+                : await FindProblemAsync(desired, ct);
         return isRunning;
     }
 
@@ -205,7 +213,7 @@ internal sealed partial class IngressProcessSupervisor(
         desired.PublishedPorts.FirstOrDefault(p => p.Port == address?.Port)?.Service;
 
     /// <returns>Whether the ingress runs this program with this configuration.</returns>
-    private async Task<bool> IsRunningAsync(byte[] desired, CancellationToken ct)
+    private async Task<bool> TryConfigureAsync(byte[] desired, CancellationToken ct)
     {
         if (await _control.TryStatusAsync(ct) is not { } status)
         {
@@ -218,7 +226,7 @@ internal sealed partial class IngressProcessSupervisor(
         if (!File.Exists(folder.Addresses) || await File.ReadAllTextAsync(folder.Addresses, ct) != $"{settings}")
         {
             // This worker was started with different listen addresses than the previous one.
-            _ = IsEnded();
+            _ = Terminate();
             return false;
         }
 
@@ -239,7 +247,7 @@ internal sealed partial class IngressProcessSupervisor(
             // Try only once for each supervisor process. If the new binary fails to start, the old one keeps running.
             _reported = supervisorPid;
             LogReplaced();
-            _ = Signal(supervisorPid, Hangup);
+            _ = Signal(supervisorPid, SigHup);
         }
     }
 
@@ -286,14 +294,15 @@ internal sealed partial class IngressProcessSupervisor(
         LogStarted(_supervisor?.Id ?? 0);
     }
 
-    private bool IsEnded()
+    /// <returns>Whether the ingress has ended.</returns>
+    private bool Terminate()
     {
         if (!Directory.Exists(folder.Path) || folder.Keeper is not { } supervisorPid)
             return true;
 
         // Send the signal only once. A second signal would kill the process before it has removed its files.
         if (_ending != supervisorPid)
-            _ = Signal(supervisorPid, Terminate);
+            _ = Signal(supervisorPid, SigTerm);
         _ending = supervisorPid;
         return false;
     }
@@ -319,8 +328,8 @@ internal sealed partial class IngressProcessSupervisor(
         return problem;
     }
 
-    private const int Hangup = 1;
-    private const int Terminate = 15;
+    private const int SigHup = 1;
+    private const int SigTerm = 15;
 
     [DllImport("libc", EntryPoint = "kill")]
     private static extern int Signal(int process, int signal);

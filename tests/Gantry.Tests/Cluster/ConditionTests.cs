@@ -35,6 +35,7 @@ public sealed class ConditionTests
             [("degraded", 1)],
             (await cluster.ListAsync<ServiceItem>("service ls")).Select(web => (web.State, web.InService))
         );
+        Assert.Matches(@"two +\S+ +unknown", (await cluster.RunAsync("ingress ls")).Out);
         Assert.Equal(
             ["running", "unknown", "unknown"],
             (await cluster.ListAsync<TaskItem>("ps")).Select(task => task.State).Order()

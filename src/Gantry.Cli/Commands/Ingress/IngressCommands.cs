@@ -2,6 +2,7 @@ using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
+using Gantry.Model.Nodes;
 
 namespace Gantry.Cli.Commands.Ingress;
 
@@ -55,6 +56,7 @@ internal static class IngressCommands
                 new("NODE", (node, _) => node.Name),
                 new("ADDRESS", (node, _) => node.Address),
                 new("INGRESS", (node, cell) => node.Labels.GetValueOrDefault("gantry.ingress") == "false" ? "off"
+                    : node.State is not (NodeState.Ready or NodeState.EngineDown) ? "unknown"
                     : node.IngressProblem is { } problem ? cell.Truncate(problem, 100)
                     : "ready"),
             ],
