@@ -24,7 +24,14 @@ internal static class TaskObservationQueries
         /// <summary>Returns the tasks that lists show differently after a change of their node.</summary>
         public IEnumerable<ServiceTask> GetAffectedTasks(ObjectChange.Of<Node> change) =>
             change is { Old: { } before, New: { } after }
-            && (before.State, before.Name, before.HeldPorts) != (after.State, after.Name, after.HeldPorts)
+            && (
+                before.State,
+                before.Name,
+                before.HeldPorts,
+                before.MeshProblem,
+                before.RulesProblem,
+                before.SilentPeers
+            ) != (after.State, after.Name, after.HeldPorts, after.MeshProblem, after.RulesProblem, after.SilentPeers)
                 ? state.GetTasksOnNode(after.Id)
                 : [];
     }

@@ -17,6 +17,7 @@ public static class ConditionReason
     public const string MeshDown = nameof(MeshDown);
     public const string NeverConnected = nameof(NeverConnected);
     public const string NoLeader = nameof(NoLeader);
+    public const string NodeIsolated = nameof(NodeIsolated);
     public const string NodeUnreachable = nameof(NodeUnreachable);
     public const string NotRenewed = nameof(NotRenewed);
     public const string PassphraseNeeded = nameof(PassphraseNeeded);

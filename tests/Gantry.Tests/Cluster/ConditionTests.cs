@@ -94,7 +94,10 @@ public sealed class ConditionTests
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
         await cluster.RunAsync("service scale shop_web=6");
 
-        Assert.Equal(["network_unavailable two MeshDown"], await cluster.ListConditionsAsync());
+        Assert.Equal(
+            ["network_unavailable two MeshDown", "service_degraded shop_web NodeIsolated"],
+            await cluster.ListConditionsAsync()
+        );
         Assert.Equal(5, cluster["one"].GetBackends(8080).Count);
         Assert.Equal("two", Assert.Single(cluster["two"].GetBackends(8080))?.Node.Name);
 

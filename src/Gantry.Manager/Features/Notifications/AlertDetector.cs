@@ -89,7 +89,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         );
         var alert = new Alert(condition.Type, condition.Subject, title, Truncate(condition.Message), condition.Fix)
         {
-            Stacks = condition.Stack is { } stack ? [stack] : [],
+            Stacks = ListStacks(condition),
         };
         if (FindService(condition) is { } service)
             return ToServiceAlert(
@@ -105,11 +105,27 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
             : new(alert, GetDelay(condition));
     }
 
+    private List<string> ListStacks(Condition condition) =>
+        condition switch
+        {
+            { Stack: { } stack } => [stack],
+            { Type: ConditionType.NetworkUnavailable } =>
+            [
+                .. state
+                    .GetTasksOnNode(state.FindNode(condition.Subject)!.Id)
+                    .Where(task => task.IsLive)
+                    .Select(task => task.Stack)
+                    .Distinct(),
+            ],
+            _ => [],
+        };
+
     /// <returns>Null if the alert for a node covers the condition.</returns>
     private TimeSpan? GetDelay(Condition condition) =>
         condition switch
         {
-            { Reason: ConditionReason.NodeUnreachable } => null,
+            { Reason: ConditionReason.NodeUnreachable or ConditionReason.NodeIsolated } => null,
+            { Reason: ConditionReason.Paused } => LongGrace,
             { Kind: Condition.OfManager }
                 when state.FindNode(condition.Subject)
                     is { State: NodeState.Suspected or NodeState.Down, Availability: not NodeAvailability.Drain } =>
@@ -164,7 +180,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
 
         var count = ReplicaCounts.FromService(state, service);
         if (count.InService >= count.Wanted)
-            return new(alert, condition.Reason == ConditionReason.Paused ? LongGrace : Grace);
+            return new(alert, GetDelay(condition));
 
         // A problem that another alert covers still counts as present, so that an earlier alert is not reported as over.
         TimeSpan? grace =

@@ -391,7 +391,13 @@ internal sealed class DeployStackOperation(
             : state
                 .GetServices(stack.Name)
                 .SelectMany(service => ServiceConditions.Derive(state, service))
-                .FirstOrDefault(condition => condition.Type is ConditionType.ServiceDegraded or ConditionType.CrashLoop)
+                .FirstOrDefault(condition =>
+                    condition
+                        is {
+                            Type: ConditionType.ServiceDegraded or ConditionType.CrashLoop,
+                            Reason: not ConditionReason.NodeIsolated
+                        }
+                )
                 is { } degraded
                 ? $"its last deployment, but {degraded.Subject} is degraded: {degraded.Message}"
             : null;

@@ -143,8 +143,26 @@ internal static class ServiceConditions
                 $"The container of {paused.Name} is paused.",
                 paused.Observed.At
             )
-            : null;
+            : FindIsolatedReplica(state, service);
     }
+
+    private static Condition? FindIsolatedReplica(Snapshot state, Service service) =>
+        (
+            from task in state.GetTasks(service.Id)
+            where task.IsInService
+            let node = state.Find(task.NodeId!.Value)
+            where node is not null && NodeIsolationReconciler.FindProblem(state, node) is not null
+            select Create(
+                service,
+                ConditionType.ServiceDegraded,
+                ConditionReason.NodeIsolated,
+                $"{task.Name} runs on node {node.Name}, whose network does not work.",
+                node.IsolatedSince
+            ) with
+            {
+                Fix = $"To see why: gantry node inspect {node.Name}",
+            }
+        ).FirstOrDefault();
 
     private static Condition? FindFrequentRestarts(Service service) =>
         service.RestartsOftenSince is not { } since
