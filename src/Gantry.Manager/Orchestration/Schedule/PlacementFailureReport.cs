@@ -147,7 +147,7 @@ internal sealed class PlacementFailureReport(SchedulingCycle cycle, PreparedPlac
     private static string DescribeFilter(NodeFilterKind filter) =>
         filter switch
         {
-            NodeFilterKind.State => "unreachable",
+            NodeFilterKind.State => "not ready",
             NodeFilterKind.Availability => "paused or drained",
             NodeFilterKind.Platform => "platform",
             NodeFilterKind.Constraint => "constraint",

@@ -27,7 +27,7 @@ public sealed class PlacementFailureReportTests
 
         Assert.Equal("d: reserve at most 3 GiB of memory", unplaced.SuggestedChange?.Text);
         Assert.Equal(
-            "0 of 4 nodes suitable (unreachable 1, constraint 2, memory 3); closest match: d: reserve at most 3 GiB of memory",
+            "0 of 4 nodes suitable (not ready 1, constraint 2, memory 3); closest match: d: reserve at most 3 GiB of memory",
             unplaced.Summary
         );
         Assert.Equal(
