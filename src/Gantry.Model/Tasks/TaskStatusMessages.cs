@@ -10,6 +10,8 @@ public static class TaskStatusMessages
 
     private const int MaxOutputLength = 200;
 
+    public static string FormatRestart(DateTimeOffset? due) => $"Restarts at {due:HH:mm:ss} UTC.";
+
     extension(ObservedTaskStatus observed)
     {
         /// <summary>Whether the scheduler has yet to look for a node.</summary>

@@ -59,7 +59,7 @@ internal sealed class OneOffCommandMonitor(CommandContext context, JobRun run)
     /// <exception cref="CliException">The task has ended without having started.</exception>
     private async Task<TaskItem> WaitUntilAsync(Func<ObservedTaskStatus, bool> isReached, CancellationToken ct)
     {
-        var reported = TaskStatusMessages.NoNodeYet;
+        string? reported = null;
         var path = ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("service", run.ServiceId.ToString()));
         await foreach (var item in new ServerSentEventReader(context.Api, context.Time).ReadAsync(path, ct))
         {
@@ -69,7 +69,7 @@ internal sealed class OneOffCommandMonitor(CommandContext context, JobRun run)
                 throw CreateFailureError(task);
             if (isReached(task.Observed))
                 return task;
-            if (task.Observed is { State: TaskState.Pending, Message: var message } && message != reported)
+            if (task.Observed is { IsUnschedulable: true, Message: var message } && message != reported)
                 context.Printer.WriteNote($"{task.Name}: {reported = message}");
         }
 

@@ -56,7 +56,7 @@ internal static class TaskItemMapper
         IsRestarting(task)
             ? task.Observed with
             {
-                Message = $"Restarts at {task.NotBefore:HH:mm:ss} UTC.",
+                Message = TaskStatusMessages.FormatRestart(task.NotBefore),
             }
             : task.Observed;
 

@@ -1,4 +1,5 @@
 using Gantry.Manager.Orchestration.Planning.Explaining;
+using Gantry.Manager.Orchestration.Reconcile;
 using Gantry.Manager.Orchestration.Reconcile.Restarts;
 using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.State;
@@ -118,7 +119,7 @@ internal static class ServiceConditions
     private static string DescribeStatus(ServiceTask task) =>
         task switch
         {
-            { NotBefore: { } due, Observed.IsQueued: true } => $"Restarts at {due:HH:mm:ss} UTC.",
+            { NotBefore: { } due, Observed.IsQueued: true } => TaskStatusMessages.FormatRestart(due),
             { State: TaskState.Running, Observed.Health: TaskHealth.Starting } =>
                 "Its health check has not passed yet.",
             _ => task.Observed.Reason,
@@ -150,7 +151,7 @@ internal static class ServiceConditions
         (
             from task in state.GetTasks(service.Id)
             where task.IsInService
-            let node = state.Find(task.NodeId!.Value)
+            let node = task.NodeId is { } id ? state.Find(id) : null
             where node is not null && NodeIsolationReconciler.FindProblem(state, node) is not null
             select Create(
                 service,
