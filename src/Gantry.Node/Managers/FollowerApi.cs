@@ -58,6 +58,9 @@ internal sealed class FollowerApi : IAsyncDisposable
 
     public bool HasLeader => _replica.Tracker.Leader is not null;
 
+    /// <inheritdoc cref="LeaderTracker.Silence"/>
+    public TimeSpan Silence => _replica.Tracker.Silence;
+
     public Task<string> ReadEtcdMetricsAsync(CancellationToken ct) => _replica.Etcd.ReadMetricsAsync(ct);
 
     /// <returns>False if the request is to wait for a leader.</returns>

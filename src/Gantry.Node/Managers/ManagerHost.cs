@@ -19,7 +19,7 @@ namespace Gantry.Nodes.Managers;
 internal sealed partial class ManagerHost(NodeContext node) : IAsyncDisposable
 {
     private ServerListeners? _listeners;
-    private ComponentGroup? _apiClients;
+    private ComponentGroup? _components;
     private bool _isListening;
 
     public EncryptionKeyStore Keys { get; } = EncryptionKeyStore.FromDataDirectory(node.DataDirectory);
@@ -54,7 +54,12 @@ internal sealed partial class ManagerHost(NodeContext node) : IAsyncDisposable
         await Listeners.StartAsync(ct);
         _isListening = true;
         node.Worker.ServeControl = Router.ServeControlAsync;
-        _apiClients = new ComponentGroup(node.Platform.Process.CreateApiClients(), [], node.Time, node.Logs);
+        _components = new ComponentGroup(
+            [.. node.Platform.Process.CreateApiClients(), new QuorumLossNotifier(node, Router)],
+            [],
+            node.Time,
+            node.Logs
+        );
         LogReady(
             node.Logs.CreateLogger<ManagerHost>(),
             node.Settings.Name,
@@ -113,8 +118,8 @@ internal sealed partial class ManagerHost(NodeContext node) : IAsyncDisposable
 
     public async ValueTask DisposeAsync()
     {
-        if (_apiClients is not null)
-            await _apiClients.DisposeAsync();
+        if (_components is not null)
+            await _components.DisposeAsync();
         Router.Close();
         if (_listeners is not null)
         {

@@ -38,7 +38,6 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
     private readonly NodeContext _node;
     private readonly RequestRouter _router;
     private readonly LocalManager _local;
-    private readonly DataKeyCipher _cipher;
     private readonly NodeAuthenticator _nodes;
     private readonly RequestPipeline _control;
     private readonly ILogger _log;
@@ -53,7 +52,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
     {
         (_node, _router, _local, _log) = (node, host.Router, local, node.Logs.CreateLogger<ManagerTerm>());
         _feature = new TermFeature(local.Group is not null, local.ConfirmLeadershipAsync, _ended.Token);
-        _cipher = host.OpenCipher(store.Current, local.IsReadOnly);
+        Cipher = host.OpenCipher(store.Current, local.IsReadOnly);
         Token = AdminToken.Open(host.Keys, node.Settings.Administrator.Token);
         Store = store;
         var status = new ServerRuntimeStatus(
@@ -61,7 +60,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
             node.Settings.Etcd is null && local.Group is null ? "sqlite" : "etcd",
             host.StartedAt,
             () => id,
-            _ => Task.FromResult(ServerSelfChecks.Run(store, node.Worker.Components, _cipher, node.DataDirectory))
+            _ => Task.FromResult(ServerSelfChecks.Run(store, node.Worker.Components, Cipher, node.DataDirectory))
         )
         {
             PageAddress = () => host.Listeners.PageAddress,
@@ -72,7 +71,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
             Store = store,
             Keys = host.Keys,
             Authority = host.Authority,
-            Cipher = _cipher,
+            Cipher = Cipher,
             Token = Token,
             Blobs = host.Blobs,
             Backups = FolderBackupStorage.FromDataDirectory(node.DataDirectory),
@@ -114,6 +113,8 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
 
     public AdminToken Token { get; }
 
+    public DataKeyCipher Cipher { get; }
+
     public RequestPipeline Telemetry { get; }
 
     public T GetService<T>()
@@ -128,11 +129,11 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
     /// <summary>Starts the loops, and takes over the requests.</summary>
     public async Task StartAsync(CancellationToken ct)
     {
-        if (_cipher.IsLocked)
+        if (Cipher.IsLocked)
             LogLocked();
         else
-            await new RotateDataKeyOperation(Store, _cipher, _node.Time).FinishAsync(ct);
-        if (new DecryptionCheck(_cipher).FindProblem(Store.Current) is { } problem)
+            await new RotateDataKeyOperation(Store, Cipher, _node.Time).FinishAsync(ct);
+        if (new DecryptionCheck(Cipher).FindProblem(Store.Current) is { } problem)
             LogUndecryptable(problem);
         if (Store.Current.Settings.IsRestoring)
             LogRestoring();

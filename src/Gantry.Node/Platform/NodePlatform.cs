@@ -1,3 +1,4 @@
+using Gantry.Model.Ids;
 using Gantry.Nodes.Replication;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Networking;
@@ -24,6 +25,8 @@ internal sealed record NodePlatform
     public required TimeProvider Time { get; init; }
 
     public required ILoggerFactory Logs { get; init; }
+
+    public IdGenerator Ids { get; init; } = IdGenerator.CreateSecure();
 
     /// <summary>The folder that contains <c>proc</c>, <c>sys</c> and <c>run</c>.</summary>
     public string Root { get; init; } = "/";

@@ -86,7 +86,6 @@ internal sealed partial class ReplicatedManagerRole(NodeContext node, ManagerHos
         var background = Task.WhenAll(
             replica.Tracker.RunAsync(following.Token),
             new FollowerLoop(node, host, replica).RunAsync(following.Token),
-            new QuorumLossNotifier(follower, replica.Tracker, node.Settings.Name, node.Time).RunAsync(following.Token),
             new BlobReplicator(
                 host.Blobs,
                 replica.Tracker,

@@ -297,6 +297,36 @@ public sealed class RecoveryTests
         Assert.Equal(3, cluster.RunningContainers().DistinctBy(container => container.Node).Count());
     }
 
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_lost_quorum_is_resolved_once_after_a_restart_or_a_recovery(bool isRecovered)
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
+        await using var alerts = await AlertReceiver.StartAsync(cluster);
+        cluster["two"].PowerOff();
+        cluster["three"].PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(40));
+        Assert.Equal(["quorum_lost one"], alerts.Keys);
+
+        if (isRecovered)
+        {
+            await FollowAsync(cluster, "Most managers are lost");
+        }
+        else
+        {
+            cluster["one"].Kill();
+            await cluster["one"].StartAsync();
+            await cluster["two"].StartAsync();
+        }
+
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+        Assert.Equal(
+            [false, true],
+            alerts.Messages.Where(message => message.Alert.Subject == "one").Select(message => message.IsResolved)
+        );
+    }
+
     /// <summary>Runs the commands of a section of the runbook.</summary>
     /// <returns>The output of the last one.</returns>
     private static async Task<string> FollowAsync(
