@@ -327,6 +327,43 @@ public sealed class RecoveryTests
         );
     }
 
+    [Theory]
+    [InlineData(0)]
+    [InlineData(1)]
+    public async Task After_a_deploy_during_the_hold_the_old_version_never_starts_on_the_new_data(int exitCode)
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.DeployAsync("shop", Compose("v1", 0));
+        var copy = cluster["one"].CopyDataDirectory();
+        await cluster.DeployAsync("shop", Compose("v2", 0));
+        cluster["one"].ReplaceDataDirectory(copy);
+        await cluster["one"].StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        cluster.History.Clear();
+
+        await cluster.DeployAsync("shop", Compose("v2", exitCode), "--detach");
+        var status = await cluster.RunAsync("cluster status");
+        await FollowAsync(cluster, "A manager was set back");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(60));
+
+        Assert.DoesNotContain(cluster.History, container => container.Details.Config.Image == "sim:v1");
+        Assert.Equal(exitCode == 0, cluster.RunningContainers("shop_db") is [_]);
+        Assert.DoesNotContain("sim:v1", status.Out, StringComparison.Ordinal);
+
+        static string Compose(string version, int exitCode) =>
+            $$"""
+                services:
+                  init: {image: 'sim:exit-{{exitCode}}-after-5s', environment: [V={{version}}]}
+                  db:
+                    image: sim:{{version}}
+                    volumes: ['data:/d']
+                    depends_on:
+                      init: {condition: service_completed_successfully}
+                volumes:
+                  data:
+                """;
+    }
+
     /// <summary>Runs the commands of a section of the runbook.</summary>
     /// <returns>The output of the last one.</returns>
     private static async Task<string> FollowAsync(

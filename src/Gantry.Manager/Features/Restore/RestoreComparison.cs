@@ -79,9 +79,14 @@ internal static class RestoreComparison
     }
 
     private static string DescribeRestart(Snapshot state, ServiceTask task) =>
-        state.FindStack(task.Stack) is { IsStopped: true }
-            ? "stay stopped"
-            : $"be started again with the image {state.FindRevision(task.ServiceId, task.Revision)?.Container.Image}";
+        state.FindStack(task.Stack) switch
+        {
+            { IsStopped: true } => "stay stopped",
+            { } stack when stack.Revision != stack.AppliedRevision =>
+                $"be replaced as the deploy of {stack.UpdatedAt:u} says",
+            _ =>
+                $"be started again with the image {state.FindRevision(task.ServiceId, task.Revision)?.Container.Image}",
+        };
 
     private static IEnumerable<string> DescribeVolumes(Snapshot state) =>
         from volume in state.Volumes

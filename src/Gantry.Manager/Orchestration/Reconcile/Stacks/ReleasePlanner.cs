@@ -23,13 +23,16 @@ internal static class ReleasePlanner
         var hasWorked = stack.LastWorkingRevision is not null || HasSucceeded(state, stack);
         var changes = FindChanges(state, stack, revision, present);
         AddHolds(state, revision, changes, hasWorked);
+
+        // What worked at the time of a backup may be too old for the data.
+        var endsRestore = revision.CreatedAt <= state.Settings.Restore?.ConfirmedAt;
         var failing = present.Where(s => changes.Count > 0 && !changes.ContainsKey(s.Name) && IsFailing(state, s, now));
         return stack with
         {
             Release = new StackRelease(revision.Number, revision.CreatedAt)
             {
                 Services = changes,
-                CanRollBack = hasWorked && revision.RollbackTo is null,
+                CanRollBack = hasWorked && revision.RollbackTo is null && !endsRestore,
                 Independent =
                 [
                     .. revision
