@@ -157,7 +157,12 @@ public sealed class RecoveryTests
         await cluster.JoinAsync(cluster["two"], options);
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
         if (options == "")
-            await cluster.RunAsync("volume use shop_data --node two --yes");
+        {
+            var volume = (await cluster.ListAsync<VolumeItem>("volume ls")).Single();
+            Assert.Empty(volume.StaleNodes);
+            await cluster.RunAsync($"{volume.Conditions.Single().Fix.Split(": gantry ")[^1]} --yes");
+        }
+
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
 
         Assert.Equal("orders", cluster.RunningContainers().Single().ReadFile("/d/rows"));

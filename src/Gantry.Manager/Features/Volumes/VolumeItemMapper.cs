@@ -57,13 +57,17 @@ internal static class VolumeItemMapper
 
         // After a restore, the store may take the copy with the newest data for a stale one.
         var newer = state.FindNewerCopies(volume);
+        var rejoined = state
+            .FindCopies(volume.Name)
+            .Where(copy => copy.WasHomeOf(state, volume))
+            .Select(copy => copy.Node.Id);
         var conditions = VolumeConditions.Derive(state, volume);
         return new VolumeItem(
             volume.Name,
             volume.Stack,
             volume.Spec.Driver,
             volume.Spec.External,
-            GetNames(state, nodes.Union(newer)),
+            GetNames(state, nodes.Union(newer).Union(rejoined)),
             [.. users[volume.Name]]
         )
         {

@@ -1,3 +1,4 @@
+using Gantry.Manager.State;
 using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
 
@@ -18,4 +19,8 @@ internal sealed record NodeVolumeCopy(Node Node, VolumeCopy? Marker)
     /// Whether the copy became a home later than the store knows, because the store was restored from a backup.
     /// </summary>
     public bool IsNewerThan(Volume volume) => IsUsable && Generation > volume.Generation;
+
+    /// <summary>Whether it was the home on a node that was removed, and whose machine has joined again.</summary>
+    public bool WasHomeOf(Snapshot state, Volume volume) =>
+        IsUsable && volume.Homes.Any(home => home.Generation == Generation && state.Find(home.Node) is null);
 }

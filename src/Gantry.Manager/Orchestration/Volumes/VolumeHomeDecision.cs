@@ -36,7 +36,7 @@ internal static class VolumeHomeDecision
         volume = holders.Aggregate(volume, (next, holder) =>
             Place(holder.Use with { Volume = next }, holder.Node, copies)
         );
-        return MarkStale(Confirm(volume, copies), copies);
+        return MarkStale(state, Confirm(volume, copies), copies);
     }
 
     /// <summary>Returns the copies between which a user must choose; empty if there is no doubt.</summary>
@@ -171,13 +171,14 @@ internal static class VolumeHomeDecision
             )
             .Aggregate(volume, (next, home) => next.UpdateHome(home with { State = VolumeHomeState.Confirmed }));
 
-    private static Volume MarkStale(Volume volume, List<NodeVolumeCopy> copies) =>
+    private static Volume MarkStale(Snapshot state, Volume volume, List<NodeVolumeCopy> copies) =>
         copies
             .Where(c =>
                 volume.Homes.Count > 0
                 && volume.FindHome(c.Node.Id) is null
                 && !volume.StaleNodes.Contains(c.Node.Id)
                 && !c.IsNewerThan(volume)
+                && !c.WasHomeOf(state, volume)
             )
             .Aggregate(volume, (next, copy) => next.MarkStale(copy.Node.Id));
 }
