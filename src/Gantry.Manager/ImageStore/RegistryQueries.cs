@@ -52,6 +52,12 @@ internal static class RegistryQueries
             return found;
         }
 
+        /// <summary>Whether the image is recorded in the registry but lacks content, as after a restore on a new machine.</summary>
+        /// <param name="hasBlob">Tells whether this manager has the blob with a digest.</param>
+        public bool IsIncomplete(string image, Func<string, bool> hasBlob) =>
+            state.FindRegistryImage(image) is { } manifest
+            && !state.Expand(manifest).SelectMany(part => part.GetBlobs()).All(blob => hasBlob(blob.Digest));
+
         /// <summary>Returns the size in bytes of an image as it is stored, or of all images of an index.</summary>
         public long GetStoredSize(RegistryManifest manifest) =>
             state.Expand(manifest).SelectMany(m => m.GetBlobs()).DistinctBy(blob => blob.Digest).Sum(blob => blob.Size);

@@ -14,6 +14,9 @@ public sealed record ImageItem(string Reference, string? Identity, bool IsLocal,
     /// <summary>Whether the cluster's registry has it. Its size is then the compressed size of all its platforms.</summary>
     public bool IsInRegistry { get; init; }
 
+    /// <summary>Whether the registry lacks its layers, as after a restore on a new machine. It must be pushed again.</summary>
+    public bool IsIncomplete { get; init; }
+
     /// <summary>Names of the nodes that have it.</summary>
     public IReadOnlyList<string> Nodes { get; init; } = [];
 }

@@ -26,7 +26,9 @@ internal static class ImageCommands
                     new("IMAGE", (image, _) => image.Reference),
                     new("DIGEST", (image, _) => image.Identity ?? ""),
                     new("SIZE", (image, _) => image.Bytes == 0 ? "-" : ByteSizeFormatter.Format(image.Bytes)),
-                    new("REGISTRY", (image, _) => image.IsInRegistry ? "yes" : "-"),
+                    new("REGISTRY", (image, _) => image.IsIncomplete ? "layers missing"
+                        : image.IsInRegistry ? "yes"
+                        : "-"),
                     new("NODES", (image, _) => string.Join(", ", image.Nodes)),
                     new("USED BY", (image, _) => string.Join(", ", image.UsedBy)),
                 ],

@@ -1,3 +1,4 @@
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -10,11 +11,16 @@ namespace Gantry.Manager.Features.Images;
 /// <summary>Defines the watchable lists for images, and the changes that affect them.</summary>
 internal static class ImageLists
 {
-    public static WatchableList<ImageItem> Create() =>
+    public static WatchableList<ImageItem> Create(BlobStore blobs) =>
         new(
-            ImageItemMapper.GetAll,
+            state => ImageItemMapper.GetAll(state).Select(item => CheckLayers(state, item, blobs)),
             GetId,
-            (state, id) => ImageItemMapper.GetAll(state).FirstOrDefault(i => GetId(i) == id),
+            (state, id) =>
+                ImageItemMapper
+                    .GetAll(state)
+                    .Where(i => GetId(i) == id)
+                    .Select(item => CheckLayers(state, item, blobs))
+                    .FirstOrDefault(),
             (state, change) =>
                 change
                     is ObjectChange.Of<Service>
@@ -45,6 +51,12 @@ internal static class ImageLists
                         UsedBy = users,
                     }
                     : null,
+        };
+
+    private static ImageItem CheckLayers(Snapshot state, ImageItem item, BlobStore blobs) =>
+        item with
+        {
+            IsIncomplete = item.IsInRegistry && state.IsIncomplete(item.Identity ?? item.Reference, blobs.Contains),
         };
 
     private static string GetId(ImageItem image) =>

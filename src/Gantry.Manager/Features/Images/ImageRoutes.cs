@@ -1,3 +1,4 @@
+using Gantry.Manager.ImageStore;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -10,6 +11,7 @@ namespace Gantry.Manager.Features.Images;
 /// <summary>The API routes for images.</summary>
 internal sealed class ImageRoutes(
     StateStore store,
+    BlobStore blobs,
     ImageDigestLookup digests,
     ImagePruner pruner,
     ImageUploadRelay uploads,
@@ -21,7 +23,7 @@ internal sealed class ImageRoutes(
         routes.MapList(
             "/v1/images",
             "Returns all images that services use, or that are on a node or in the cluster's registry.",
-            _ => ImageLists.Create()
+            _ => ImageLists.Create(blobs)
         );
         routes.MapMutation(
             HttpMethods.Post,

@@ -100,10 +100,7 @@ internal static class RestoreComparison
             service.Container,
             state.FindRevision(service.Id, service.Revision)?.ImageIdentity
         )
-        let manifest = state.FindRegistryImage(image)
-        where
-            manifest is not null
-            && !state.Expand(manifest).SelectMany(part => part.GetBlobs()).All(blob => hasBlob(blob.Digest))
+        where state.IsIncomplete(image, hasBlob)
         select $"Image {image} of {service.FullName} is not in the backup. Unless a node still has it, push it again with 'gantry image push', or deploy with --build.";
 
     private static IEnumerable<string> DescribeMissingFiles(Snapshot state, Func<string, bool> hasBlob) =>
