@@ -78,6 +78,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
             Status = status,
             ListManagers = ListManagers,
             Time = node.Time,
+            Ids = node.Platform.Ids,
             Acme = SelectAcme(),
             ReservedPorts = host.Listeners.GetReservedPorts(_feature.IsReplicated),
         };

@@ -28,7 +28,7 @@ internal sealed partial class SingleManagerRole(NodeContext node, ManagerHost ho
 
         // SQLite holds this lock itself. It keeps a second server, and a restore, out of the data directory.
         using var directoryLock = _settings.Etcd is null ? null : DatabaseFile.Acquire(_settings.StorePath);
-        var id = LocalNodeIdResolver.Resolve(node.DataDirectory, store.Current);
+        var id = LocalNodeIdResolver.Resolve(node.DataDirectory, store.Current, node.Platform.Ids);
         var migration = new StoreMigration(node, host, id);
         await migration.DeleteLeftoversAsync(store, ct);
 

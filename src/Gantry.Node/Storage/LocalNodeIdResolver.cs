@@ -13,7 +13,7 @@ namespace Gantry.Nodes.Storage;
 internal static class LocalNodeIdResolver
 {
     /// <exception cref="NodeException">The file is damaged.</exception>
-    public static NodeId Resolve(string dataDirectory, Snapshot state)
+    public static NodeId Resolve(string dataDirectory, Snapshot state, IdGenerator ids)
     {
         var text = Read(dataDirectory);
         if (text is { Length: > 0 })
@@ -22,7 +22,7 @@ internal static class LocalNodeIdResolver
         // A power loss could leave the file of earlier versions empty. The machine is still the same node: with another
         // id, its volumes would seem to be on a node that is gone.
         var registered = text is null ? null : FindManager(state);
-        var id = registered?.Id ?? IdGenerator.CreateSecure().CreateNodeId();
+        var id = registered?.Id ?? ids.CreateNodeId();
         Save(dataDirectory, id);
         return id;
     }

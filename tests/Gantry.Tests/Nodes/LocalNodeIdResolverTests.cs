@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Model.Ids;
 using Gantry.Nodes;
 using Gantry.Nodes.Storage;
 using Gantry.Tests.Manager.State;
@@ -37,7 +38,7 @@ public sealed class LocalNodeIdResolverTests : IDisposable
         tx.Put(other);
         tx.Put(own);
 
-        Assert.Equal(own.Id, LocalNodeIdResolver.Resolve(_folder.Path, tx.State));
+        Assert.Equal(own.Id, LocalNodeIdResolver.Resolve(_folder.Path, tx.State, IdGenerator.CreateSecure()));
         Assert.Equal($"{own.Id}", File.ReadAllText(Path));
     }
 
@@ -48,10 +49,10 @@ public sealed class LocalNodeIdResolverTests : IDisposable
         var earlier = new SampleObjects().Node("earlier") with { IsManager = true };
         tx.Put(earlier);
 
-        var created = LocalNodeIdResolver.Resolve(_folder.Path, tx.State);
+        var created = LocalNodeIdResolver.Resolve(_folder.Path, tx.State, IdGenerator.CreateSecure());
 
         Assert.NotEqual(earlier.Id, created);
-        Assert.Equal(created, LocalNodeIdResolver.Resolve(_folder.Path, tx.State));
+        Assert.Equal(created, LocalNodeIdResolver.Resolve(_folder.Path, tx.State, IdGenerator.CreateSecure()));
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(Path));
         Assert.Equal([Path], Directory.GetFiles(_folder.Path));
     }
@@ -61,7 +62,9 @@ public sealed class LocalNodeIdResolverTests : IDisposable
     {
         File.WriteAllText(Path, "nonsense");
 
-        var rejected = Assert.Throws<NodeException>(() => LocalNodeIdResolver.Resolve(_folder.Path, Snapshot.Empty));
+        var rejected = Assert.Throws<NodeException>(() =>
+            LocalNodeIdResolver.Resolve(_folder.Path, Snapshot.Empty, IdGenerator.CreateSecure())
+        );
 
         Assert.Contains(Path, rejected.Message, StringComparison.Ordinal);
         Assert.NotNull(rejected.Hint);

@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Gantry.Backup.Archive;
+using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Nodes;
 using Gantry.Nodes.Platform;
@@ -29,6 +30,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     private readonly TestCluster _cluster;
     private readonly string _root;
+    private readonly IdGenerator _ids;
     private SimulatedProcess? _process;
 
     /// <summary>Null while the machine is off.</summary>
@@ -39,7 +41,7 @@ internal sealed class TestNode : IAsyncDisposable
 
     public TestNode(TestCluster cluster, string name, string address, string root)
     {
-        (_cluster, _root) = (cluster, root);
+        (_cluster, _root, _ids) = (cluster, root, IdGenerator.CreateSeeded(cluster.Nodes.Count));
         Directory.CreateDirectory($"{root}/proc/net");
         Directory.CreateDirectory($"{root}/proc/self");
         foreach (var (file, text) in ProcFiles)
@@ -113,6 +115,7 @@ internal sealed class TestNode : IAsyncDisposable
             Time = Clock,
             Logs = process,
             Root = _root,
+            Ids = _ids,
         };
         var command = Settings.Join is null || JoinsAsManager ? NodeRole.Manager : NodeRole.Worker;
         process.Start(new NodeRunner(command, Settings, platform) { Backup = backup, RecoveryKey = key });
