@@ -125,6 +125,18 @@ an_upgrade_restarts_no_container() {
   test "$(on 1 'docker ps -q')" = "$before"
 }
 
+# Appended bytes make another file of the same version.
+cluster_upgrade_replaces_both_binaries_under_systemd() {
+  local number checksum before
+  before="$(for number in 1 2; do on $number 'docker ps -q'; done)"
+  checksum="$(on 1 'cp "$(command -v gantry)" next; echo next >>next; sha256sum <next')"
+  on 1 'gantry cluster upgrade --to ./next --node-timeout 5m'
+  eventually 1 "test \"\$(sha256sum </proc/\$(systemctl show -P MainPID gantry)/exe)\" = '$checksum'"
+  eventually 2 "test \"\$(sha256sum </proc/\$(systemctl show -P MainPID gantry-worker)/exe)\" = '$checksum'"
+  both_replicas_answer_on_both_nodes
+  test "$(for number in 1 2; do on $number 'docker ps -q'; done)" = "$before"
+}
+
 a_node_comes_back_after_a_reboot() {
   local boot
   boot="$(on 2 'cat /proc/sys/kernel/random/boot_id')"
@@ -194,6 +206,7 @@ step both_replicas_answer_on_both_nodes
 step usage_is_read_from_cgroup_v2
 step the_secret_is_neither_on_disk_nor_in_swap
 step an_upgrade_restarts_no_container
+step cluster_upgrade_replaces_both_binaries_under_systemd
 step a_node_comes_back_after_a_reboot
 step tasks_on_both_nodes_write_to_one_shared_volume
 step the_node_of_a_shared_volume_is_rebooted_by_an_operation
