@@ -96,7 +96,7 @@ internal sealed class ClusterChecker(TestCluster cluster, Workload workload, Ale
                 $"Convergence: {node} has wrong backends"
             );
 
-        // A manager without a quorum cannot store its alert, and forgets it at a restart.
+        // A manager that is demoted or set back cannot resolve its own alert.
         foreach (
             var messages in alerts
                 .Messages.Where(message => message.Alert.Kind != ConditionType.QuorumLost)

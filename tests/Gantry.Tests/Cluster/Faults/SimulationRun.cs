@@ -40,7 +40,7 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
     {
         foreach (var stack in Workload.Stacks)
             await DeployAsync(stack);
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(35));
         foreach (var step in steps.TakeWhile(_ => workload.Violation is null))
         {
             cluster.Log("test", LogLevel.Information, $"{step}", null);
@@ -76,7 +76,10 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
 
     private async Task DisturbAsync(Step step)
     {
-        var node = cluster.Nodes[step.Node];
+        var node =
+            step.Node == Step.Latest
+                ? cluster.History.Last(container => container.IsRunning && container.Node != _spare).Node
+                : cluster.Nodes[step.Node];
         workload.DisturbedAt = cluster.Time.Clock.GetUtcNow();
         if (step.Kind == StepKind.Heal)
             await HealAsync(node);

@@ -1,17 +1,20 @@
 namespace Gantry.Tests.Cluster.Faults;
 
 /// <summary>One command or fault of a simulation. A step that does not apply, such as the crash of nothing, only waits.</summary>
-/// <param name="Node">An index into the nodes.</param>
+/// <param name="Node">An index into the nodes, or <see cref="Latest"/>.</param>
 /// <param name="Choice">Selects a stack, a second node, or a variant.</param>
 /// <param name="Seconds">The time that passes after it.</param>
 internal sealed record Step(StepKind Kind, int Node, int Choice, int Seconds)
 {
     public const int Nodes = 4;
 
+    /// <summary>Stands for the node on which a container has started last, so that faults hit work in progress.</summary>
+    public const int Latest = Nodes;
+
     private const int StepsPerRun = 24;
     private static readonly int[] Pauses = [0, 1, 1, 2, 4, 10, 30];
 
-    /// <summary>Each run uses only some kinds of steps, so that these meet more often (source: Groce et al., Swarm Testing).</summary>
+    /// <summary>Each run uses only some kinds of steps and prefers one stack, so that they meet more often (source: Groce et al., Swarm Testing).</summary>
     public static List<Step> Generate(int seed)
     {
         var random = new Random(seed);
@@ -23,14 +26,15 @@ internal sealed record Step(StepKind Kind, int Node, int Choice, int Seconds)
             StepKind.Heal,
             .. random.GetItems(Enum.GetValues<StepKind>(), 7),
         ];
+        var preferred = random.Next(Nodes);
         return
         [
             .. random
                 .GetItems(kinds, StepsPerRun)
                 .Select(kind => new Step(
                     kind,
-                    random.Next(Nodes),
-                    random.Next(Nodes),
+                    kind > StepKind.Heal && random.Next(2) == 0 ? Latest : random.Next(Nodes),
+                    random.Next(2) == 0 ? preferred : random.Next(Nodes),
                     Pauses[random.Next(Pauses.Length)]
                 )),
         ];

@@ -50,7 +50,7 @@ internal sealed class Workload
             "quorum" =>
                 "deploy: {replicas: 3}\n    volumes: ['data:/d']\nvolumes: {data: {name: 'quorum_{{.Task.Slot}}'}}",
             _ =>
-                $"depends_on: {{job: {{condition: service_completed_successfully}}}}\n  job: {{image: 'sim:exit-0-after-15s', environment: [V={version}]}}",
+                $"depends_on: {{job: {{condition: service_completed_successfully}}}}\n  job: {{image: 'sim:exit-0-after-25s', environment: [V={version}]}}",
         };
 
     public void Check(bool holds, string violation) => Violation ??= holds ? null : violation;
