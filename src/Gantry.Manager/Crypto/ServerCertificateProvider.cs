@@ -40,7 +40,12 @@ internal sealed class ServerCertificateProvider(
                     // Requested here, but checked with each request: a node with an invalid certificate gets a response
                     // that says why, which a failed handshake cannot. Users connect without one.
                     ClientCertificateRequired = true,
-                    CertificateRevocationCheckMode = X509RevocationMode.NoCheck,
+                    CertificateChainPolicy = new X509ChainPolicy
+                    {
+                        TrustMode = X509ChainTrustMode.CustomRootTrust,
+                        RevocationMode = X509RevocationMode.NoCheck,
+                        DisableCertificateDownloads = true,
+                    },
 #pragma warning disable CA5359 // This end is the server; NodeAuthenticator checks.
                     RemoteCertificateValidationCallback = static (_, _, _, _) => true,
 #pragma warning restore CA5359

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gantry.Model.Certificates;
@@ -9,6 +10,9 @@ namespace Gantry.Worker.Session.Https;
 internal static class ManagerCertificateValidator
 {
     private static readonly Oid ServerAuthOid = new("1.3.6.1.5.5.7.3.1");
+
+    // Creating a context searches the machine's root certificates, and a node without a leader dials many times a second.
+    private static readonly ConditionalWeakTable<X509Certificate2, SslStreamCertificateContext> Contexts = [];
 
     /// <summary>
     /// TLS options for one connection. The name in the certificate is not checked: the CA signs only managers for this
@@ -24,7 +28,12 @@ internal static class ManagerCertificateValidator
         {
             ClientCertificateContext = own is null
                 ? null
-                : SslStreamCertificateContext.Create(own, null, offline: true),
+                : Contexts.GetValue(own, certificate =>
+                    SslStreamCertificateContext.Create(certificate, null, offline: true)
+                ),
+
+            // The context is shared, and a resumed session would not show the manager's current certificate.
+            AllowTlsResume = false,
             CertificateChainPolicy = CreatePolicy(authorities),
             RemoteCertificateValidationCallback = (_, _, chain, errors) =>
                 (errors & ~SslPolicyErrors.RemoteCertificateNameMismatch) == SslPolicyErrors.None
