@@ -177,6 +177,7 @@ start_tests() {
 # run_tests PROJECT SANDBOX OPTION...: SANDBOX is a kind of build/sandbox.sh. The variable kill_after limits the time.
 run_tests() {
   # dockerd runs itself again for each container, and spends a third of that start in Go's garbage collector.
-  GOGC=800 DOTNET_TieredPGO=0 build/sandbox.sh "$2" timeout --foreground --signal KILL "${kill_after:-0}" \
+  # The tests compile much code that runs once, and mapping each piece of it twice is slow.
+  GOGC=800 DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 build/sandbox.sh "$2" timeout --foreground --signal KILL "${kill_after:-0}" \
     dotnet "artifacts/bin/$1/release/$1.dll" "${@:3}"
 }

@@ -14,6 +14,7 @@ internal sealed class IdleDetector : IDisposable
     private const int MaxPauseMicroseconds = 5_000;
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(1);
 
+    private static readonly TimeSpan UsualStep = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan LongestBackoff = TimeSpan.FromMilliseconds(50);
 
     /// <summary>The threads of the pool that were blocked when the process was last idle.</summary>
@@ -30,8 +31,12 @@ internal sealed class IdleDetector : IDisposable
         var busyAt = start;
         while (true)
         {
+            // Asking the kernel costs more than most steps do, so the pool gets a moment to finish first.
+            var isWorking =
+                CountBusyWorkers() > _blockedWorkers && TimeProvider.System.GetElapsedTime(start) < UsualStep;
+
             // A thread that sleeps in the middle of a work item may only be backing off from a lock.
-            if (!IsIdle())
+            if (isWorking || !IsIdle())
                 busyAt = TimeProvider.System.GetTimestamp();
             else if (
                 CountBusyWorkers() <= _blockedWorkers
