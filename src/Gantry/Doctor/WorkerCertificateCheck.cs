@@ -17,7 +17,7 @@ internal static class WorkerCertificateCheck
             yield return DoctorCheck.Fail(
                 "certificate",
                 $"The node's certificate expired on {FormatDate(end)}: managers reject it.",
-                "Run gantry node token create on a manager, then start gantry worker on this machine with the printed --join and --token."
+                "Check the clock, and start Gantry: it renews the certificate when it reaches a manager. If the CA was rotated meanwhile, join again with a new token."
             );
         }
         else if (folder.RenewAt is { } renew && renew + LateRenewal < now)

@@ -379,7 +379,7 @@ public sealed class MachineChecksTests
     public void An_expired_or_unrenewed_certificate_is_reported() =>
         Assert.Equal(
             """
-            FAIL certificate: The node's certificate expired on 2029-12-31: managers reject it. -> Run gantry node token create on a manager, then start gantry worker on this machine with the printed --join and --token.
+            FAIL certificate: The node's certificate expired on 2029-12-31: managers reject it. -> Check the clock, and start Gantry: it renews the certificate when it reaches a manager. If the CA was rotated meanwhile, join again with a new token.
             WARN certificate: The node's certificate expires on 2030-01-11 and should have been renewed on 2029-12-30. -> Check that gantry worker is running, and see its log for the reason why the certificate was not renewed.
             """,
             Format([
