@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Text;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
+using Gantry.Model.Conditions;
 
 namespace Gantry.ClusterTests.Hosts;
 
@@ -232,6 +233,38 @@ public sealed class MeshTests
                 answers.Add(await ask());
             return answers;
         }
+    }
+
+    [Fact]
+    public async Task A_firewall_that_blocks_the_mesh_is_reported_and_the_ingress_avoids_the_replica_behind_it()
+    {
+        await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);
+        var routed = Stranger.Replace(
+            "  client:",
+            "    x-gantry: {ingress: {host: shop.test, port: 8080}}\n  client:",
+            StringComparison.Ordinal
+        );
+        await cluster.Server.DeployAndWaitAsync(RandomStack.CreateName("blocked"), routed, Ct);
+
+        await cluster.ServerMachine.Network.RunAsync(
+            Ct,
+            "sh",
+            "-c",
+            "iptables -w -I INPUT -p udp --dport 51820 -j DROP"
+        );
+
+        await Eventually.HoldsAsync(
+            async ct =>
+                (await cluster.RunGantryAsync(ct, "conditions")).Output.Contains(
+                    ConditionReason.NodeIsolated,
+                    StringComparison.Ordinal
+                )
+                && await cluster.RunGantryAsync(ct, "network", "check") is var check
+                && (check.Output + check.Errors).Contains("the ingress forwards requests", StringComparison.Ordinal),
+            2 * Eventually.WaitTimeout,
+            () => cluster.FormatDiagnosticsAsync("the ingress has fewer backends than the service has replicas"),
+            Ct
+        );
     }
 
     [Fact]

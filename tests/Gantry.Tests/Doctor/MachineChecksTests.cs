@@ -395,6 +395,16 @@ public sealed class MachineChecksTests
             ])
         );
 
+    [Fact]
+    public void The_data_folder_of_a_promoted_worker_passes() =>
+        Assert.All(
+            DataFolderCheck.Evaluate(
+                new DataFolderProbeResult("/d", Own, HasServer: true, HasNode: true) { IsReplicated = true },
+                isRoot: true
+            ),
+            check => Assert.Equal(DoctorCheckResult.Pass, check.Result)
+        );
+
     private static KernelProbeResult Without(bool? has, params string[] features) =>
         Kernel with
         {

@@ -4,12 +4,15 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gantry.Manager.Features.Restore;
 using Gantry.Manager.ImageStore;
+using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Images;
 using Gantry.Model.Managers;
 using Gantry.Model.Registries;
+using Gantry.Model.Settings;
 using Gantry.Model.Stacks;
 using Gantry.Tests.Manager.Features.Users;
 using Gantry.Tests.Manager.Transport;
@@ -312,6 +315,26 @@ public sealed class RegistryTests : IAsyncLifetime
             var service = _rig.Store.Current.Services.Single();
             return _rig.Store.Current.FindRevision(service.Id, service.Revision)?.ImageIdentity;
         }
+    }
+
+    [Fact]
+    public async Task An_image_without_its_layers_is_listed_as_incomplete_and_named_by_a_restore()
+    {
+        const string Image = $"{ClusterRegistry.Host}/{Web}:1";
+        await PushAsync("1", "lost");
+        await PushAsync("2", "kept");
+        (await _rig.DeployAsync("shop", $"services: {{web: {{image: '{Image}'}}}}")).Dispose();
+        await _rig.WhenInServiceAsync("shop", 1);
+
+        _rig.Blobs.Delete(Digest("lost"));
+        await _rig.Store.UpdateAsync(tx => RestoreHold.Begin(tx, new ClusterRestore("", default), default), Ct);
+
+        using var list = await SendAsync("GET", "/v1/images");
+        var images = (await ApiRig.ReadAsync(list, ApiJsonContext.Default.ListResponseImageItem)).Items;
+        Assert.Equal([Image], images.Where(image => image.IsIncomplete).Select(image => image.Reference).Distinct());
+        Assert.Contains(RestoreComparison.Compare(_rig.Store.Current, _rig.Blobs.Contains)!.Differences, difference =>
+            difference.Contains("image push", StringComparison.Ordinal)
+        );
     }
 
     private static string Digest(string content) =>
