@@ -41,6 +41,7 @@ Benchmark[] all =
     StatefulSpeed.Benchmark,
     DatabaseUpdateSpeed.Benchmark,
     MassFailureLoss.Benchmark,
+    FaultRate.Benchmark,
     ProjectFileSpeed.Benchmark,
     ProvisioningSpeed.Benchmark,
     ImageTransferSpeed.Benchmark,

@@ -43,7 +43,7 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(35));
         foreach (var step in steps.TakeWhile(_ => workload.Violation is null))
         {
-            cluster.Log("test", LogLevel.Information, $"{step}", null);
+            cluster.Log(step.Kind > StepKind.Heal ? "fault" : "test", LogLevel.Information, $"{step}", null);
             await (step.Kind < StepKind.Heal ? RunCommandAsync(step) : DisturbAsync(step));
             await cluster.AdvanceAsync(TimeSpan.FromSeconds(step.Seconds));
         }
