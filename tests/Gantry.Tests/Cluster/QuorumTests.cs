@@ -175,6 +175,22 @@ public sealed class QuorumTests
         Assert.Equal(file, cluster.RunningContainers().Single().GetPath("log"));
     }
 
+    [Fact]
+    public async Task A_drain_whose_move_waits_for_a_member_times_out_and_can_be_repeated()
+    {
+        await using var cluster = await StartAsync();
+        var (down, drained) = (GetMember(cluster, "3").Node, GetMember(cluster, "2").Node);
+        down.PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
+
+        await cluster.RunAsync($"node drain {drained} --move-volumes --timeout 20s", ExitCode.TimedOut);
+        Assert.Equal(drained, GetMember(cluster, "2").Node);
+
+        await down.StartAsync();
+        await cluster.RunAsync($"node drain {drained} --move-volumes");
+        Assert.NotEqual(drained, GetMember(cluster, "2").Node);
+    }
+
     private static string Compose(string version, string role = "worker") =>
         $$$"""
             services:

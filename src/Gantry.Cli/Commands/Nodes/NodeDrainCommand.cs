@@ -39,12 +39,12 @@ internal static class NodeDrainCommand
             {
                 var limit = timeout.GetTimeout(context);
                 var name = await NodeNameResolver.ResolveAsync(context, context.Get(node), ct);
-                if (
-                    await PrepareAsync(context, name, context.Get(moveVolumes), context.Get(force), ct)
-                    is not ExitCode.Ok
-                        and var exitCode
-                )
-                    return exitCode;
+                var plan = await CheckPlanAsync(context, name, context.Get(moveVolumes), context.Get(force), ct);
+
+                // A large volume takes longer than the default.
+                var moveLimit = context.Get(timeout.Option) is null ? null : limit;
+                if (context.Get(moveVolumes) && !await TryMoveVolumesAsync(context, name, plan, moveLimit, ct))
+                    return ExitCode.Interrupted;
 
                 // In a dry run the volumes have not moved.
                 var request = new NodeUpdateRequest(NodeAvailability.Drain)
@@ -63,12 +63,8 @@ internal static class NodeDrainCommand
             });
     }
 
-    /// <summary>
-    /// Reports what cannot leave the node, and moves its volumes on request. The server refuses a drain that leaves
-    /// volumes behind.
-    /// </summary>
-    /// <returns>The exit code of the moves.</returns>
-    private static async Task<int> PrepareAsync(
+    /// <summary>Reports what cannot leave the node. The server refuses a drain that leaves volumes behind.</summary>
+    private static async Task<DrainPlan> CheckPlanAsync(
         CommandContext context,
         string node,
         bool movesVolumes,
@@ -95,7 +91,37 @@ internal static class NodeDrainCommand
             {
                 Details = staying.ConvertAll(v => v.Describe()),
             };
-        return movesVolumes ? await MoveVolumesAsync(context, node, plan, ct) : ExitCode.Ok;
+        return plan;
+    }
+
+    /// <returns>False if the user has interrupted it.</returns>
+    private static async Task<bool> TryMoveVolumesAsync(
+        CommandContext context,
+        string node,
+        DrainPlan plan,
+        TimeSpan? limit,
+        CancellationToken ct
+    )
+    {
+        using var timeoutCts = new CancellationTokenSource(limit ?? Timeout.InfiniteTimeSpan, context.Time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
+        try
+        {
+            if (await MoveVolumesAsync(context, node, plan, linkedCts.Token) == ExitCode.Ok)
+                return true;
+        }
+        catch (OperationCanceledException) when (timeoutCts.IsCancellationRequested)
+        {
+            // The time ran out between two moves.
+        }
+
+        return ct.IsCancellationRequested
+            ? false
+            : throw new CliException(
+                ExitCode.TimedOut,
+                $"Timed out while volumes were being moved: {node} is not drained.",
+                $"To continue, run: gantry node drain {node} --move-volumes"
+            );
     }
 
     // The node stays active meanwhile: if a move fails, its services keep running there.
@@ -141,9 +167,7 @@ internal static class NodeDrainCommand
         CancellationToken ct
     )
     {
-        using var timeoutCts = limit is { } max
-            ? new CancellationTokenSource(max, context.Time)
-            : new CancellationTokenSource();
+        using var timeoutCts = new CancellationTokenSource(limit ?? Timeout.InfiniteTimeSpan, context.Time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         var monitor = new NodeDrainMonitor(context, node);
         try

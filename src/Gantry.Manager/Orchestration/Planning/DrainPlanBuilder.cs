@@ -25,7 +25,10 @@ internal static class DrainPlanBuilder
             orderby uses.Key
             let plan = new VolumeMovePlan(state, uses.First().Volume, node, now)
             let problem = plan.FindProblem()
-            let target = problem is null ? plan.FindBestTarget() : null
+            let target = uses.First().Volume.Move is { IsActive: true } move && move.From == node.Id
+                ? state.Find(move.To)
+            : problem is null ? plan.FindBestTarget()
+            : null
             select new DrainPlanVolume(
                 uses.Key,
                 [.. uses.Select(use => use.Service.FullName).Distinct().Order(StringComparer.Ordinal)],
