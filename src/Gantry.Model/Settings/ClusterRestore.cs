@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Gantry.Model.Ids;
 
 namespace Gantry.Model.Settings;
 
@@ -12,6 +13,9 @@ public sealed record ClusterRestore(string BackupChecksum, DateTimeOffset Backup
 
     /// <summary>Until this is set, the manager does not reconcile: no task is created, placed or stopped.</summary>
     public DateTimeOffset? CompletedAt { get; init; }
+
+    /// <summary>The other managers at the time of the backup; null if there were none.</summary>
+    public IReadOnlyList<NodeId>? FormerManagers { get; init; }
 
     /// <summary>
     /// The data directory was replaced by an earlier copy, without <c>--restore</c>. The checksum is then that of the previous

@@ -26,7 +26,11 @@ public sealed class RecoveryTests
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(12));
         Assert.Contains("quorum_lost cluster NoLeader", await cluster.ListConditionsAsync());
 
-        await FollowAsync(cluster, "Most managers are lost");
+        Assert.Contains(
+            "former managers three, two",
+            await FollowAsync(cluster, "Most managers are lost"),
+            StringComparison.Ordinal
+        );
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
 
         Assert.Equal([true, true, true], cluster["one"].GetBackends(8080).Select(backend => backend?.IsHealthy));
@@ -341,8 +345,10 @@ public sealed class RecoveryTests
         await cluster.DeployAsync("shop", Compose("v1", 0));
         var copy = cluster["one"].CopyDataDirectory();
         await cluster.DeployAsync("shop", Compose("v2", 0));
+        cluster["two"].PowerOff();
         cluster["one"].ReplaceDataDirectory(copy);
         await cluster["one"].StartAsync();
+        await cluster["two"].StartAsync();
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
         cluster.History.Clear();
 
@@ -358,9 +364,11 @@ public sealed class RecoveryTests
         static string Compose(string version, int exitCode) =>
             $$"""
                 services:
-                  init: {image: 'sim:exit-{{exitCode}}-after-5s', environment: [V={{version}}]}
+                  init: {image: 'sim:exit-{{exitCode}}-after-5s', restart: 'no', environment: [V={{version}}]}
                   db:
                     image: sim:{{version}}
+                deploy:
+                  placement: {constraints: [node.name == two]}
                     volumes: ['data:/d']
                     depends_on:
                       init: {condition: service_completed_successfully}

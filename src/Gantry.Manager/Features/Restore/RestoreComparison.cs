@@ -3,6 +3,7 @@ using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Tasks;
@@ -31,6 +32,7 @@ internal static class RestoreComparison
             ],
             [
                 .. DescribeUnknownNodes(nodes),
+                .. DescribeFormerManagers(restore.FormerManagers ?? [], nodes),
                 .. nodes.Where(HasReported).SelectMany(node => DescribeContainers(state, node)),
                 .. DescribeVolumes(state),
                 .. DescribeMissingImages(state, hasBlob),
@@ -63,6 +65,12 @@ internal static class RestoreComparison
     private static IEnumerable<string> DescribeUnknownNodes(List<Node> nodes) =>
         from peer in FindUnknownNodes(nodes)
         select $"Node {peer.Name} ({peer.Address}) joined after the backup. Join it again, with a new token: it may have newer data.";
+
+    private static IEnumerable<string> DescribeFormerManagers(IReadOnlyList<NodeId> managers, List<Node> nodes)
+    {
+        if (nodes.FindAll(node => managers.Contains(node.Id) && !HasReported(node)) is [_, _, ..] former)
+            yield return $"The former managers {string.Join(", ", former.Select(node => node.Name))} do not know of this. Start them only while they can reach this manager: otherwise they continue the old cluster, and changes made there are lost.";
+    }
 
     private static IEnumerable<string> DescribeContainers(Snapshot state, Node node)
     {

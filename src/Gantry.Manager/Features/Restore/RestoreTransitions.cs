@@ -18,7 +18,11 @@ internal static class RestoreTransitions
     /// <param name="ownNode">The node on which the restored manager runs.</param>
     public static void Begin(Transaction tx, ClusterRestore restore, NodeId ownNode, DateTimeOffset now)
     {
-        RestoreHold.Begin(tx, restore, now);
+        var former = tx
+            .State.Nodes.Where(node => node.IsManager && node.Id != ownNode)
+            .Select(node => node.Id)
+            .ToList();
+        RestoreHold.Begin(tx, restore with { FormerManagers = former.Count > 0 ? former : null }, now);
         tx.ResetToSingleManager(ownNode);
         tx.AddEvent(
             new ClusterEvent(

@@ -162,7 +162,7 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
         foreach (var (node, copy) in copies)
             node.ReplaceDataDirectory(isRestore ? node.CopyDataDirectory() : copy);
         await leader.StartAsync(isRestore ? backup : null);
-        foreach (var node in copies.Keys.Where(node => !isRestore && node != leader))
+        foreach (var node in copies.Keys.Where(node => node != leader))
             await node.StartAsync();
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
         workload.Check(
