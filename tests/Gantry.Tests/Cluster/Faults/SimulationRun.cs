@@ -52,6 +52,13 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
             await checker.CheckTruthAsync();
         if (workload.Violation is null && await RepairAsync())
             await checker.CheckConvergenceAsync(_versions);
+        if (workload.Violation is not null && await checker.FindLeaderAsync() is { } leader)
+            cluster.Log(
+                "events",
+                LogLevel.Information,
+                (await cluster.TryRunAsync("events --limit 500", leader)).Out,
+                null
+            );
     }
 
     private Task RunCommandAsync(Step step)

@@ -1,5 +1,6 @@
 using Gantry.Tests.Cluster.Simulation;
 using Gantry.Tests.Worker.Docker.Simulated;
+using Microsoft.Extensions.Logging;
 
 namespace Gantry.Tests.Cluster.Faults;
 
@@ -53,7 +54,11 @@ internal sealed class Workload
                 $"depends_on: {{job: {{condition: service_completed_successfully}}}}\n  job: {{image: 'sim:exit-0-after-25s', environment: [V={version}]}}",
         };
 
-    public void Check(bool holds, string violation) => Violation ??= holds ? null : violation;
+    public void Check(bool holds, string violation)
+    {
+        if (!holds && Violation is null)
+            _cluster.Log("test", LogLevel.Warning, Violation = violation, null);
+    }
 
     // Called by the engines, each under its own lock, so it must not ask them anything.
     private void Record(TestContainer container)
