@@ -40,7 +40,9 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
     {
         foreach (var stack in Workload.Stacks)
             await DeployAsync(stack);
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(35));
+
+        // The first migration still runs when the steps begin.
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
         foreach (var step in steps.TakeWhile(_ => workload.Violation is null))
         {
             cluster.Log(step.Kind > StepKind.Heal ? "fault" : "test", LogLevel.Information, $"{step}", null);
@@ -49,7 +51,14 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
         }
 
         if (workload.Violation is null)
+        {
             await checker.CheckTruthAsync();
+
+            // By now Gantry knows which members are down, so this update must keep the budget.
+            await DeployAsync("quorum");
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        }
+
         if (workload.Violation is null && await RepairAsync())
             await checker.CheckConvergenceAsync(_versions);
         if (workload.Violation is not null && await checker.FindLeaderAsync() is { } leader)

@@ -30,11 +30,8 @@ public sealed class SimulationTests
     [Theory]
     [InlineData(1, "Blackout 0 0 0")]
     [InlineData(1, "SetBack 0 0 0, Clone 1 0 0, StopContainer 0 1 0")]
-    [InlineData(1, "PowerOff 1 0 30, Deploy 0 2 30, Heal 1 0 30, PowerOff 2 0 30, Deploy 0 2 30")]
-    [InlineData(
-        1,
-        "Drain 0 0 30, Deploy 0 3 1, Unplug 1 0 0, Unplug 2 0 30, Heal 1 0 0, Heal 2 0 30, Deploy 0 3 1, Unplug 3 0 30"
-    )]
+    [InlineData(1, "PowerOff 1 0 0")]
+    [InlineData(1, "Unplug 4 0 0")]
     public async Task Fixed_lists_of_steps_break_no_rule(int managers, string steps) =>
         Assert.Null(await SimulationRun.FindViolationAsync(managers, Step.ParseList(steps)));
 

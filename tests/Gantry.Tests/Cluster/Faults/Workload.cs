@@ -27,6 +27,8 @@ internal sealed class Workload
             RunsFor = variables["V"] == "broken" ? TimeSpan.FromSeconds(1) : null,
             ExitCode = 1,
         });
+        cluster.AddImage("migration", _ => new SimulatedImage { RunsFor = TimeSpan.FromSeconds(25) });
+        cluster.AddImage("report", _ => new SimulatedImage { RunsFor = TimeSpan.FromSeconds(2) });
         cluster.StartedOrEnded += Record;
     }
 
@@ -46,12 +48,12 @@ internal sealed class Workload
         + stack switch
         {
             "web" =>
-                "ports: ['8080:80']\n    deploy: {replicas: 3}\n  cron: {image: 'sim:exit-0-after-2s', x-gantry: {cron: {schedule: '* * * * *'}}}",
+                "ports: ['8080:80']\n    deploy: {replicas: 3}\n  cron: {image: report, x-gantry: {cron: {schedule: '* * * * *'}}}",
             "db" => "restart: on-failure\n    volumes: ['data:/d']\nvolumes: {data: {}}",
             "quorum" =>
                 "deploy: {replicas: 3}\n    volumes: ['data:/d']\nvolumes: {data: {name: 'quorum_{{.Task.Slot}}'}}",
             _ =>
-                $"depends_on: {{job: {{condition: service_completed_successfully}}}}\n  job: {{image: 'sim:exit-0-after-25s', environment: [V={version}]}}",
+                $"restart: on-failure\n    depends_on: {{job: {{condition: service_completed_successfully}}}}\n  job: {{image: migration, environment: [V={version}]}}",
         };
 
     public void Check(bool holds, string violation)
