@@ -6,6 +6,7 @@ using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Usage;
+using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Tasks;
 
@@ -61,14 +62,8 @@ internal sealed class NodeStatusCollector(
     /// <returns>The unchanged report if the engine does not respond.</returns>
     public async Task<NodeReport> AddInventoryAsync(NodeReport report, AssignedMesh? mesh, CancellationToken ct)
     {
-        var ours = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={context.ClusterId}");
-
         // The manager takes an inventory as proof that it also knows the node's volumes.
-        if (
-            report.VolumeCopies is null
-            || await QueryEngineAsync(token => context.Engine.Containers.ListAsync(ours, all: false, token), ct)
-                is not { } running
-        )
+        if (report.VolumeCopies is null || await ListContainersAsync(all: false, ct) is not { } running)
             return report;
         var containers =
             from container in running.OrderBy(c => c.Name, StringComparer.Ordinal)
@@ -83,11 +78,7 @@ internal sealed class NodeStatusCollector(
     /// <returns>Null if the engine does not respond.</returns>
     public async Task<IReadOnlyList<LocalTaskItem>?> ListTasksAsync(CancellationToken ct)
     {
-        var ours = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={context.ClusterId}");
-        if (
-            await QueryEngineAsync(token => context.Engine.Containers.ListAsync(ours, all: true, token), ct)
-            is not { } all
-        )
+        if (await ListContainersAsync(all: true, ct) is not { } all)
             return null;
         return
         [
@@ -106,11 +97,25 @@ internal sealed class NodeStatusCollector(
         ];
     }
 
+    /// <summary>Returns the newest revision that the node has followed. Its containers may know more than its data directory.</summary>
+    public async Task<FollowedRevision?> FindFollowedAsync(FollowedRevision? saved, CancellationToken ct) =>
+        (await ListContainersAsync(all: true, ct) ?? [])
+            .Select(container => GantryObjectLabels.FindRevision(container.Labels, context.Self.Id))
+            .Append(saved)
+            .OfType<FollowedRevision>()
+            .MaxBy(revision => (revision.Epoch, revision.Number));
+
     public async Task<LocalNodeStats> GetStatsAsync(WorkerIdentity node, CancellationToken ct)
     {
         var facts = await GetPropertiesAsync(ct);
         var running = (await ListTasksAsync(ct))?.Count(task => task.State == "running") ?? 0;
         return new LocalNodeStats(node.Name, facts.Cpus, facts.MemoryBytes, facts.DiskBytes, running, GetUsage());
+    }
+
+    private Task<IReadOnlyList<ContainerSummary>?> ListContainersAsync(bool all, CancellationToken ct)
+    {
+        var filter = EngineObjectFilter.FromLabel($"{GantryObjectLabels.Cluster}={context.ClusterId}");
+        return QueryEngineAsync(token => context.Engine.Containers.ListAsync(filter, all, token), ct);
     }
 
     private NodeResourceUsage GetUsage() =>

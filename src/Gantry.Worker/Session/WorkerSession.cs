@@ -51,7 +51,6 @@ internal sealed partial class WorkerSession(
 
     private IReadOnlyList<string> _volumesToRemove = [];
     private volatile bool _sendsInventory;
-    private FollowedRevision? _followed = stateFiles.LoadRevision();
     private long _term;
     private long _version;
 
@@ -82,7 +81,8 @@ internal sealed partial class WorkerSession(
                     ForeignRanges = await statusCollector.GetForeignRangesAsync(stoppingToken),
                     Mesh = identity.Mesh,
                     Version = identity.Version,
-                    Followed = _followed,
+                    Followed = context.Followed
+                        ?? await statusCollector.FindFollowedAsync(stateFiles.LoadRevision(), stoppingToken),
                 };
                 var helloResponse = await managerClient.RegisterAsync(hello, stoppingToken);
                 (_term, _earlierVersions, _version) = (helloResponse.Term, _earlierVersions + _version, 0);
@@ -166,7 +166,7 @@ internal sealed partial class WorkerSession(
                 $"Missed an assignment update: expected version {_version + 1}, received {assignments.Version}. All assignments will be sent again."
             );
         (_term, _version) = (assignments.Term, assignments.Version);
-        stateFiles.Save(_followed = new FollowedRevision(identity.Id, assignments.Term, assignments.Revision));
+        stateFiles.Save(context.Followed = new FollowedRevision(identity.Id, assignments.Term, assignments.Revision));
         var overall = _earlierVersions + _version;
         contact.RecordContact();
         Model.Faults.Failpoint.Hit("worker.after-assignment");

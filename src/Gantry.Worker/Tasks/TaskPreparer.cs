@@ -157,7 +157,7 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
                 task,
                 task.ContainerName,
                 GetImageNameOrId(task, image),
-                GantryObjectLabels.Build(context.ClusterId, task),
+                GantryObjectLabels.Build(context.ClusterId, task, context.Followed),
                 ct
             );
             return new PreparedContainer(id, GetImageIdentity(task.Image, image), warnings, lease)

@@ -1,4 +1,5 @@
 using Gantry.Model.Tasks;
+using Gantry.Model.Wire;
 using Gantry.Worker.Concurrency;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
@@ -34,6 +35,9 @@ internal sealed record TaskRunnerContext(
     public required ProjectMountProvisioner ProjectMounts { get; init; }
 
     public VolumeArchiver VolumeContents { get; init; } = new(Engine, Volumes, Path.GetTempPath(), TimeProvider.System);
+
+    /// <summary>Set by the session. Null until this process has received assignments.</summary>
+    public FollowedRevision? Followed { get; set; }
 
     public StorageHandoverCheck Handover { get; } = new(Engine, ClusterId);
 

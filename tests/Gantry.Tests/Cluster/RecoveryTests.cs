@@ -54,6 +54,7 @@ public sealed class RecoveryTests
 
     [Theory]
     [InlineData(1, 1, false)]
+    [InlineData(1, 1, true)]
     [InlineData(2, 1, false)]
     [InlineData(2, 1, true)]
     [InlineData(4, 3, false)]
@@ -71,7 +72,6 @@ public sealed class RecoveryTests
         var copies = cluster.Nodes.Take(managers).ToDictionary(node => node, node => node.CopyDataDirectory());
         await cluster.DeployAsync("shop", database.Replace("v1", "v2", StringComparison.Ordinal));
         await cluster.DeployAsync("newer", database);
-        cluster.History.Clear();
 
         foreach (var (node, copy) in copies)
         {
@@ -80,6 +80,7 @@ public sealed class RecoveryTests
             node.ReplaceDataDirectory(copy);
         }
 
+        cluster.History.Clear();
         foreach (var node in copies.Keys)
             await node.StartAsync();
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(80));
@@ -367,8 +368,8 @@ public sealed class RecoveryTests
                   init: {image: 'sim:exit-{{exitCode}}-after-5s', restart: 'no', environment: [V={{version}}]}
                   db:
                     image: sim:{{version}}
-                deploy:
-                  placement: {constraints: [node.name == two]}
+                    deploy:
+                      placement: {constraints: [node.name == two]}
                     volumes: ['data:/d']
                     depends_on:
                       init: {condition: service_completed_successfully}

@@ -24,9 +24,16 @@ internal static class GantryObjectLabels
     /// </summary>
     public const string InitForTask = "dev.gantry.init-for-task";
 
+    /// <summary>The <see cref="FollowedRevision"/> at the creation of a container. See decision 0057.</summary>
+    private const string StoreRevision = "dev.gantry.store-revision";
+
     private const string StackNamespace = "com.docker.stack.namespace";
 
-    public static Dictionary<string, string> Build(string clusterId, AssignedTask task)
+    public static Dictionary<string, string> Build(
+        string clusterId,
+        AssignedTask task,
+        FollowedRevision? followed = null
+    )
     {
         var labels = new Dictionary<string, string>();
         foreach (var (name, value) in task.Container.Labels)
@@ -42,6 +49,8 @@ internal static class GantryObjectLabels
         labels["com.docker.compose.project"] = task.Stack;
         labels[StackNamespace] = task.Stack;
         labels["com.docker.swarm.service.name"] = $"{task.Stack}_{task.Service}";
+        if (followed is not null)
+            labels[StoreRevision] = $"{followed.Node} {followed.Epoch} {followed.Number}";
         return labels;
     }
 
@@ -88,6 +97,19 @@ internal static class GantryObjectLabels
         static bool IsOwn(string name) =>
             name.StartsWith("dev.gantry.", StringComparison.Ordinal) || name == StackNamespace;
     }
+
+    /// <summary>
+    /// Null for a container that another node or an earlier version has created, and for an init container, whose image
+    /// could set the label.
+    /// </summary>
+    public static FollowedRevision? FindRevision(IReadOnlyDictionary<string, string> labels, NodeId node) =>
+        labels.GetValueOrDefault(StoreRevision)?.Split(' ') is [var creator, var epochText, var numberText]
+        && !labels.ContainsKey(InitForTask)
+        && creator == $"{node}"
+        && long.TryParse(epochText, out var epoch)
+        && long.TryParse(numberText, out var number)
+            ? new FollowedRevision(node, epoch, number)
+            : null;
 
     /// <summary>Null for a container without a valid task id.</summary>
     public static TaskId? FindTaskId(IReadOnlyDictionary<string, string> labels, string label = Task) =>
