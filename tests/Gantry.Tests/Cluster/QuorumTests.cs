@@ -191,6 +191,22 @@ public sealed class QuorumTests
         Assert.NotEqual(drained, GetMember(cluster, "2").Node);
     }
 
+    [Fact]
+    public async Task An_update_finishes_when_a_lost_member_returns_with_its_container()
+    {
+        await using var cluster = await StartAsync();
+        var node = GetMember(cluster, "3").Node;
+        await node.StopAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        await cluster.DeployAsync("q", Compose("v2"), "--detach");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+
+        await node.StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(60));
+
+        Assert.Equal(["v2", "v2", "v2"], cluster.RunningContainers().Select(member => member.GetVariable("VERSION")));
+    }
+
     private static string Compose(string version, string role = "worker") =>
         $$$"""
             services:

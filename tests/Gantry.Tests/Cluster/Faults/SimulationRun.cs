@@ -11,7 +11,8 @@ namespace Gantry.Tests.Cluster.Faults;
 /// <summary>Runs a list of steps on a new cluster with the default timeouts, ends all faults, and checks the result.</summary>
 internal sealed class SimulationRun(TestCluster cluster, Workload workload, ClusterChecker checker)
 {
-    private const int MaxRepairRounds = 25;
+    /// <summary>They end before the deadline of an update, whose rollback would hide that it was stuck.</summary>
+    private const int MaxRepairRounds = 16;
 
     private readonly Dictionary<string, string> _versions = [];
     private readonly TestNode _spare = cluster.AddMachine();

@@ -150,8 +150,10 @@ internal static class LostTaskReconciler
                 ? $"{task.Name} is running again: node {node.Name} is back."
                 : $"{task.Name} keeps its slot: node {node.Name} is back, and is checking its container."
         );
-        if (IsCurrent(service, task))
-            successors.ForEach(successor => context.Stop(successor));
+
+        // A newer task on the same data would wait for this one to stop, while the update waits for it to be prepared.
+        if (IsCurrent(service, task) || StorageSharing.NeedsHandover(service))
+            successors.ForEach(context.Stop);
     }
 
     /// <summary>
