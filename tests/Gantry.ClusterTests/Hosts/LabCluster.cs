@@ -11,9 +11,6 @@ internal sealed class LabCluster : IAsyncDisposable
 {
     private const int Port = 4000;
 
-    // Allows for three clusters starting in parallel, when twelve debug builds JIT-compile at once.
-    private static readonly TimeSpan JoinedTimeout = TimeSpan.FromSeconds(60);
-
     private readonly DirectoryInfo _home = HostNamespace.CreateClientFolder();
     private readonly List<WorkerProcess> _workers = [];
     private readonly int _nodes;
@@ -56,7 +53,7 @@ internal sealed class LabCluster : IAsyncDisposable
             await cluster.StartServerAsync(variables ?? new Dictionary<string, string>(), ct);
             if (workers > 0)
                 await cluster.JoinAsync(ct);
-            await cluster.WaitUntilReadyAsync(JoinedTimeout, ct);
+            await cluster.WaitUntilReadyAsync(Eventually.StartTimeout, ct);
             return cluster;
         }
         catch

@@ -1,3 +1,5 @@
+using Gantry.ClusterTests.Testing;
+
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
@@ -13,7 +15,16 @@ public sealed class SharedCluster : ICollectionFixture<SharedCluster>, IAsyncLif
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    public async ValueTask InitializeAsync() => _cluster = await LabCluster.StartAsync(workers: 2, Ct, spares: 1);
+    public async ValueTask InitializeAsync()
+    {
+        _cluster = await LabCluster.StartAsync(workers: 2, Ct, spares: 1);
+
+        // On a busy machine, a node that misses three heartbeats would get none of a test's tasks.
+        (
+            await _cluster.RunGantryAsync(Ct, "cluster", "update", "--suspect-after", "30s", "--down-after", "60s")
+        ).Expect(0);
+        await _cluster.WaitUntilReadyAsync(Eventually.WaitTimeout, Ct);
+    }
 
     public async ValueTask DisposeAsync()
     {

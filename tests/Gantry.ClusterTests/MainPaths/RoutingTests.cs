@@ -26,7 +26,10 @@ public sealed class RoutingTests(SharedStack stack) : IClassFixture<SharedStack>
     {
         var tasks = await InspectWebTasksAsync();
 
-        Assert.True(tasks.DistinctBy(task => task.Node).Count() > 1);
+        Assert.True(
+            tasks.DistinctBy(task => task.Node).Count() > 1,
+            await stack.Cluster.FormatDiagnosticsAsync("the tasks are on several nodes")
+        );
         foreach (var node in Nodes)
         foreach (var task in tasks)
             Assert.Equal(

@@ -11,6 +11,9 @@ internal static class Eventually
     /// </summary>
     public static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(60);
 
+    /// <summary>A node that is not native code compiles for about ten seconds, and a dozen of them may share one core.</summary>
+    public static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(3);
+
     /// <param name="selector">Returns null until the condition holds.</param>
     /// <param name="claim">Describes the expected and the actual state for the failure message.</param>
     /// <returns>What was found, and after how long.</returns>

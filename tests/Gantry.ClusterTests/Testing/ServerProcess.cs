@@ -92,7 +92,7 @@ internal sealed class ServerProcess : IAsyncDisposable
         Launch(failpoint: null);
         var (system, after) = await Eventually.FindAsync(
             TryGetStatusAsync,
-            Eventually.WaitTimeout,
+            Eventually.StartTimeout,
             () => Task.FromResult($"the server answers. {Log}"),
             ct
         );
