@@ -81,8 +81,9 @@ internal sealed class RequestTransform(ServiceRoute route, Destination destinati
         }
 
         // YARP would hold the headers back until the first byte of the body, which an event stream may send much later.
+        // The flush must not throw: YARP would then try to clear a response that has started.
         if (IsStream(httpContext, proxyResponse))
-            await httpContext.Response.Body.FlushAsync(cancellationToken);
+            await httpContext.Response.Body.FlushAsync(CancellationToken.None);
         return isCopied;
     }
 

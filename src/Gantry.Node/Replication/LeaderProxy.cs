@@ -134,8 +134,9 @@ internal sealed class LeaderProxy(IHttpForwarder forwarder, HttpsManagerClient n
                 return false;
 
             // A client waits for the headers of a stream, whose first data may take long.
+            // The flush must not throw: YARP would then try to clear a response that has started.
             if (proxyResponse is { IsSuccessStatusCode: true, Headers.TransferEncodingChunked: true })
-                await httpContext.Response.Body.FlushAsync(cancellationToken);
+                await httpContext.Response.Body.FlushAsync(CancellationToken.None);
             return true;
         }
     }
