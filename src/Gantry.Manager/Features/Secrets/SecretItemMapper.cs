@@ -32,15 +32,20 @@ internal static class SecretItemMapper
             });
     }
 
-    /// <returns>The running deployments that were begun with this version. Jobs get it at their next run.</returns>
-    public static IEnumerable<SecretRestart> FindRestarts(Snapshot state, StoredSecretVersion version) =>
+    /// <param name="before">The state when the request arrived. A quick deployment can end before the response.</param>
+    /// <returns>The deployments that this version began, unless they had ended before. Jobs get it at their next run.</returns>
+    public static IEnumerable<SecretRestart> FindRestarts(
+        Snapshot before,
+        Snapshot state,
+        StoredSecretVersion version
+    ) =>
         from service in SecretConsumerFinder.FindServices(state, version.Kind, version.Name)
         where !service.Spec.Mode.IsJob && service.WantedReplicas > 0
         from deployment in state.GetDeployments(service.Stack)
         where
             deployment.Service == service.Name
             && deployment.CreatedAt == version.CreatedAt
-            && deployment.State == DeploymentState.Running
+            && before.Find(deployment.Id) is null or { State: DeploymentState.Running }
         select new SecretRestart(service.FullName, deployment.Id);
 
     public static IEnumerable<SecretConsumerItem> ListConsumers(Snapshot state, SecretKind kind, string name) =>

@@ -99,9 +99,9 @@ internal sealed class SecretRoutes(
                 Response = typeof(SecretItem),
                 Headers = ApiRouteTable.CreationHeaders,
             },
-            async request =>
-                ToResponse(
-                    await setSecret.RunAsync(
+            request =>
+                ChangeAsync(() =>
+                    setSecret.RunAsync(
                         kind,
                         request.Http.GetRouteText("name"),
                         request.Read(ApiJsonContext.Default.PutSecretRequest),
@@ -120,9 +120,9 @@ internal sealed class SecretRoutes(
                 Response = typeof(SecretItem),
                 Headers = ApiRouteTable.CreationHeaders,
             },
-            async request =>
-                ToResponse(
-                    await removeSecret.RunAsync(
+            request =>
+                ChangeAsync(() =>
+                    removeSecret.RunAsync(
                         kind,
                         request.Http.GetRouteText("name"),
                         GetPrecondition(request),
@@ -160,9 +160,9 @@ internal sealed class SecretRoutes(
                 Request = typeof(SecretRollbackRequest),
                 Response = typeof(SecretItem),
             },
-            async request =>
-                ToResponse(
-                    await rollbackSecret.RunAsync(
+            request =>
+                ChangeAsync(() =>
+                    rollbackSecret.RunAsync(
                         kind,
                         request.Http.GetRouteText("name"),
                         request.Read(ApiJsonContext.Default.SecretRollbackRequest).Version,
@@ -218,12 +218,14 @@ internal sealed class SecretRoutes(
         );
     }
 
-    private ApiResponse ToResponse(ObjectChangeOutcome<StoredSecretVersion> outcome)
+    private async Task<ApiResponse> ChangeAsync(Func<ValueTask<ObjectChangeOutcome<StoredSecretVersion>>> change)
     {
-        var (state, version) = (store.Current, ChangeResponseMapper.GetResultOrThrow(outcome));
+        var before = store.Current;
+        var version = ChangeResponseMapper.GetResultOrThrow(await change());
+        var state = store.Current;
         var item = SecretLists.ToItem(state, version) with
         {
-            Restarts = [.. SecretItemMapper.FindRestarts(state, version)],
+            Restarts = [.. SecretItemMapper.FindRestarts(before, state, version)],
         };
         return ApiResponse.FromJson(item, ApiJsonContext.Default.SecretItem);
     }
