@@ -11,11 +11,17 @@ vm_packages=(
 
 test_vm() {
   [ "$(id -u)" = 0 ] || die "Virtual machines need root."
-  prepare
+  prepare_tests core
   install mmdebstrap qemu-system-x86 qemu-utils=qemu-img e2fsprogs=mke2fs openssh-client=ssh
-  [ -n "${GANTRY_PACKAGES:-}" ] || { publish "$packages"; use_packages; }
+  if [ -z "${GANTRY_PACKAGES:-}" ]; then
+    install "${publish_packages[@]}"
+    publish_binary "$packages" "$own_arch"
+    pack_for_tests
+    use_packages
+  fi
   make_root "$state/vm/root" "$vm_release" "${vm_packages[@]}"
   [ "$state/vm/disk" -nt "$state/vm/root/packages" ] || make_vm_disk "$state/vm"
+  build/sandbox.sh engine docker save busybox:1.36 >"$state/vm/busybox.tar"
   # Use separate network and PID namespaces, so that the ports are free and the machines stop with the test.
   unshare --net --pid --fork --kill-child --mount-proc tests/virtual-machines.sh "$state/vm" "$GANTRY_PACKAGES"
 }

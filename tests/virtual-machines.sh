@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # What a user does on two machines of their own. Run by `./dev test-long vm`, in a network namespace that has nothing else.
-# $1: the folder with the system's disk, its root and its SSH key   $2: the folder with the published packages
+# $1: the folder with the system's disk, root, SSH key and busybox.tar   $2: the folder with the published packages
 set -euo pipefail
 system="$1" packages="$2"
 work="$(mktemp -d)"
@@ -39,7 +39,7 @@ tell() {
 
 the_machines_boot() {
   for number in 1 2; do eventually $number 'docker version'; done
-  docker save busybox:1.36 | on 1 'docker load -q'
+  on 1 'docker load -q' <"$system/busybox.tar"
   for number in 1 2; do on $number 'fallocate -l 256M /swap; chmod 600 /swap; mkswap -q /swap; echo /swap none swap defaults 0 0 >>/etc/fstab; swapon /swap'; done
 }
 
