@@ -4,6 +4,7 @@ using Gantry.Cli.Commands.Volumes;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
+using Gantry.Model.Threading;
 
 namespace Gantry.Cli.Commands.Nodes;
 
@@ -103,14 +104,18 @@ internal static class NodeDrainCommand
         CancellationToken ct
     )
     {
-        using var timeoutCts = new CancellationTokenSource(limit ?? Timeout.InfiniteTimeSpan, context.Time);
-        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
-            if (await MoveVolumesAsync(context, node, plan, linkedCts.Token) == ExitCode.Ok)
+            var exitCode = await TimeoutRunner.RunAsync(
+                limit ?? Timeout.InfiniteTimeSpan,
+                context.Time,
+                token => MoveVolumesAsync(context, node, plan, token),
+                ct
+            );
+            if (exitCode == ExitCode.Ok)
                 return true;
         }
-        catch (OperationCanceledException) when (timeoutCts.IsCancellationRequested)
+        catch (TimeoutException)
         {
             // The time ran out between two moves.
         }
