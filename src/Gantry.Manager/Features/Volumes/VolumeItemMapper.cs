@@ -59,7 +59,7 @@ internal static class VolumeItemMapper
         var newer = state.FindNewerCopies(volume);
         var rejoined = state
             .FindCopies(volume.Name)
-            .Where(copy => copy.WasHomeOf(state, volume))
+            .Where(copy => copy.IsFormerHome(state, volume))
             .Select(copy => copy.Node.Id);
         var conditions = VolumeConditions.Derive(state, volume);
         return new VolumeItem(

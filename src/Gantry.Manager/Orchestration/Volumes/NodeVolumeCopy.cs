@@ -21,6 +21,8 @@ internal sealed record NodeVolumeCopy(Node Node, VolumeCopy? Marker)
     public bool IsNewerThan(Volume volume) => IsUsable && Generation > volume.Generation;
 
     /// <summary>Whether it was the home on a node that was removed, and whose machine has joined again.</summary>
-    public bool WasHomeOf(Snapshot state, Volume volume) =>
-        IsUsable && volume.Homes.Any(home => home.Generation == Generation && state.Find(home.Node) is null);
+    public bool IsFormerHome(Snapshot state, Volume volume) =>
+        volume.Homes.Any(home => HasDataOf(home) && state.Find(home.Node) is null);
+
+    public bool HasDataOf(VolumeHome home) => IsUsable && Generation == home.Generation;
 }

@@ -178,7 +178,7 @@ internal static class VolumeHomeDecision
                 && volume.FindHome(c.Node.Id) is null
                 && !volume.StaleNodes.Contains(c.Node.Id)
                 && !c.IsNewerThan(volume)
-                && !c.WasHomeOf(state, volume)
+                && !c.IsFormerHome(state, volume)
             )
             .Aggregate(volume, (next, copy) => next.MarkStale(copy.Node.Id));
 }
