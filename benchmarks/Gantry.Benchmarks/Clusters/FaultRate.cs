@@ -1,6 +1,6 @@
-using System.Diagnostics;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
+using Gantry.DockerTests.Testing;
 
 namespace Gantry.Benchmarks.Clusters;
 
@@ -10,7 +10,7 @@ internal static class FaultRate
     private const int Workers = 3;
     private const int Replicas = Workers + 1;
     private const string Simulate =
-        "GANTRY_SEEDS='1 12' DOTNET_EnableWriteXorExecute=0 dotnet artifacts/bin/Gantry.Tests/release/Gantry.Tests.dll --output detailed --filter-method '*.The_steps_of_a_seed_break_no_rule'";
+        "GANTRY_SEEDS='1 8' DOTNET_EnableWriteXorExecute=0 dotnet artifacts/bin/Gantry.Tests/release/Gantry.Tests.dll --output detailed --filter-method '*.The_steps_of_a_seed_break_no_rule'";
 
     public static Benchmark Benchmark { get; } =
         new("simulation", "faults that are injected and checked in a minute", RunAsync);
@@ -36,17 +36,8 @@ internal static class FaultRate
         }
     }
 
-    private static async Task<int> SimulateAsync(CancellationToken ct)
-    {
-        using var tests = Process.Start(
-            new ProcessStartInfo("sh", ["-c", Simulate]) { RedirectStandardOutput = true }
-        )!;
-        var log = await tests.StandardOutput.ReadToEndAsync(ct);
-        await tests.WaitForExitAsync(ct);
-        return tests.ExitCode == 0
-            ? log.AsSpan().Count(" fault  Information:")
-            : throw new InvalidOperationException("A seed has failed. Run: ./dev simulate 12 1");
-    }
+    private static async Task<int> SimulateAsync(CancellationToken ct) =>
+        (await HostTool.RunAsync(ct, "sh", "-c", Simulate)).AsSpan().Count(" fault Information:");
 
     /// <summary>Cuts each worker off until its tasks are replaced, and reconnects it until its old containers are gone.</summary>
     private static async Task<int> RunLabAsync(CancellationToken ct)
