@@ -69,7 +69,7 @@ internal static class RestoreComparison
     private static IEnumerable<string> DescribeFormerManagers(IReadOnlyList<NodeId> managers, List<Node> nodes)
     {
         if (nodes.FindAll(node => managers.Contains(node.Id) && !HasReported(node)) is [_, _, ..] former)
-            yield return $"The former managers {string.Join(", ", former.Select(node => node.Name))} do not know of this. Start them only while they can reach this manager: otherwise they continue the old cluster, and changes made there are lost.";
+            yield return $"The former managers {string.Join(", ", former.Select(node => node.Name))} have not reported. Start them only while they can reach this manager: otherwise they continue the old cluster, and changes made there are lost.";
     }
 
     private static IEnumerable<string> DescribeContainers(Snapshot state, Node node)
@@ -91,7 +91,7 @@ internal static class RestoreComparison
         {
             { IsStopped: true } => "stay stopped",
             { } stack when stack.Revision != stack.AppliedRevision =>
-                $"be replaced as the deploy of {stack.UpdatedAt:u} says",
+                $"be replaced by the version that was deployed at {stack.UpdatedAt:u}",
             _ =>
                 $"be started again with the image {state.FindRevision(task.ServiceId, task.Revision)?.Container.Image}",
         };
