@@ -12,7 +12,7 @@ internal static class RestoreHold
     public static void Begin(Transaction tx, ClusterRestore restore, DateTimeOffset now)
     {
         var state = tx.State;
-        tx.Put(state.Settings with { Restore = restore });
+        tx.Put(state.Settings with { Restore = restore with { StartedAt = now } });
         foreach (var node in state.Nodes)
             tx.Put(node with { Inventory = null });
 

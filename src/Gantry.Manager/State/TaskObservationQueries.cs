@@ -11,28 +11,30 @@ internal static class TaskObservationQueries
 
     extension(Snapshot state)
     {
-        public bool IsKnownInService(ServiceTask task) =>
-            task.IsInService && NodeLossTracker.FindUnreachableNode(state, task) is null;
+        public bool IsKnownInService(ServiceTask task) => task.IsInService && !state.IsUnknown(task);
+
+        /// <summary>Whether the stored status may be out of date.</summary>
+        public bool IsUnknown(ServiceTask task) =>
+            NodeLossTracker.FindUnreachableNode(state, task) is not null
+            || (task.State == TaskState.Running && state.IsOnlyInBackup(task));
+
+        /// <summary>Whether a restore is in progress, and the task's node has reported no running container for it.</summary>
+        public bool IsOnlyInBackup(ServiceTask task) =>
+            state.Settings.IsRestoring
+            && task.NodeId is { } node
+            && state.Find(node)?.Inventory?.Contains(task.Id) != true;
 
         /// <summary>Returns <see cref="ServiceTask.StateWord"/>, or <see cref="Unknown"/>.</summary>
         public string FormatState(ServiceTask task) =>
-            task is { IsLost: false, HoldsResources: true }
-            && NodeLossTracker.FindUnreachableNode(state, task) is not null
-                ? Unknown
-                : task.StateWord;
+            task is { IsLost: false, HoldsResources: true } && state.IsUnknown(task) ? Unknown : task.StateWord;
 
         /// <summary>Returns the tasks that lists show differently after a change of their node.</summary>
         public IEnumerable<ServiceTask> GetAffectedTasks(ObjectChange.Of<Node> change) =>
-            change is { Old: { } before, New: { } after }
-            && (
-                before.State,
-                before.Name,
-                before.HeldPorts,
-                before.MeshProblem,
-                before.RulesProblem,
-                before.SilentPeers
-            ) != (after.State, after.Name, after.HeldPorts, after.MeshProblem, after.RulesProblem, after.SilentPeers)
+            change is { Old: { } before, New: { } after } && !SelectShown(before).Equals(SelectShown(after))
                 ? state.GetTasksOnNode(after.Id)
                 : [];
     }
+
+    private static object SelectShown(Node node) =>
+        (node.State, node.Name, node.HeldPorts, node.MeshProblem, node.RulesProblem, node.SilentPeers, node.Inventory);
 }

@@ -5,7 +5,10 @@ namespace Gantry.Model.Nodes;
 /// <summary>What a node runs, whatever it was assigned. A restored manager compares it with its backup.</summary>
 /// <param name="Containers">The cluster's running and paused containers, by name.</param>
 /// <param name="Peers">The nodes of the cluster, as its last manager listed them.</param>
-public sealed record NodeInventory(IReadOnlyList<InventoryContainer> Containers, IReadOnlyList<InventoryPeer> Peers);
+public sealed record NodeInventory(IReadOnlyList<InventoryContainer> Containers, IReadOnlyList<InventoryPeer> Peers)
+{
+    public bool Contains(TaskId task) => Containers.Any(container => container.TaskId == task);
+}
 
 /// <summary>A container in a <see cref="NodeInventory"/>.</summary>
 public sealed record InventoryContainer(TaskId TaskId, string Name);

@@ -8,6 +8,9 @@ namespace Gantry.Model.Settings;
 /// <param name="BackupCreatedAt">Changes after this time are not in the store.</param>
 public sealed record ClusterRestore(string BackupChecksum, DateTimeOffset BackupCreatedAt)
 {
+    /// <summary>When the hold began; null if an earlier version began it.</summary>
+    public DateTimeOffset? StartedAt { get; init; }
+
     /// <summary>Until this is set, workers get no assignments: they keep running what they have.</summary>
     public DateTimeOffset? ConfirmedAt { get; init; }
 

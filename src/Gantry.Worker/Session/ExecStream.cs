@@ -42,11 +42,21 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
         {
             await RunAsync(request, execRequest, stream, ct);
         }
+        catch (EngineException ex) when (ex.IsConflict)
+        {
+            await SendControlMessageAsync(
+                stream,
+                new ExecControlMessage(
+                    Error: $"The container is stopped or paused. To see why: gantry explain {request.TaskId}"
+                ),
+                ct
+            );
+        }
         catch (EngineException ex)
         {
             // An exit code exists only for a command that could not be run, not for a missing container or an engine
             // that is down.
-            var isCommand = ex is { Failure: EngineFailureReason.Refused, IsConflict: false, IsNotFound: false };
+            var isCommand = ex is { Failure: EngineFailureReason.Refused, IsNotFound: false };
             await SendControlMessageAsync(
                 stream,
                 isCommand ? ToErrorMessage(ex.Message) : new ExecControlMessage(Error: ex.Message),

@@ -117,4 +117,33 @@ public sealed class DataDirectoryTests
         await cluster.RunAsync("unlock --passphrase-stdin");
         await cluster.AdvanceUntilAsync(() => cluster.ListContainerIds() is [var only] && only != before[0]);
     }
+
+    [Fact]
+    public async Task During_a_hold_only_the_tasks_that_their_nodes_report_count_as_running()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.DeployAsync("blog", Web);
+        await cluster.DeployAsync("shop", Web);
+        var backup = await cluster.BackUpAsync();
+        await cluster.RunAsync("stack rm shop --yes");
+
+        await cluster["one"].StopAsync();
+        await cluster["one"].StartAsync(backup);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(
+            [("running", 1), ("degraded", 0)],
+            (await cluster.ListAsync<ServiceItem>("service ls")).Select(web => (web.State, web.InService))
+        );
+        Assert.Equal("unknown", (await cluster.ListAsync<TaskItem>("ps shop")).Single().State);
+        Assert.Equal(
+            ["restore_pending cluster Restored", "service_degraded shop_web Restored"],
+            await cluster.ListConditionsAsync()
+        );
+        Assert.Contains(
+            "confirm the restore",
+            (await cluster.GetAsync<Explanation>("explain shop_web")).Fix,
+            StringComparison.Ordinal
+        );
+    }
 }

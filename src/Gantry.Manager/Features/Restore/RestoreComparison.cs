@@ -77,11 +77,10 @@ internal static class RestoreComparison
         foreach (var container in FindUnknownContainers(state, node))
             yield return $"Container {container.Name} on {node.Name} is not in the backup, and will be removed. Its volumes are kept.";
 
-        var running = node.Inventory!.Containers.Select(container => container.TaskId).ToHashSet();
         foreach (
             var task in state
                 .GetTasksOnNode(node.Id)
-                .Where(t => t is { IsLive: true, Run: null } && !running.Contains(t.Id))
+                .Where(t => t is { IsLive: true, Run: null } && state.IsOnlyInBackup(t))
         )
             yield return $"Task {TaskSlotQueries.GetName(state, task)} does not run on {node.Name}, and will {DescribeRestart(state, task)}.";
     }

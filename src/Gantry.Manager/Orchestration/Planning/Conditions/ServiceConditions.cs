@@ -81,19 +81,10 @@ internal static class ServiceConditions
         var missing = tasks.FindAll(task => task.IsLive && !state.IsKnownInService(task));
         if (missing.Find(task => task.Observed.IsUnschedulable) is { } waiting)
             return Describe(waiting, ConditionReason.Unschedulable);
-        if (missing.Find(task => NodeLossTracker.FindUnreachableNode(state, task) is null) is { } starting)
+        if (missing.Find(task => !state.IsUnknown(task)) is { } starting)
             return Describe(starting, ConditionReason.TasksNotReady);
-        if (missing is [var silent, ..] && NodeLossTracker.FindUnreachableNode(state, silent) is { } node)
-            return Create(
-                service,
-                ConditionType.ServiceDegraded,
-                ConditionReason.NodeUnreachable,
-                $"{silent.Name}: node {node.Name} does not report its state.",
-                node.StateSince
-            ) with
-            {
-                Status = ConditionStatus.Unknown,
-            };
+        if (missing is [var unknown, ..])
+            return DescribeUnknownTask(state, service, unknown) with { Status = ConditionStatus.Unknown };
 
         var vacant = tasks.Where(task => !tasks.Exists(other => other.IsLive && other.Slot == task.Slot));
         return vacant.MaxBy(task => task.CreatedAt) is { } ended
@@ -115,6 +106,23 @@ internal static class ServiceConditions
                 task.EndedAt ?? task.CreatedAt
             );
     }
+
+    private static Condition DescribeUnknownTask(Snapshot state, Service service, ServiceTask task) =>
+        NodeLossTracker.FindUnreachableNode(state, task) is { } node
+            ? Create(
+                service,
+                ConditionType.ServiceDegraded,
+                ConditionReason.NodeUnreachable,
+                $"{task.Name}: node {node.Name} does not report its state.",
+                node.StateSince
+            )
+            : Create(
+                service,
+                ConditionType.ServiceDegraded,
+                ConditionReason.Restored,
+                $"{task.Name}: its node has not reported it as running since the restore.",
+                state.Settings.Restore?.StartedAt
+            );
 
     private static string DescribeStatus(ServiceTask task) =>
         task switch

@@ -60,8 +60,8 @@ internal static class TaskExplainer
     {
         if (task.HasEnded)
             return ExplainEnded(state, task);
-        if (NodeLossTracker.FindUnreachableNode(state, task) is { } node)
-            return ExplainUnreachableNode(state, task, node);
+        if (state.IsUnknown(task))
+            return ExplainUnknown(state, task);
         if (task.NotBefore is { } due && due > now && task.State < TaskState.Assigned)
             return ExplainBackoff(state, task, due, now);
         if (task.Desired >= DesiredTaskState.Shutdown)
@@ -88,8 +88,14 @@ internal static class TaskExplainer
             : ($"The task ended: {ToSentence(task.Observed.Message)} {next}", null);
     }
 
-    private static (string, string?) ExplainUnreachableNode(Snapshot state, ServiceTask task, Node node)
+    private static (string, string?) ExplainUnknown(Snapshot state, ServiceTask task)
     {
+        if (NodeLossTracker.FindUnreachableNode(state, task) is not { } node)
+            return (
+                "Its node has not reported the task as running since the restore.",
+                "Review and confirm the restore. See: gantry cluster status"
+            );
+
         var hint = node.IsHeldBack
             ? $"If the machine is gone, have its tasks replaced: gantry node declare-lost {node.Name}"
             : $"Check the node: gantry node inspect {node.Name}";

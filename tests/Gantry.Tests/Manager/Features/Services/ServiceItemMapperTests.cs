@@ -4,6 +4,7 @@ using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Features.Tasks;
 using Gantry.Manager.State;
 using Gantry.Model.Services;
+using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
 using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
@@ -14,6 +15,8 @@ public sealed class ServiceItemMapperTests
 {
     private readonly SampleObjects _samples = new();
     private readonly Transaction _tx = SampleObjects.Draft();
+
+    public ServiceItemMapperTests() => _tx.Put(new ClusterSettings(_samples.Ids.CreateClusterId(), SampleObjects.Time));
 
     [Theory]
     [InlineData(TaskState.Complete, TaskState.Complete, "complete", 0)]

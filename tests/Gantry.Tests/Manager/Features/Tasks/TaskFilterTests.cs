@@ -2,6 +2,7 @@ using Gantry.Manager.Features.Tasks;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
+using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
 using Gantry.Tests.Manager.Transport;
 using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
@@ -19,6 +20,7 @@ public sealed class TaskFilterTests
 
     public TaskFilterTests()
     {
+        _tx.Put(new ClusterSettings(_samples.Ids.CreateClusterId(), SampleObjects.Time));
         var web = _samples.Service("web");
         _tx.Put(web);
         _failed = _samples.Task(web, 1, state: TaskState.Failed, age: 5);
