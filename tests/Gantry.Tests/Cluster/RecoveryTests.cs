@@ -338,24 +338,32 @@ public sealed class RecoveryTests
     }
 
     [Theory]
-    [InlineData(0)]
-    [InlineData(1)]
-    public async Task After_a_deploy_during_the_hold_the_old_version_never_starts_on_the_new_data(int exitCode)
+    [InlineData(0, false)]
+    [InlineData(0, true)]
+    [InlineData(1, false)]
+    [InlineData(1, true)]
+    public async Task After_a_deploy_during_the_hold_the_old_version_never_starts_on_the_new_data(
+        int exitCode,
+        bool isNodeLate
+    )
     {
-        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
         await cluster.DeployAsync("shop", Compose("v1", 0));
         var copy = cluster["one"].CopyDataDirectory();
         await cluster.DeployAsync("shop", Compose("v2", 0));
         cluster["two"].PowerOff();
         cluster["one"].ReplaceDataDirectory(copy);
         await cluster["one"].StartAsync();
-        await cluster["two"].StartAsync();
+        if (!isNodeLate)
+            await cluster["two"].StartAsync();
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
         cluster.History.Clear();
 
         await cluster.DeployAsync("shop", Compose("v2", exitCode), "--detach");
         var status = await cluster.RunAsync("cluster status");
-        await FollowAsync(cluster, "A manager was set back");
+        await cluster.RunAsync("cluster confirm-restore --force --yes");
+        if (isNodeLate)
+            await cluster["two"].StartAsync();
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(60));
 
         Assert.DoesNotContain(cluster.History, container => container.Details.Config.Image == "sim:v1");

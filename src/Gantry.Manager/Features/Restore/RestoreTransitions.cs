@@ -102,7 +102,11 @@ internal static class RestoreTransitions
         var state = tx.State;
         foreach (var volume in state.Volumes)
             tx.Put(RestoredVolumeDecision.AdoptNewerCopies(state, volume));
-        foreach (var task in state.Tasks.Where(task => MustNotStart(state, task) || IsSuperseded(state, task)))
+        foreach (
+            var task in state.Tasks.Where(task =>
+                task.IsLive && state.IsOnlyInBackup(task) && (MustNotStart(state, task) || IsSuperseded(state, task))
+            )
+        )
             tx.Put(task with { Desired = DesiredTaskState.Shutdown, IsStopRequested = true });
         tx.Put(state.Settings with { Restore = state.Settings.Restore! with { ConfirmedAt = confirmation.At } });
         tx.AddEvent(confirmation);
@@ -111,17 +115,13 @@ internal static class RestoreTransitions
     // A worker would start such a task at once, beside newer containers and even in a stopped stack. The task of a job
     // stays if its stack runs, because its container may hold the result.
     private static bool MustNotStart(Snapshot state, ServiceTask task) =>
-        task is { IsLive: true, State: >= TaskState.Assigned and < TaskState.Running, NodeId: { } node }
-        && state.Find(node)?.Inventory?.Containers.Any(container => container.TaskId == task.Id) != true
+        task.State is >= TaskState.Assigned and < TaskState.Running
         && (task.Run is null || state.FindStack(task.Stack) is { IsStopped: true });
 
     // As the old side of an update, it would be restarted while the new version waits for a dependency, or if that fails.
     // Its data may belong to a newer version by now.
     private static bool IsSuperseded(Snapshot state, ServiceTask task) =>
-        task is { IsLive: true, Run: null, NodeId: { } node }
-        && state.FindStack(task.Stack) is { } stack
-        && stack.Revision != stack.AppliedRevision
-        && state.Find(node)?.Inventory?.Containers.Any(container => container.TaskId == task.Id) == false;
+        task.Run is null && state.FindStack(task.Stack) is { } stack && stack.Revision != stack.AppliedRevision;
 
     private static void Complete(Transaction tx, DateTimeOffset now)
     {
