@@ -184,6 +184,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
                     ? conflicts
                     : node.HeldPorts,
             IngressProblem = report.IngressProblem,
+            IngressBlockedSince = KeepSince(report.IngressProblem is not null, node.IngressBlockedSince),
             MeshProblem = report.MeshProblem,
             RulesProblem = report.RulesProblem,
             SilentPeers = FindSilentPeers(node, report),
@@ -304,20 +305,21 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
     private static IReadOnlyList<T>? MergeSpecs<T>(IReadOnlyList<T>? known, IReadOnlyList<T>? reported) =>
         reported is null || (known is not null && JsonWithoutDefaults.AreEqual(known, reported)) ? known : reported;
 
-    private static Node WithUsage(Node node, NodeResourceUsage usage)
+    private DateTimeOffset? KeepSince(bool holds, DateTimeOffset? since) => holds ? since ?? time.GetUtcNow() : null;
+
+    private Node WithUsage(Node node, NodeResourceUsage usage)
     {
         var isDiskFull = NodeDiskPressureDetector.IsFull(node.IsDiskFull, usage.DiskUsedBytes, node.Facts.DiskBytes);
         var isMore =
             Math.Max(usage.DiskUsedBytes, node.Usage.DiskUsedBytes) > WatchedDiskShare * node.Facts.DiskBytes
             && node.Facts.DiskBytes > 0
             && Math.Abs(usage.DiskUsedBytes - node.Usage.DiskUsedBytes) >= NotableDiskShare * node.Facts.DiskBytes;
-        return isDiskFull != node.IsDiskFull || isMore || IsNotable(node, usage)
-            ? node with
-            {
-                IsDiskFull = isDiskFull,
-                Usage = usage,
-            }
-            : node;
+        if (isDiskFull != node.IsDiskFull || isMore || IsNotable(node, usage))
+            node = node with { IsDiskFull = isDiskFull, Usage = usage };
+        return node with
+        {
+            DiskFillingSince = KeepSince(NodeDiskPressureDetector.IsFilling(node), node.DiskFillingSince),
+        };
     }
 
     private static bool IsNotable(Node node, NodeResourceUsage usage) =>

@@ -1,3 +1,5 @@
+using Gantry.Model.Nodes;
+
 namespace Gantry.Manager.State;
 
 /// <summary>
@@ -6,6 +8,8 @@ namespace Gantry.Manager.State;
 /// </summary>
 internal static class NodeDiskPressureDetector
 {
+    private const double FillingShare = 0.85;
+
     // ext4 reserves the last twentieth for root: from there on most containers cannot write. A worker removes unused
     // images from 85 % on, so a disk this full is full of something else.
     private const double FullShare = 0.95;
@@ -19,7 +23,12 @@ internal static class NodeDiskPressureDetector
     /// <param name="wasFull">The previous result.</param>
     /// <returns>False when a value is unknown.</returns>
     public static bool IsFull(bool wasFull, long usedBytes, long bytes) =>
-        usedBytes > 0 && bytes > 0 && GetUsedShare(usedBytes, bytes) >= (wasFull ? RecoveredShare : FullShare);
+        usedBytes > 0 && bytes > 0 && (double)usedBytes / bytes >= (wasFull ? RecoveredShare : FullShare);
 
-    private static double GetUsedShare(long usedBytes, long bytes) => (double)usedBytes / bytes;
+    /// <summary>Whether users are warned of the disk.</summary>
+    public static bool IsFilling(Node node) => node.IsDiskFull || GetShare(node) >= FillingShare;
+
+    /// <returns>From 0 to 1; 0 if it is unknown.</returns>
+    public static double GetShare(Node node) =>
+        node.Facts.DiskBytes > 0 ? (double)node.Usage.DiskUsedBytes / node.Facts.DiskBytes : 0;
 }

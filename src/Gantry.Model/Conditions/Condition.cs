@@ -21,7 +21,7 @@ public sealed record Condition(string Kind, string Subject, string Type, string 
 
     public ConditionStatus Status { get; init; }
 
-    /// <summary>When it began; null if the store does not tell.</summary>
+    /// <summary>When it began; null if that is unknown.</summary>
     public DateTimeOffset? Since { get; init; }
 
     /// <summary>The stack that the object belongs to; null if there is none.</summary>

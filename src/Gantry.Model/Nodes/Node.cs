@@ -88,6 +88,12 @@ public sealed record Node(
     /// </summary>
     public string? IngressProblem { get; init; }
 
+    /// <summary>Null unless there is an <see cref="IngressProblem"/>.</summary>
+    public DateTimeOffset? IngressBlockedSince { get; init; }
+
+    /// <summary>Since when the disk has been nearly full; null if it is not.</summary>
+    public DateTimeOffset? DiskFillingSince { get; init; }
+
     /// <summary>
     /// The cluster's networks as they exist on its engine, with their subnets and the labels from the file. Null: not
     /// reported yet.

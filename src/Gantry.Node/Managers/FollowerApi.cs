@@ -33,7 +33,15 @@ internal sealed class FollowerApi : IAsyncDisposable
         _proxy = new LeaderProxy(host.Listeners.Forwarder, replica.Client);
         _metrics = ReplicationMetrics.CreateMeter(replica.Etcd, replica.Tracker);
         _openCopy = () =>
-            ReadOnlyCopy.OpenAsync(node, host, replica.Etcd, replica.Keys, replica.NodeId, CancellationToken.None);
+            ReadOnlyCopy.OpenAsync(
+                node,
+                host,
+                replica.Etcd,
+                replica.Keys,
+                replica.NodeId,
+                Silence,
+                CancellationToken.None
+            );
         var status = new ServerRuntimeStatus(
             node.Version,
             "etcd",

@@ -89,7 +89,7 @@ internal sealed class QuorumRecovery(NodeContext node, ManagerHost host, KeyRepl
         node.ManagerFolder.CopyEtcdDataTo(folder);
         await using var etcd = node.StartEtcd(folder, isIsolated: true);
         await etcd.WaitUntilReadyAsync(ct);
-        await using var copy = await ReadOnlyCopy.OpenAsync(node, host, etcd, keys, id, ct);
+        await using var copy = await ReadOnlyCopy.OpenAsync(node, host, etcd, keys, id, TimeSpan.Zero, ct);
         var status = copy.Term.GetService<ServerRuntimeStatus>();
         return await new ClusterArchiveBuilder(
             copy.Term.Store,

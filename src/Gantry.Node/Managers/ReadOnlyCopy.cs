@@ -19,6 +19,7 @@ internal sealed class ReadOnlyCopy(ManagerTerm term) : IAsyncDisposable
         IManagerEtcd etcd,
         KeyReplicator keys,
         NodeId id,
+        TimeSpan leaderSilence,
         CancellationToken ct
     )
     {
@@ -30,7 +31,7 @@ internal sealed class ReadOnlyCopy(ManagerTerm term) : IAsyncDisposable
             host.Authority.Reload();
         var local = new LocalManager
         {
-            IsReadOnly = true,
+            LeaderLostAt = node.Time.GetUtcNow() - leaderSilence,
             Group = etcd.Membership.Group,
             GetEtcdStatus = () => etcd.Status,
         };

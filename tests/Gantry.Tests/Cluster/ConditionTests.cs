@@ -1,5 +1,6 @@
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
+using Gantry.Model.Conditions;
 using Gantry.Model.Nodes;
 using Gantry.Tests.Cluster.Simulation;
 using Gantry.Tests.Worker.Docker.Simulated;
@@ -200,6 +201,28 @@ public sealed class ConditionTests
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
         Assert.Empty(await cluster.ListConditionsAsync());
         Assert.Equal(3, cluster["two"].GetBackends(8080).Count);
+    }
+
+    [Fact]
+    public async Task The_conditions_of_managers_say_when_they_began()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        foreach (
+            var (name, type) in ((string, string)[])
+                [("three", ConditionType.ManagerUnhealthy), ("two", ConditionType.QuorumLost)]
+        )
+        {
+            var lostAt = cluster.Time.Clock.GetUtcNow();
+            cluster[name].PowerOff();
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+            var condition = Assert.Single(await cluster.ListAsync<Condition>("conditions"), found =>
+                found.Type == type
+            );
+            Assert.InRange(Assert.NotNull(condition.Since), lostAt.AddSeconds(-3), lostAt.AddSeconds(15));
+        }
     }
 
     private static void BreakNetworks(TestNode node) =>

@@ -24,5 +24,9 @@ internal sealed class ConditionReader(
                 local.IsReadOnly,
                 cipher.IsLocked
             )
+            {
+                StartedAt = managers.StartedAt,
+                FindSilentSince = managers.FindSilentSince,
+            }
         );
 }

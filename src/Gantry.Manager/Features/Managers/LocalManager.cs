@@ -16,7 +16,10 @@ internal sealed record LocalManager
     public long Term { get; init; }
 
     /// <summary>True if it has no leader, and serves its own copy of the state.</summary>
-    public bool IsReadOnly { get; init; }
+    public bool IsReadOnly => LeaderLostAt is not null;
+
+    /// <summary>Its last contact with a leader, or its start; null if it leads.</summary>
+    public DateTimeOffset? LeaderLostAt { get; init; }
 
     /// <summary>Whether the store is in an etcd that the user runs. The managers then need no majority.</summary>
     public bool HasExternalEtcd { get; init; }

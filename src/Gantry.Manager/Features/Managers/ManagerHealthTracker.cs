@@ -24,6 +24,9 @@ internal sealed class ManagerHealthTracker(
     /// <inheritdoc cref="LocalManager.HasExternalEtcd"/>
     public bool HasExternalEtcd => local.HasExternalEtcd;
 
+    /// <summary>When this manager began to lead, or lost its leader.</summary>
+    public DateTimeOffset StartedAt { get; } = local.LeaderLostAt ?? time.GetUtcNow();
+
     private TimeSpan MaxSilence => SilentElectionTimeouts * (local.Group?.ElectionTimeout ?? TimeSpan.Zero);
 
     public void Record(NodeId node, ManagerPing ping) => _pings[node] = (ping, time.GetTimestamp());
@@ -39,6 +42,12 @@ internal sealed class ManagerHealthTracker(
             };
         return _pings.TryGetValue(node, out var last) && time.GetElapsedTime(last.At) < MaxSilence ? last.Ping : null;
     }
+
+    /// <returns>The time of its last ping, or the start of the term; null while it is in contact.</returns>
+    public DateTimeOffset? FindSilentSince(NodeId node) =>
+        FindPing(node) is not null ? null
+        : _pings.TryGetValue(node, out var last) ? StartedAt + time.GetElapsedTime(_startedAt, last.At)
+        : StartedAt;
 
     /// <summary>Whether the manager is in contact, and its etcd member responds.</summary>
     public bool IsReachable(NodeId node) => node == server.NodeId() || FindPing(node) is { Etcd.Id: not 0 };

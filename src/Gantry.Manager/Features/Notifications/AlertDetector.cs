@@ -68,7 +68,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         || alert.Kind switch
         {
             ConditionType.DiskFilling => state.FindNode(alert.Subject) is { } node
-                && NodeConditions.GetDiskShare(node) >= RecoveredDisk,
+                && NodeDiskPressureDetector.GetShare(node) >= RecoveredDisk,
             ConditionType.ServiceDegraded => state.Services.Any(service =>
                 service.FullName == alert.Subject && ReplicaCounts.FromService(state, service).CrashLooping > 0
             ),

@@ -2,6 +2,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Conditions;
+using Gantry.Model.Ids;
 
 namespace Gantry.Manager.Orchestration.Planning.Conditions;
 
@@ -13,7 +14,7 @@ internal static class ClusterConditions
     public static List<Condition> Derive(Snapshot state, ManagerObservations seen) =>
         [
             .. DeriveForCluster(state, seen),
-            .. seen.IsReadOnly ? [] : DeriveForManagers(state, seen.Managers),
+            .. seen.IsReadOnly ? [] : DeriveForManagers(state, seen),
             .. state
                 .Nodes.OrderBy(node => node.Name, StringComparer.Ordinal)
                 .SelectMany(node => NodeConditions.Derive(state, node)),
@@ -32,40 +33,45 @@ internal static class ClusterConditions
                 ConditionType.QuorumLost,
                 ConditionReason.NoLeader,
                 "This manager has no leader, so all that it shows may be out of date.",
-                "Start or reconnect the other managers. If they are lost for good, run 'gantry cluster recover' on this one."
+                "Start or reconnect the other managers. If they are lost for good, run 'gantry cluster recover' on this one.",
+                seen.StartedAt
             );
         if (state.Settings is { IsRestoring: true, Restore: { } restore })
             yield return Create(
                 ConditionType.RestorePending,
                 restore.IsSetBack ? ConditionReason.SetBack : ConditionReason.Restored,
                 "The manager's data is from an earlier time, so no task is started or replaced.",
-                "Review the differences with 'gantry cluster status'. To accept them: gantry cluster confirm-restore"
+                "Review the differences with 'gantry cluster status'. To accept them: gantry cluster confirm-restore",
+                restore.StartedAt
             );
         if (seen.AreSecretsLocked)
             yield return Create(
                 ConditionType.SecretsLocked,
                 ConditionReason.PassphraseNeeded,
                 "The secrets are locked. Tasks that need one cannot start, and no notification is sent.",
-                "Enter the passphrase: gantry unlock"
+                "Enter the passphrase: gantry unlock",
+                seen.StartedAt
             );
         if (seen.ClockLead > TimeSpan.Zero)
             yield return Create(
                 ConditionType.ClockAhead,
                 ConditionReason.ClockWasSet,
                 $"A manager's clock was ahead, so events and tasks show times that are {Math.Ceiling(seen.ClockLead.TotalMinutes)} min too late. Schedules are not affected.",
-                "Check the clocks of the managers. The difference shrinks by 6 minutes an hour."
+                "Check the clocks of the managers. The difference shrinks by 6 minutes an hour.",
+                since: null
             );
 
-        static Condition Create(string type, string reason, string message, string fix) =>
-            new(Condition.OfCluster, Condition.OfCluster, type, reason, message, fix);
+        static Condition Create(string type, string reason, string message, string fix, DateTimeOffset? since) =>
+            new(Condition.OfCluster, Condition.OfCluster, type, reason, message, fix) { Since = since };
     }
 
-    private static IEnumerable<Condition> DeriveForManagers(Snapshot state, IEnumerable<ManagerItem> managers) =>
-        from manager in managers
+    private static IEnumerable<Condition> DeriveForManagers(Snapshot state, ManagerObservations seen) =>
+        from manager in seen.Managers
         where
             manager is { Role: ManagerItem.Leader or ManagerItem.Follower } and not { IsReachable: true, Problem: null }
+        let node = state.FindNode(manager.Node)!
         // Without a worker, nothing else tells that its machine is down.
-        let isDown = !manager.IsReachable && state.FindNode(manager.Node) is { HasNoWorker: true }
+        let isDown = !manager.IsReachable && node.HasNoWorker
         select new Condition(
             Condition.OfManager,
             manager.Node,
@@ -73,7 +79,10 @@ internal static class ClusterConditions
             manager.Problem is null ? ConditionReason.Unreachable : ConditionReason.StoreProblem,
             manager.Problem ?? "It is not in contact with the leader, and does not count for the quorum.",
             $"Check the machine and its log. If it is lost, or its data is damaged: gantry node demote {manager.Node}"
-        );
+        )
+        {
+            Since = seen.FindSilentSince(node.Id),
+        };
 
     private static IEnumerable<Condition> DeriveForBackups(Snapshot state) =>
         from status in state.GetAll<BackupStatus>()
@@ -121,4 +130,11 @@ internal sealed record ManagerObservations(
     TimeSpan ClockLead = default,
     bool IsReadOnly = false,
     bool AreSecretsLocked = false
-);
+)
+{
+    /// <summary>When it began to lead, or lost its leader.</summary>
+    public DateTimeOffset? StartedAt { get; init; }
+
+    /// <summary>Returns since when another manager is out of contact; null if it is not.</summary>
+    public Func<NodeId, DateTimeOffset?> FindSilentSince { get; init; } = _ => null;
+}

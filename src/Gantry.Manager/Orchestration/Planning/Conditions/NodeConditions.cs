@@ -9,8 +9,6 @@ namespace Gantry.Manager.Orchestration.Planning.Conditions;
 /// <summary>Derives what is wrong with a node, the worst first. Pure.</summary>
 internal static class NodeConditions
 {
-    private const double HighDiskShare = 0.85;
-
     public static List<Condition> Derive(Snapshot state, Node node) =>
         node.HasNoWorker
             ? []
@@ -27,10 +25,6 @@ internal static class NodeConditions
                     FindIngressProblem(node),
                 }.OfType<Condition>(),
             ];
-
-    /// <returns>From 0 to 1; 0 if it is unknown.</returns>
-    public static double GetDiskShare(Node node) =>
-        node.Facts.DiskBytes > 0 ? (double)node.Usage.DiskUsedBytes / node.Facts.DiskBytes : 0;
 
     private static Condition Create(Node node, string type, string reason, string message, string fix) =>
         new(Condition.OfNode, node.Name, type, reason, message, fix);
@@ -137,15 +131,18 @@ internal static class NodeConditions
             };
 
     private static Condition? FindFullDisk(Node node) =>
-        !node.IsDiskFull && GetDiskShare(node) < HighDiskShare
+        !NodeDiskPressureDetector.IsFilling(node)
             ? null
             : Create(
                 node,
                 ConditionType.DiskFilling,
                 node.IsDiskFull ? ConditionReason.DiskFull : ConditionReason.DiskUsageHigh,
-                $"disk {GetDiskShare(node) * 100:0} % full{(node.IsDiskFull ? ": it cannot pull new images" : "")}",
+                $"disk {NodeDiskPressureDetector.GetShare(node) * 100:0} % full{(node.IsDiskFull ? ": it cannot pull new images" : "")}",
                 "Free some space. To remove unused images: gantry image prune"
-            );
+            ) with
+            {
+                Since = node.DiskFillingSince,
+            };
 
     private static Condition? FindIngressProblem(Node node) =>
         node is { State: NodeState.Ready, IngressProblem: { } problem }
@@ -155,6 +152,9 @@ internal static class NodeConditions
                 ConditionReason.Failed,
                 problem,
                 "Correct the cause on the node. To see the routes: gantry ingress routes"
-            )
+            ) with
+            {
+                Since = node.IngressBlockedSince,
+            }
             : null;
 }
