@@ -93,6 +93,11 @@ public sealed class ConditionTests
 
         cluster["two"].Kernel.MeshFault = "Address already in use.";
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        Assert.Contains(
+            "shop_web is degraded",
+            (await cluster.DeployAsync("shop", Web)).Error,
+            StringComparison.Ordinal
+        );
         await cluster.RunAsync("service scale shop_web=6");
 
         Assert.Equal(

@@ -386,23 +386,30 @@ internal sealed class DeployStackOperation(
                 $"{stack.Name} is already up to date; its last deployment is still in progress."
             );
         var state = context.Tx.State;
+        var conditions = state
+            .GetServices(stack.Name)
+            .SelectMany(service => ServiceConditions.Derive(state, service))
+            .Where(ServiceConditions.IsDegrading)
+            .ToList();
         var problem =
             newest is { State: DeploymentState.Failed } ? $"its last deployment, which failed: {newest.Reason}"
-            : state
-                .GetServices(stack.Name)
-                .SelectMany(service => ServiceConditions.Derive(state, service))
-                .FirstOrDefault(condition =>
-                    condition
-                        is {
-                            Type: ConditionType.ServiceDegraded or ConditionType.CrashLoop,
-                            Reason: not ConditionReason.NodeIsolated
-                        }
-                )
+            : conditions.Find(condition =>
+                condition
+                    is {
+                        Type: ConditionType.ServiceDegraded or ConditionType.CrashLoop,
+                        Reason: not ConditionReason.NodeIsolated
+                    }
+            )
                 is { } degraded
                 ? $"its last deployment, but {degraded.Subject} is degraded: {degraded.Message}"
             : null;
         if (problem is null)
-            return new StackChangeOutcome.Unchanged(stack.Name);
+            return new StackChangeOutcome.Unchanged(stack.Name)
+            {
+                Warnings = conditions.ConvertAll(condition =>
+                    $"{condition.Subject} is degraded: {condition.Message} {condition.Fix}"
+                ),
+            };
 
         // Retry services that were given up: the cause may have been outside the file.
         foreach (var service in context.Tx.State.GetServices(stack.Name).ToList())

@@ -95,6 +95,9 @@ internal sealed class ChangeRig(StateStore store) : IAsyncDisposable
                         State.Nodes.Count(),
                         ConvergedCluster.Now
                     )
+                    {
+                        Mesh = new WireGuardIdentity(name, 51820),
+                    }
                 ),
             TestContext.Current.CancellationToken
         );
