@@ -28,6 +28,15 @@ internal static class TaskObservationQueries
         public string FormatState(ServiceTask task) =>
             task is { IsLost: false, HoldsResources: true } && state.IsUnknown(task) ? Unknown : task.StateWord;
 
+        /// <summary>The newest task of the slot that has ended.</summary>
+        public ServiceTask? FindPredecessor(ServiceTask task) =>
+            state
+                .GetTasks(task.ServiceId)
+                .Where(t =>
+                    t.Id != task.Id && t.HasEnded && t.Slot == task.Slot && (t.Slot > 0 || t.NodeId == task.NodeId)
+                )
+                .MaxBy(t => (t.EndedAt ?? t.CreatedAt, t.RestartCount));
+
         /// <summary>Returns the tasks that lists show differently after a change of their node.</summary>
         public IEnumerable<ServiceTask> GetAffectedTasks(ObjectChange.Of<Node> change) =>
             change is { Old: { } before, New: { } after } && !SelectShown(before).Equals(SelectShown(after))

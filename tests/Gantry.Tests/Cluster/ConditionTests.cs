@@ -230,6 +230,50 @@ public sealed class ConditionTests
         }
     }
 
+    [Fact]
+    public async Task A_failed_pre_deploy_command_is_reported_and_the_previous_version_still_counts_as_running()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await using var alerts = await AlertReceiver.StartAsync(cluster);
+        await cluster.DeployAsync("shop", "services: {web: {image: 'sim:v1'}}");
+
+        await cluster.DeployAsync(
+            "shop",
+            "services: {web: {image: 'sim:exit-1', x-gantry: {release: {pre_deploy: migrate}}}}",
+            exitCode: ExitCode.DeploymentFailed
+        );
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(["release_failed shop"], alerts.Keys);
+        Assert.Equal("running", (await cluster.ListAsync<StackItem>("stack ls")).Single().State);
+    }
+
+    [Fact]
+    public async Task Explain_calls_a_service_degraded_whenever_the_list_does()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync("shop", Web);
+        await cluster.DeployAsync(
+            "shop",
+            Web.Replace("v1", "exit-1", StringComparison.Ordinal),
+            exitCode: ExitCode.DeploymentFailed
+        );
+        await cluster.DeployAsync(
+            "once",
+            "services: {web: {image: 'sim:v1', restart: 'no', scale: 2, deploy: {placement: {constraints: [node.name == one]}}}}"
+        );
+
+        cluster.RunningContainers("once_web")[0].Exit(1);
+        cluster["two"].Kernel.MeshFault = "Address already in use.";
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        foreach (var service in await cluster.ListAsync<ServiceItem>("service ls"))
+            Assert.Equal(
+                ("degraded", "degraded"),
+                (service.State, (await cluster.GetAsync<Explanation>($"explain {service.Stack}_web")).State)
+            );
+    }
+
     private static void BreakNetworks(TestNode node) =>
         node.Engine.Gate.Fault = call =>
             call.Operation == "create network"

@@ -275,6 +275,7 @@ internal sealed class ScenarioCluster : IAsyncDisposable
                         )
                         {
                             KeyHash = $"key{i}",
+                            Mesh = new WireGuardIdentity($"key{i}", 51820),
                         }
                     );
                 }

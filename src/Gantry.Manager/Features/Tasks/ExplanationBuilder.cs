@@ -1,10 +1,8 @@
 using Gantry.Manager.Operations;
-using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.Orchestration.Planning.Explaining;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
-using Gantry.Model.Conditions;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Http;
@@ -27,11 +25,7 @@ internal sealed class ExplanationBuilder(StateStore store, WorkerStreamOpener st
         {
             Subject = TaskSlotQueries.GetName(state, task),
         };
-        return WithLinesAsync(
-            explanation,
-            task.State >= TaskState.Starting ? task : TaskExplanationDetailCollector.FindPredecessor(state, task),
-            ct
-        );
+        return WithLinesAsync(explanation, task.State >= TaskState.Starting ? task : state.FindPredecessor(task), ct);
     }
 
     public Task<Explanation> ExplainServiceAsync(HttpContext http, CancellationToken ct)
@@ -40,19 +34,6 @@ internal sealed class ExplanationBuilder(StateStore store, WorkerStreamOpener st
         var service = state.ResolveService(http.GetRouteText("service"));
         var (explanation, task) = ServiceExplainer.Explain(state, service, time.GetUtcNow());
 
-        // The explainer looks at the current tasks, which do not show every condition.
-        if (
-            explanation.Fix is null
-            && task is null
-            && ServiceConditions.Derive(state, service).Find(ServiceConditions.IsDegrading)
-                is { Reason: not ConditionReason.TasksNotReady } condition
-        )
-            explanation = explanation with
-            {
-                State = "degraded",
-                Summary = $"{explanation.Summary} {condition.Message}",
-                Fix = condition.Fix,
-            };
         return WithLinesAsync(explanation, task, ct);
     }
 

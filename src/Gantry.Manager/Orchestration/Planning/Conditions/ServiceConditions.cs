@@ -1,4 +1,3 @@
-using Gantry.Manager.Orchestration.Planning.Explaining;
 using Gantry.Manager.Orchestration.Reconcile;
 using Gantry.Manager.Orchestration.Reconcile.Restarts;
 using Gantry.Manager.Orchestration.Schedule;
@@ -61,7 +60,7 @@ internal static class ServiceConditions
     private static Condition DescribeCrashLoop(Snapshot state, Service service)
     {
         var task = state.GetTasks(service.Id).First(task => task is { IsLive: true, IsCrashLooping: true });
-        var last = TaskExplanationDetailCollector.FindPredecessor(state, task);
+        var last = state.FindPredecessor(task);
         var first = state
             .GetTasks(service.Id)
             .Where(other => other.Slot == task.Slot && other.IsCrashLooping)

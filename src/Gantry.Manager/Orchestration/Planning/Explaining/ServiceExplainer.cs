@@ -1,6 +1,8 @@
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Conditions;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
@@ -16,6 +18,31 @@ internal static class ServiceExplainer
         Service service,
         DateTimeOffset now
     )
+    {
+        var (explanation, task) = ExplainTasks(state, service, now);
+        // The conditions decide whether a service is well. Its current tasks do not show all of them.
+        if (
+            explanation.State != "running"
+            || ServiceConditions.Derive(state, service).Find(ServiceConditions.IsDegrading) is not { } condition
+        )
+            return (explanation, task);
+
+        var count = ReplicaCounts.FromService(state, service);
+        return (
+            explanation with
+            {
+                State = "degraded",
+                Summary = $"{count.InService} of {count.Wanted} tasks are ready. {condition.Message}",
+                Fix =
+                    condition.Reason == ConditionReason.TasksNotReady
+                        ? $"To see its tasks: gantry service ps {service.FullName}"
+                        : condition.Fix,
+            },
+            task
+        );
+    }
+
+    private static (Explanation, ServiceTask?) ExplainTasks(Snapshot state, Service service, DateTimeOffset now)
     {
         var tasks = state.GetTasks(service.Id).ToList();
         if (service.IsHalted)
@@ -98,9 +125,7 @@ internal static class ServiceExplainer
     // The logs of a task that was replaced normally do not explain why its successor is waiting.
     private static ServiceTask? FindTaskWithLogs(Snapshot state, ServiceTask task) =>
         task is { State: >= TaskState.Starting, IsCrashLooping: false } ? task
-        : TaskExplanationDetailCollector.FindPredecessor(state, task) is { } previous
-        && (previous.HasFailed || !previous.IsStopRequested)
-            ? previous
+        : state.FindPredecessor(task) is { } previous && (previous.HasFailed || !previous.IsStopRequested) ? previous
         : null;
 
     private static string FormatTaskCount(int count) => count == 1 ? "1 task is" : $"{count} tasks are";

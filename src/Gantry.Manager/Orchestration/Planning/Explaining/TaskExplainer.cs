@@ -72,7 +72,7 @@ internal static class TaskExplainer
             return ("The task is waiting to be scheduled.", null);
         if (task.State < TaskState.Running)
             return ExplainStarting(state, task);
-        return task.IsCrashLooping && TaskExplanationDetailCollector.FindPredecessor(state, task) is { } last
+        return task.IsCrashLooping && state.FindPredecessor(task) is { } last
             ? (
                 $"The task is running, but it was restarted {task.RestartCount} times in a row. The previous task ended: {ToSentence(last.Observed.Reason)}",
                 TaskExitAdvisor.Suggest(state, last)
@@ -148,7 +148,7 @@ internal static class TaskExplainer
         DateTimeOffset now
     )
     {
-        var last = TaskExplanationDetailCollector.FindPredecessor(state, task);
+        var last = state.FindPredecessor(task);
         var reason = last is null
             ? "the previous task failed"
             : $"the previous task ended: {ToSentence(last.Observed.Reason)}";
@@ -250,7 +250,7 @@ internal static class TaskExplainer
                 $"The task is running, but its health check has not passed yet: {ToSentence(message)}",
                 HealthCheckAdvisor.Suggest(state, task)
             );
-        return TaskExplanationDetailCollector.FindPredecessor(state, task) is { } last && last.Observed.FailedItsCheck
+        return state.FindPredecessor(task) is { } last && last.Observed.FailedItsCheck
             ? (
                 $"The task is running, but its health check has not passed yet. The previous task ended: {ToSentence(last.Observed.Reason)}",
                 HealthCheckAdvisor.Suggest(state, task)

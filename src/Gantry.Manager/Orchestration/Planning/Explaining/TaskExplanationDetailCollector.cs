@@ -14,7 +14,7 @@ internal static class TaskExplanationDetailCollector
 
     public static IReadOnlyList<ExplanationDetail> Collect(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
-        var ended = task.HasEnded ? task : FindPredecessor(state, task);
+        var ended = task.HasEnded ? task : state.FindPredecessor(task);
         (string Name, string? Value)[] details =
         [
             ("node", task.NodeId is { } id ? state.Find(id)?.Name ?? id.ToString() : null),
@@ -29,13 +29,6 @@ internal static class TaskExplanationDetailCollector
             .. details.Where(f => f.Value is { Length: > 0 }).Select(f => new ExplanationDetail(f.Name, f.Value ?? "")),
         ];
     }
-
-    /// <summary>The newest task of the slot that has ended.</summary>
-    public static ServiceTask? FindPredecessor(Snapshot state, ServiceTask task) =>
-        state
-            .GetTasks(task.ServiceId)
-            .Where(t => t.Id != task.Id && t.HasEnded && t.Slot == task.Slot && (t.Slot > 0 || t.NodeId == task.NodeId))
-            .MaxBy(t => (t.EndedAt ?? t.CreatedAt, t.RestartCount));
 
     private static IEnumerable<(string, string?)> DescribeTimes(ServiceTask task, DateTimeOffset now)
     {
