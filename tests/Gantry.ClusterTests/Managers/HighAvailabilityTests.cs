@@ -115,7 +115,7 @@ public sealed class HighAvailabilityTests
 
         Assert.Equal(FailoverProtocol.NoLeader, (await survivor.Api.TryRemoveAsync("app", Ct)).Problem?.Code);
 
-        await survivor.Process.TerminateAsync(Ct);
+        Assert.Equal(0, (await survivor.Process.TerminateAsync(Ct)).ExitCode);
         var stoppedAt = TimeProvider.System.GetUtcNow();
         survivor.Start();
         await cluster.WaitUntilAsync(() => File.Exists(survivor.SocketPath), "the survivor listens");

@@ -1,3 +1,4 @@
+using Gantry.Backup.Archive;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
@@ -145,5 +146,21 @@ public sealed class DataDirectoryTests
             (await cluster.GetAsync<Explanation>("explain shop_web")).Fix,
             StringComparison.Ordinal
         );
+    }
+
+    [Fact]
+    public async Task A_machine_on_which_a_backup_is_restored_takes_the_place_of_the_manager_with_its_name()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
+        cluster.WriteFile("key", (await cluster.RunAsync("cluster backup key")).Out);
+        var backup = await cluster.BackUpAsync();
+        foreach (var node in cluster.Nodes)
+            node.PowerOff();
+
+        var machine = cluster.AddMachine();
+        machine.Settings = machine.Settings with { Name = "three" };
+        await machine.StartAsync(backup, RecoveryKey.ReadFile(cluster.GetClientPath("key")));
+
+        Assert.Equal("three", (await cluster.GetAsync<ClusterStatus>("cluster status")).Manager);
     }
 }
