@@ -18,6 +18,8 @@ internal static class AutoscalePolicyMapper
             ["requests"] = static (d, v) => d.Value = d.Value with { RequestsPerSecond = v.ReadInt(min: 1) ?? 1 },
             ["scale_down_delay"] = static (d, v) =>
                 d.Value = d.Value with { ScaleDownDelay = GantryExtensionMapper.ReadPositiveDuration(v) },
+            ["warm_up"] = static (d, v) =>
+                d.Value = d.Value with { WarmUp = GantryExtensionMapper.ReadPositiveDuration(v) },
         }
     );
 

@@ -62,7 +62,8 @@ internal static class GantryExtensionWriter
             .Add("requests", policy.RequestsPerSecond > 0, () => policy.RequestsPerSecond)
             .Add("scale_down_delay", policy.ScaleDownDelay is not null, () =>
                 WriteDuration(policy.ScaleDownDelay!.Value)
-            );
+            )
+            .Add("warm_up", policy.WarmUp is not null, () => WriteDuration(policy.WarmUp!.Value));
 
     private static JsonObject ToJson(VolumeBackupPolicy backup, StackSpec stack) =>
         new JsonObject { ["keep"] = backup.Keep, ["schedule"] = WriteText(backup.Schedule) }

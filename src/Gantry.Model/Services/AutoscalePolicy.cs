@@ -10,6 +10,8 @@ public sealed record AutoscalePolicy(int Min, int Max)
 {
     public static readonly TimeSpan DefaultScaleDownDelay = TimeSpan.FromMinutes(5);
 
+    public static readonly TimeSpan DefaultWarmUp = TimeSpan.FromSeconds(20);
+
     /// <summary>The target for each replica, in billionths of a core. Zero: none.</summary>
     public long CpuNanos { get; init; }
 
@@ -21,6 +23,9 @@ public sealed record AutoscalePolicy(int Min, int Max)
 
     /// <summary>How long the load must stay low before each step down. Null: five minutes.</summary>
     public TimeSpan? ScaleDownDelay { get; init; }
+
+    /// <summary>For how long after a replica became ready its CPU and memory are ignored. Null: 20 seconds.</summary>
+    public TimeSpan? WarmUp { get; init; }
 
     /// <summary>Returns the nearest number of replicas that the policy allows.</summary>
     public int Clamp(int replicas) => Math.Max(Min, Math.Min(Max, replicas));

@@ -197,6 +197,11 @@ internal static class ComposeKeyRows
             "x-gantry: {autoscale: {max: 3, cpu: 1, scale_down_delay: 1m}}",
             "\"scaleDownDelay\":\"00:01:00\""
         ),
+        (
+            "services.*.x-gantry.autoscale.warm_up",
+            "x-gantry: {autoscale: {max: 3, cpu: 1, warm_up: 1m}}",
+            "\"warmUp\":\"00:01:00\""
+        ),
         ("services.*.x-gantry.backup", "x-gantry: {backup: {}}", "\"backup\":{\"schedule\":\"@daily\"}"),
         (
             "services.*.x-gantry.backup.command",

@@ -14,8 +14,8 @@ namespace Gantry.Manager.Features.Autoscaling;
 /// <param name="IsComplete">False if a replica or a node was not measured, so that the real load may be higher.</param>
 internal sealed record ServiceLoad(double Replicas, string Description, bool IsComplete)
 {
-    /// <summary>Most programs use more CPU while they start, and usage is an average over ten seconds.</summary>
-    private static readonly TimeSpan WarmUp = TimeSpan.FromSeconds(20);
+    /// <summary>Usage is an average over ten seconds, and the last report is up to ten seconds old.</summary>
+    private static readonly TimeSpan MaxSampleAge = TimeSpan.FromSeconds(20);
 
     public static ServiceLoad Measure(
         Snapshot state,
@@ -26,7 +26,12 @@ internal sealed record ServiceLoad(double Replicas, string Description, bool IsC
     )
     {
         var tasks = state.GetTasks(service.Id).Where(task => task.IsLive).ToList();
-        var measured = tasks.Select(task => FindUsage(state, task, usages, now)).OfType<TaskCgroupUsage>().ToList();
+        var readyBefore = now - MaxSampleAge - (policy.WarmUp ?? AutoscalePolicy.DefaultWarmUp);
+        var measured = GetUsages(
+            state,
+            tasks.Where(task => task.IsInService && task.InServiceSince <= readyBefore),
+            usages
+        );
 
         // A replica that found no node has no load, and must not keep the service from scaling down.
         var isComplete = measured.Count > 0 && measured.Count == tasks.Count(task => task.NodeId is not null);
@@ -64,17 +69,19 @@ internal sealed record ServiceLoad(double Replicas, string Description, bool IsC
         return new(total / target, Describe($"{total:0.#} requests per second", $"{target}"), !rates.Contains(null));
     }
 
-    private static TaskCgroupUsage? FindUsage(
+    private static List<TaskCgroupUsage> GetUsages(
         Snapshot state,
-        ServiceTask task,
-        NodeResourceUsageCache usages,
-        DateTimeOffset now
+        IEnumerable<ServiceTask> tasks,
+        NodeResourceUsageCache usages
     ) =>
-        task is { IsInService: true, NodeId: { } node }
-        && now - task.InServiceSince >= WarmUp
-        && state.Find(node) is { State: NodeState.Ready }
-            ? usages.GetTaskUsage(node).FirstOrDefault(usage => usage.Id == task.Id)
-            : null;
+        [
+            .. from task in tasks
+            from usage in task.NodeId is { } node && state.Find(node) is { State: NodeState.Ready }
+                ? usages.GetTaskUsage(node)
+                : []
+            where usage.Id == task.Id
+            select usage,
+        ];
 
     private static string Describe(FormattableString total, FormattableString target) =>
         $"its load is {total.ToString(CultureInfo.InvariantCulture)} in total, and the target is {target.ToString(CultureInfo.InvariantCulture)} for each replica";

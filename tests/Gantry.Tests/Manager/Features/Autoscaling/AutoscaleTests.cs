@@ -172,6 +172,18 @@ public sealed class AutoscaleTests : IAsyncLifetime
         Assert.Contains(reason, await response.Content.ReadAsStringAsync(Ct), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("", 20)]
+    [InlineData(", warm_up: 2m", 120)]
+    public async Task A_measurement_that_reaches_into_the_warm_up_is_ignored(string key, int seconds)
+    {
+        await DeployAsync($"max: 3, cpu: 0.5{key}");
+        _now = Assert.NotNull(_rig.Store.Current.Tasks.Single().InServiceSince).AddSeconds(seconds);
+
+        Assert.Equal(1, await MeasureAsync(cores: 9, after: TimeSpan.FromSeconds(15)));
+        Assert.Equal(3, await MeasureAsync(cores: 9, after: TimeSpan.FromSeconds(5)));
+    }
+
     private async Task DeployAsync(string policy, string image = "web:1")
     {
         var compose =
