@@ -76,8 +76,8 @@ internal static class AutoscalePolicyMapper
             return "the service is global or a job";
         if (policy.Clamp(service.Replicas) != service.Replicas)
             return $"the service starts with {service.Replicas} replicas, which is not from {policy.Min} to {policy.Max}";
-        if (policy.RequestsPerSecond > 0 && service.Ingress.Count == 0)
-            return "its target is `requests`, and the service has no route in the ingress";
+        if (FindUnreachableTarget(service, policy) is { } reason)
+            return reason;
         if (HasFixedIdentity(service))
             return "only one replica can have the container_name or the fixed address of the service";
         if (container.SidecarOf is not null || active.Any(other => HasReferenceTo(other, service.Name)))
@@ -85,6 +85,20 @@ internal static class AutoscalePolicyMapper
         return container.Mounts.FirstOrDefault(mount => IsLocalData(declaration, mount)) is { } data
             ? $"the service can write to storage of its node at {data.Target}, which new replicas would not share safely"
             : null;
+    }
+
+    private static string? FindUnreachableTarget(ServiceSpec service, AutoscalePolicy policy)
+    {
+        var limits = service.Container.Limits;
+        if (policy.RequestsPerSecond > 0 && service.Ingress.Count == 0)
+            return "its target is `requests`, and the service has no route in the ingress";
+        return Compare("cpu", policy.CpuNanos, limits.CpuNanos)
+            ?? Compare("memory", policy.MemoryBytes, limits.MemoryBytes);
+
+        static string? Compare(string key, long target, long limit) =>
+            limit > 0 && limit <= target * AutoscalePolicy.Tolerance
+                ? $"a step up needs 10 % more than the target `{key}`, which the limit of the service does not allow"
+                : null;
     }
 
     private static bool HasFixedIdentity(ServiceSpec service) =>

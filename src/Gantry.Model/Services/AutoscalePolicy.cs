@@ -8,6 +8,9 @@ namespace Gantry.Model.Services;
 /// <param name="Max">The highest number of replicas.</param>
 public sealed record AutoscalePolicy(int Min, int Max)
 {
+    /// <summary>A step up needs this multiple of the target. The margin keeps it from following a step down at once.</summary>
+    public const double Tolerance = 1.1;
+
     public static readonly TimeSpan DefaultScaleDownDelay = TimeSpan.FromMinutes(5);
 
     public static readonly TimeSpan DefaultWarmUp = TimeSpan.FromSeconds(20);

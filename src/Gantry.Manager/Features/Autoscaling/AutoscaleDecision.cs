@@ -6,9 +6,6 @@ namespace Gantry.Manager.Features.Autoscaling;
 /// <param name="Low">What to pass to the next decision; null unless the service waits to scale down.</param>
 internal sealed record AutoscaleDecision(int Replicas, LowLoadPeriod? Low = null)
 {
-    /// <summary>A step down only needs the load to fit, so this margin keeps the next step from going up again.</summary>
-    private const double Tolerance = 1.1;
-
     /// <summary>A step up may double the replicas, or add this many, whichever is more.</summary>
     private const int StepUp = 4;
 
@@ -21,7 +18,7 @@ internal sealed record AutoscaleDecision(int Replicas, LowLoadPeriod? Low = null
     )
     {
         var needed = policy.Clamp((int)Math.Min(policy.Max, Math.Ceiling(load.Replicas)));
-        if (load.Replicas > current * Tolerance)
+        if (load.Replicas > current * AutoscalePolicy.Tolerance)
             return new(Math.Min(needed, current + Math.Max(current, StepUp)));
         if (needed >= current || !load.IsComplete)
             return new(current);

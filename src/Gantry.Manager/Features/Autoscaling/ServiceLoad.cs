@@ -35,6 +35,7 @@ internal sealed record ServiceLoad(double Replicas, string Description, bool IsC
 
         // A replica that found no node has no load, and must not keep the service from scaling down.
         var isComplete = measured.Count > 0 && measured.Count == tasks.Count(task => task.NodeId is not null);
+        measured.AddRange(GetUsages(state, state.GetTasks(service.Id).Where(MayBeOverloaded), usages));
         List<ServiceLoad> loads = [];
         if (policy.CpuNanos > 0)
         {
@@ -68,6 +69,10 @@ internal sealed record ServiceLoad(double Replicas, string Description, bool IsC
         var total = rates.Sum() ?? 0;
         return new(total / target, Describe($"{total:0.#} requests per second", $"{target}"), !rates.Contains(null));
     }
+
+    // An overloaded replica can fail its health check before its warm-up ends, and so can each replacement.
+    private static bool MayBeOverloaded(ServiceTask task) =>
+        task is { IsInService: false, InServiceSince: not null } && task.Observed.FailedItsCheck;
 
     private static List<TaskCgroupUsage> GetUsages(
         Snapshot state,

@@ -5,6 +5,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Ingress;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
+using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
@@ -156,6 +157,8 @@ public sealed class AutoscaleTests : IAsyncLifetime
     [InlineData("cpu: 1", "", "needs a max")]
     [InlineData("max: 3", "", "has no target")]
     [InlineData("max: 3, requests: 5", "", "no route")]
+    [InlineData("max: 3, cpu: 1", "cpus: 1,", "limit of the service")]
+    [InlineData("max: 3, memory: 60m", "mem_limit: 64m,", "limit of the service")]
     [InlineData("max: 3, cpu: 1", "deploy: {mode: global},", "global")]
     [InlineData("max: 3, cpu: 1", "deploy: {replicas: 4},", "starts with 4")]
     [InlineData("max: 3, cpu: 1", "container_name: one,", "container_name")]
@@ -182,6 +185,20 @@ public sealed class AutoscaleTests : IAsyncLifetime
 
         Assert.Equal(1, await MeasureAsync(cores: 9, after: TimeSpan.FromSeconds(15)));
         Assert.Equal(3, await MeasureAsync(cores: 9, after: TimeSpan.FromSeconds(5)));
+    }
+
+    [Fact]
+    public async Task The_load_of_a_replica_that_was_ready_and_failed_its_health_check_counts()
+    {
+        await DeployAsync("max: 3, cpu: 0.5");
+        var task = _rig.Store.Current.Tasks.Single();
+        Report(cores: 9, unreported: 0);
+        var failed = task.Observed with { State = TaskState.Shutdown, Health = TaskHealth.Unhealthy };
+        await _rig.Store.UpdateAsync(tx => tx.Put(task with { Observed = failed }), Ct);
+
+        await _loop.EvaluateAsync(_now, Ct);
+
+        Assert.Equal(3, Service.Spec.Replicas);
     }
 
     private async Task DeployAsync(string policy, string image = "web:1")
