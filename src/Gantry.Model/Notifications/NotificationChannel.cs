@@ -42,7 +42,7 @@ public sealed record NotificationChannel(
         init => field = value ?? [];
     } = [];
 
-    /// <summary>Why the last attempt failed; null if it succeeded.</summary>
+    /// <summary>Why the last attempt failed, or which recipients were refused; otherwise null.</summary>
     public string? Problem { get; init; }
 
     /// <summary>Failed attempts in a row.</summary>

@@ -75,7 +75,7 @@ internal sealed class QuorumLossNotifier(NodeContext node, RequestRouter router)
         async Task<string?> SendAsync(NotificationChannel channel)
         {
             var isOpen = Told.Contains(channel.Name);
-            if (isOpen == isResolved && await sender.SendAsync(channel, _message, ct) is null)
+            if (isOpen == isResolved && await sender.SendAsync(channel, _message, ct) is { IsAccepted: true })
                 isOpen = !isResolved;
             return isOpen ? channel.Name : null;
         }

@@ -94,6 +94,7 @@ public sealed class NotificationTests
                 "--disable-version-check",
                 "--smtp-disable-rdns",
                 "--smtp-auth-accept-any",
+                "--smtp-allowed-recipients=^ops@",
                 .. hasTls
                     ? ["--smtp-tls-cert", certificate, "--smtp-tls-key", key]
                     : (string[])["--smtp-auth-allow-insecure"],
@@ -117,11 +118,15 @@ public sealed class NotificationTests
                 gantry notification add login smtp://ann:secret@{smtp} {Addresses}; {(
                     hasTls ? "" : "!"
                 )} gantry notification test login || exit 1
+                gantry notification add two smtp://{smtp} --to left@example.test {Addresses}
+                gantry notification test two 2>&1 && exit 1
                 curl -fs http://{web}/api/v1/messages
                 """
             );
 
             Assert.Contains("[Gantry] Test of channel open", inbox, StringComparison.Ordinal);
+            Assert.Contains("[Gantry] Test of channel two", inbox, StringComparison.Ordinal);
+            Assert.Contains("refused left@example.test", inbox, StringComparison.Ordinal);
             Assert.Equal(hasTls, inbox.Contains("channel login", StringComparison.Ordinal));
         }
         finally

@@ -105,7 +105,7 @@ internal static class NotificationCommands
                     throw new CliException(
                         ExitCode.Error,
                         problem,
-                        "The message stays queued and is retried. If the address is wrong, add the channel again under the same name."
+                        $"{(channel.Queued > 0 ? "The message stays queued and is retried. " : "")}If the address is wrong, add the channel again under the same name."
                     );
                 context.Printer.WriteLine($"{channel.Host} accepted the message.");
                 return ExitCode.Ok;

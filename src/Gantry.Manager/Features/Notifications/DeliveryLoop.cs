@@ -78,9 +78,9 @@ internal sealed class DeliveryLoop(
             var message = channel.Queue is [var first, ..] ? first : null;
             if (message is null && channel.Type != ChannelTarget.Heartbeat)
                 return;
-            var problem = await new NotificationSender(cipher, Time).SendAsync(channel, message, ct);
-            await store.UpdateAsync(tx => RecordResult(tx, channel, message, problem, Time.GetUtcNow()), ct);
-            if (problem is not null || channel.Queue.Count <= 1)
+            var result = await new NotificationSender(cipher, Time).SendAsync(channel, message, ct);
+            await store.UpdateAsync(tx => RecordResult(tx, channel, message, result, Time.GetUtcNow()), ct);
+            if (!result.IsAccepted || channel.Queue.Count <= 1)
                 return;
         }
     }
@@ -89,10 +89,11 @@ internal sealed class DeliveryLoop(
         Transaction tx,
         NotificationChannel sent,
         Notification? message,
-        string? problem,
+        DeliveryResult result,
         DateTimeOffset now
     )
     {
+        var problem = result.Problem;
         // The channel may have been removed, or replaced under its name. A heartbeat writes only if its result changes.
         if (
             tx.State.FindByName<NotificationChannel>(sent.Name) is not { } channel
@@ -100,13 +101,15 @@ internal sealed class DeliveryLoop(
             || (message is null && problem == channel.Problem)
         )
             return;
-        if (problem is null)
+        if (result.IsAccepted)
         {
+            if (problem is not null && problem != channel.Problem)
+                tx.AddEvent(new ClusterEvent(now, NotificationEventType.Failed, $"Channel {channel.Name}: {problem}"));
             tx.Put(
                 channel with
                 {
                     Queue = [.. channel.Queue.Where(queued => queued.Id != message?.Id)],
-                    Problem = null,
+                    Problem = problem,
                     Failures = 0,
                     RetryAt = null,
                 }

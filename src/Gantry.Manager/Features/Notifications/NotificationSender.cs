@@ -6,7 +6,6 @@ using System.Text.Json.Nodes;
 using Gantry.Manager.Crypto;
 using Gantry.Model.Api;
 using Gantry.Model.Notifications;
-using MailKit.Net.Smtp;
 using MailKit.Security;
 using MimeKit;
 
@@ -21,8 +20,11 @@ internal sealed class NotificationSender(DataKeyCipher cipher, TimeProvider time
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(15);
 
     /// <param name="message">Null for a heartbeat.</param>
-    /// <returns>Why the receiver did not accept it, without any part of the URL but its host; null if it did.</returns>
-    public async Task<string?> SendAsync(NotificationChannel channel, Notification? message, CancellationToken ct)
+    public async Task<DeliveryResult> SendAsync(
+        NotificationChannel channel,
+        Notification? message,
+        CancellationToken ct
+    )
     {
         using var timeoutCts = new CancellationTokenSource(Timeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
@@ -34,15 +36,17 @@ internal sealed class NotificationSender(DataKeyCipher cipher, TimeProvider time
             )!;
             if (channel.Type != ChannelTarget.Mail || message is null)
                 return await PostAsync(channel, target, message, linkedCts.Token);
-            await MailAsync(target, message, linkedCts.Token);
-            return null;
+            return await MailAsync(target, message, linkedCts.Token);
         }
         catch (Exception ex) when (!ct.IsCancellationRequested)
         {
             // Boundary: whatever went wrong, the message stays queued, and the user sees why.
-            return timeoutCts.IsCancellationRequested
-                ? $"{channel.Host} did not respond within {Timeout.TotalSeconds:0} s."
-                : $"Cannot send to {channel.Host}: {ex.GetBaseException().Message}";
+            return new(
+                IsAccepted: false,
+                timeoutCts.IsCancellationRequested
+                    ? $"{channel.Host} did not respond within {Timeout.TotalSeconds:0} s."
+                    : $"Cannot send to {channel.Host}: {ex.GetBaseException().Message}"
+            );
         }
     }
 
@@ -55,7 +59,7 @@ internal sealed class NotificationSender(DataKeyCipher cipher, TimeProvider time
             : $"{message.Alert.Reason}\n{message.Alert.Fix}\nNoticed at {message.At:u}.";
 
     // A connection is not kept: messages are rare, and a receiver's address may change between them.
-    private async Task<string?> PostAsync(
+    private async Task<DeliveryResult> PostAsync(
         NotificationChannel channel,
         ChannelTarget target,
         Notification? message,
@@ -80,7 +84,9 @@ internal sealed class NotificationSender(DataKeyCipher cipher, TimeProvider time
         else
             WriteWebhook(request, message, target.SigningKey ?? []);
         using var response = await http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
-        return response.IsSuccessStatusCode ? null : $"{channel.Host} answered with status {(int)response.StatusCode}.";
+        return response.IsSuccessStatusCode
+            ? new(IsAccepted: true)
+            : new(IsAccepted: false, $"{channel.Host} answered with status {(int)response.StatusCode}.");
     }
 
     // source: Standard Webhooks 1.0.0, "Signature scheme"
@@ -114,7 +120,11 @@ internal sealed class NotificationSender(DataKeyCipher cipher, TimeProvider time
         request.Content = new StringContent(FormatBody(message));
     }
 
-    private static async Task MailAsync(ChannelTarget target, Notification message, CancellationToken ct)
+    private static async Task<DeliveryResult> MailAsync(
+        ChannelTarget target,
+        Notification message,
+        CancellationToken ct
+    )
     {
         var url = new Uri(target.Url);
         using var mail = new MimeMessage
@@ -133,11 +143,15 @@ internal sealed class NotificationSender(DataKeyCipher cipher, TimeProvider time
             url.Scheme == "smtps" ? (SecureSocketOptions.SslOnConnect, SubmissionsPort)
             : login is null ? (SecureSocketOptions.StartTlsWhenAvailable, SubmissionPort)
             : (SecureSocketOptions.StartTls, SubmissionPort);
-        using var client = new SmtpClient { CheckCertificateRevocation = false };
+        using var client = new PartialDeliverySmtpClient { CheckCertificateRevocation = false };
         await client.ConnectAsync(url.IdnHost, url.Port > 0 ? url.Port : port, security, ct);
         if (login is not null)
             await client.AuthenticateAsync(Uri.UnescapeDataString(login[0]), Uri.UnescapeDataString(login[^1]), ct);
         await client.SendAsync(mail, ct);
         await client.DisconnectAsync(quit: true, ct);
+        return new(
+            IsAccepted: true,
+            client.Refusals is { } refused ? $"{url.Host} refused {refused}. It accepted the other recipients." : null
+        );
     }
 }
