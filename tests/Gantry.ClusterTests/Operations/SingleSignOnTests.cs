@@ -122,6 +122,8 @@ public sealed class SingleSignOnTests : IDisposable
             ExitCode.Ok
         );
 
+        await cluster.RunAsync(node, $"curl -fsS --noproxy '*' {Issuer}/rotate");
+        (await RunAsync(Claims, "gantry stack ls")).Expect(ExitCode.Ok);
         (await RunAsync(Claims, "gantry token create forever")).Expect(ExitCode.Unauthorised);
         (string Claims, string Command, string Reason)[] refused =
         [

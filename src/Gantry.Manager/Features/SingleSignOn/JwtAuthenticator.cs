@@ -125,7 +125,10 @@ internal sealed class JwtAuthenticator(StateStore store, DeniedRequestRecorder d
             $"{issuer.TrimEnd('/')}/.well-known/openid-configuration",
             new OpenIdConnectConfigurationRetriever(),
             new HttpDocumentRetriever(_http.Value) { RequireHttps = !new Uri(issuer).IsLoopback }
-        );
+        )
+        {
+            RefreshInterval = SingleSignOnFeature.KeyRefreshInterval,
+        };
 
     private bool HasExpired(JsonWebToken token) => time.GetUtcNow().UtcDateTime - MaxClockSkew > token.ValidTo;
 

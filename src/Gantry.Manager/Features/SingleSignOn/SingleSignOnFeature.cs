@@ -13,11 +13,18 @@ internal static class SingleSignOnFeature
 {
     public static readonly TimeSpan ProviderTimeout = TimeSpan.FromSeconds(10);
 
-    public static IServiceCollection AddSingleSignOn(this IServiceCollection services) =>
-        services
+    /// <summary>A token with an unknown key makes Gantry fetch the keys of its issuer, at most this often.</summary>
+    public static readonly TimeSpan KeyRefreshInterval = TimeSpan.FromSeconds(10);
+
+    public static IServiceCollection AddSingleSignOn(this IServiceCollection services)
+    {
+        // By default the keys are fetched in the background, so the first request after a rotation is refused.
+        AppContext.SetSwitch("Switch.Microsoft.IdentityModel.UpdateConfigAsBlocking", true);
+        return services
             .AddSingleton<JwtAuthenticator>()
             .AddSingleton<OidcLogin>()
             .AddSingleton<IApiRoutes, SingleSignOnRoutes>();
+    }
 
     /// <param name="settings">Null leaves single sign-on off.</param>
     public static IServiceCollection AddIdentityProvider(this IServiceCollection services, OidcSettings? settings)
@@ -40,6 +47,7 @@ internal static class SingleSignOnFeature
         );
         options.RequireHttpsMetadata = !new Uri(settings.Issuer).IsLoopback;
         options.BackchannelTimeout = ProviderTimeout;
+        options.RefreshInterval = KeyRefreshInterval;
         (options.ResponseType, options.ResponseMode) = (
             OpenIdConnectResponseType.Code,
             OpenIdConnectResponseMode.Query
