@@ -10,4 +10,8 @@ public sealed record PutUserGroupRequest(IReadOnlyList<RoleGrant> Roles, IReadOn
     /// <summary>Replace the labels. Null keeps them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
+
+    /// <summary>Replace the values of the groups claim that make a user a member. Null keeps them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? SsoGroups { get; init; }
 }

@@ -27,4 +27,8 @@ public sealed record PutUserRequest(
     /// <summary>Replace the labels. Null keeps them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
+
+    /// <summary>Lets the first single sign-on with the name as its verified email address become this user.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool Invite { get; init; }
 }

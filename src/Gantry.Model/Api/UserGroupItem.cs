@@ -23,4 +23,11 @@ public sealed record UserGroupItem(
         get;
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <inheritdoc cref="UserGroup.SsoGroups"/>
+    public IReadOnlyList<string> SsoGroups
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }

@@ -26,6 +26,9 @@ public sealed record UserItem(
     /// <inheritdoc cref="User.ExternalId"/>
     public string? ExternalId { get; init; }
 
+    /// <inheritdoc cref="User.IsInvited"/>
+    public bool IsInvited { get; init; }
+
     /// <inheritdoc cref="User.TrustRules"/>
     public IReadOnlyList<TrustRule>? TrustRules { get; init; }
 

@@ -37,6 +37,9 @@ public sealed record User(string Name, IReadOnlyList<RoleGrant> Roles, DateTimeO
     /// <summary>The issuer and subject of a user who was created by single sign-on; null for a local user.</summary>
     public string? ExternalId { get; init; }
 
+    /// <summary>Whether the first single sign-on with the name as its verified email address becomes this user.</summary>
+    public bool IsInvited { get; init; }
+
     /// <summary>Null: no JWT acts as this user.</summary>
     public IReadOnlyList<TrustRule>? TrustRules { get; init; }
 

@@ -20,4 +20,11 @@ public sealed record UserGroup(string Name, IReadOnlyList<RoleGrant> Roles, Date
         get;
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>Values of the groups claim that make a user a member at single sign-on. Empty: the name of the group.</summary>
+    public IReadOnlyList<string> SsoGroups
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
 }

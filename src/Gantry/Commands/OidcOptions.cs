@@ -36,7 +36,7 @@ internal sealed class OidcOptions
     );
     private readonly Option<string?> _groups = TextOption.Create(
         "--oidc-groups-claim",
-        "Claim with the user's groups (default groups)",
+        "Claim with the user's groups, or a path such as realm_access.roles (default groups)",
         "CLAIM"
     );
 

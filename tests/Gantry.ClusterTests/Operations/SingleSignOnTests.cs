@@ -32,7 +32,7 @@ public sealed class SingleSignOnTests : IDisposable
         var page = browser.Page;
 
         await SignOnAsync("guest");
-        await page.GetByText("No group in the claim 'groups' of guest@example.com").WaitForAsync();
+        await page.GetByText("No group in the claim 'realm_access.roles' of guest@example.com").WaitForAsync();
         await SignOnAsync("dora");
         await Button("Log out").WaitForAsync();
         Assert.Contains(
@@ -193,6 +193,7 @@ public sealed class SingleSignOnTests : IDisposable
         [
             $"--oidc-issuer={Issuer}",
             "--oidc-client-id=gantry",
+            "--oidc-groups-claim=realm_access.roles",
             $"--oidc-client-secret-file={node.Folder}/secret",
         ];
         await cluster.StartAsync();

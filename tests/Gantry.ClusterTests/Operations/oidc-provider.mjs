@@ -12,10 +12,10 @@ const provider = new Provider(issuer, {
   clients: [{ client_id: 'gantry', client_secret: 'client secret', redirect_uris: [redirect] }],
   jwks: { keys: [{ ...privateKey.export({ format: 'jwk' }), kid }] },
   pkce: { required: () => true },
-  claims: { email: ['email', 'email_verified'], profile: ['groups'] },
+  claims: { email: ['email', 'email_verified'], profile: ['realm_access'] },
   findAccount: (_, sub) => ({
     accountId: sub,
-    claims: () => ({ sub, email: `${sub}@example.com`, email_verified: true, groups: sub === 'guest' ? [] : ['staff', 'developers'] }),
+    claims: () => ({ sub, email: `${sub}@example.com`, email_verified: true, realm_access: { roles: sub === 'guest' ? [] : ['staff', 'developers'] } }),
   }),
 });
 const serve = provider.callback();

@@ -79,21 +79,27 @@ internal static class UserCommands
         {
             Description = "Create the user without a password, for programs that use API tokens",
         };
+        var sso = new Option<bool>("--sso")
+        {
+            Description = "Invite the user to log in with single sign-on. USER must be their email address",
+        };
         var allow = CreateAllowOption("--allow", "the user");
         var labels = LabelOption.Create();
         return new Command("create", "Create a user")
-            .With(name, roles, groups, allow, labels, passwordStdin, noPassword, shared.Common.DryRun)
+            .With(name, roles, groups, allow, labels, passwordStdin, noPassword, sso, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var (grants, members) = (ParseRoles(context.GetAll(roles)), context.GetAll(groups));
-                var password = context.Get(noPassword)
-                    ? null
-                    : await ReadPasswordAsync(context, context.Get(passwordStdin), ct);
+                var password =
+                    context.Get(noPassword) || (context.Get(sso) && !context.Get(passwordStdin))
+                        ? null
+                        : await ReadPasswordAsync(context, context.Get(passwordStdin), ct);
                 var item = await StoreAsync(
                     context,
                     context.Get(name),
                     new PutUserRequest(grants, members, password, context.GetAll(allow))
                     {
+                        Invite = context.Get(sso),
                         Labels = LabelOption.Parse(context.GetAll(labels)),
                     },
                     isNew: true,
@@ -328,12 +334,18 @@ internal static class UserCommands
             "Role that the group gives its members: viewer, deployer, operator or admin, or ROLE:STACK for a single stack; can be repeated"
         );
         var allow = CreateAllowOption("--allow", "the members");
+        var ssoGroups = new Option<string[]>("--sso-group")
+        {
+            Description =
+                "Group or role of the identity provider whose members belong to this group (default: its name; '' to reset); can be repeated",
+            HelpName = "VALUE",
+        };
         var labels = isNew ? LabelOption.Create() : LabelOption.CreateReplacing("group");
         var command = isNew
             ? new Command("create", "Create a user group")
             : new Command("update", "Replace all roles and allow rules of a user group");
         return command
-            .With(name, roles, allow, labels, shared.Common.DryRun)
+            .With(name, roles, allow, ssoGroups, labels, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var item = await context.Api.CallAsync(
@@ -342,6 +354,7 @@ internal static class UserCommands
                             context.BuildChangePath("groups", context.Get(name)),
                             new PutUserGroupRequest(ParseRoles(context.GetAll(roles)), context.GetAll(allow))
                             {
+                                SsoGroups = context.IsGiven(ssoGroups) ? context.GetAll(ssoGroups) : null,
                                 Labels = LabelOption.Parse(context.GetAll(labels)),
                             },
                             ApiJsonContext.Default.PutUserGroupRequest
@@ -423,6 +436,7 @@ internal static class UserCommands
                     new("NAME", (group, _) => group.Name),
                     new("ROLES", (group, cell) => cell.Truncate(string.Join(", ", group.Roles), 60)),
                     new("ALLOW RULES", (group, cell) => cell.Truncate(string.Join(", ", group.AllowRules), 60)),
+                    new("SSO GROUPS", (group, cell) => cell.Truncate(string.Join(", ", group.SsoGroups), 60)),
                     new("USERS", (group, cell) => cell.Truncate(string.Join(", ", group.Users), 60)),
                 ],
                 new Dictionary<string, FilterKeyDefinition<UserGroupItem>>

@@ -183,7 +183,7 @@ internal sealed class OidcLogin(
             ? (user, null)
             : (
                 null,
-                $"No group in the claim '{Settings.GroupsClaim}' of {user.Name} exists in Gantry. See 'gantry group ls'."
+                $"No group in the claim '{Settings.GroupsClaim}' of {user.Name} exists in Gantry. The provider sent: {string.Join(", ", ExternalUserMapper.ReadGroups(Settings, claims).DefaultIfEmpty("none"))}. See 'gantry group ls'."
             );
     }
 

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Authentication.OpenIdConnect;
 using Microsoft.AspNetCore.DataProtection;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
+using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 
 namespace Gantry.Manager.Features.SingleSignOn;
@@ -60,6 +61,10 @@ internal static class SingleSignOnFeature
         (options.MapInboundClaims, options.GetClaimsFromUserInfoEndpoint) = (false, true);
         foreach (var claim in (string[])[settings.UserClaim, settings.GroupsClaim, OidcLogin.EmailVerifiedClaim])
             options.ClaimActions.MapJsonKey(claim, claim);
+        if (settings.GroupsClaim.Split('.') is [var parent, _, ..])
+            options.ClaimActions.MapCustomJson(parent, JsonClaimValueTypes.Json, user =>
+                user.TryGetProperty(parent, out var value) ? value.GetRawText() : null
+            );
 
         // Never used: the events below answer the request, and Gantry has its own sessions.
         options.SignInScheme = "gantry";

@@ -14,6 +14,7 @@ internal static class UserItemMapper
             AllowRules = user.AllowRules,
             Labels = user.Labels,
             ExternalId = user.ExternalId,
+            IsInvited = user.IsInvited,
             TrustRules = user.TrustRules,
             HasTotp = user.TotpSecret is not null,
         };
@@ -28,6 +29,7 @@ internal static class UserItemMapper
         {
             AllowRules = group.AllowRules,
             Labels = group.Labels,
+            SsoGroups = group.SsoGroups,
         };
 
     public static UserCredentialItem ToItem(Credential credential) =>

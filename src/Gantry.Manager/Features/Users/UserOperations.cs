@@ -73,7 +73,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         {
             if (!IsValidName(name))
                 return new ObjectChangeOutcome<User>.Rejected(
-                    $"'{name}' is not a valid user name: use up to 63 letters, digits and . _ @ -, and none of the reserved names {string.Join(", ", ReservedNames)}."
+                    $"'{name}' is not a valid user name: use up to 63 letters, digits and . _ @ + ' -, and none of the reserved names {string.Join(", ", ReservedNames)}."
                 );
             existing = new User(name, [], now);
         }
@@ -96,7 +96,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             actor.CreateEvent(
                 now,
                 isNew ? EventType.UserCreated : EventType.UserUpdated,
-                $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}{FormatTrust(next)}."
+                $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}{FormatTrust(next)}{(next.IsInvited ? ", invited" : "")}."
             )
         );
         return new ObjectChangeOutcome<User>.Succeeded(next);
@@ -145,6 +145,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                 var group = new UserGroup(name, request.Roles, before?.CreatedAt ?? time.GetUtcNow())
                 {
                     AllowRules = [.. request.AllowRules?.Distinct() ?? []],
+                    SsoGroups = GetSsoGroups(request, before),
                     Labels = request.Labels ?? before?.Labels ?? ReadOnlyDictionary<string, string>.Empty,
                 };
                 if (FindProblem(tx.State, group, actor) is { } problem)
@@ -158,7 +159,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                     actor.CreateEvent(
                         time.GetUtcNow(),
                         EventType.GroupUpdated,
-                        $"{actor} changed group {name}: {string.Join(", ", group.Roles)}{FormatRules(group.AllowRules)}."
+                        $"{actor} changed group {name}: {string.Join(", ", group.Roles)}{FormatRules(group.AllowRules)}{string.Concat(group.SsoGroups.Select(value => $", SSO group {value}"))}."
                     )
                 );
                 return new ObjectChangeOutcome<UserGroup>.Succeeded(group);
@@ -201,12 +202,13 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         ValidateRules(before, request)
         ?? request.TrustRules?.Select(rule => rule.Validate()).FirstOrDefault(problem => problem is not null)
         ?? LabelValidator.Validate("A user", request.Labels)
+        ?? ValidateInvitation(after)
         ?? ValidateGrants(state, after)
         ?? FindLockout(state, state.Users.Except([before]).Append(after), state.UserGroups, actor);
 
     private static string? FindProblem(Snapshot state, UserGroup group, Actor actor) =>
         !NameRegex().IsMatch(group.Name)
-            ? $"'{group.Name}' is not a valid name for a group: use up to 63 letters, digits and . _ @ -."
+            ? $"'{group.Name}' is not a valid name for a group: use up to 63 letters, digits and . _ @ + ' -."
         : group.Roles.Count == 0 ? $"Group '{group.Name}' needs at least one role. Set it with --role."
         : ValidateGrants(group.Roles)
             ?? ValidateRules(group.AllowRules)
@@ -247,6 +249,9 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             tx.Remove(credential);
     }
 
+    private static List<string> GetSsoGroups(PutUserGroupRequest request, UserGroup? before) =>
+        [.. (request.SsoGroups ?? before?.SsoGroups ?? []).Where(value => !string.IsNullOrEmpty(value))];
+
     private static User ApplyRequest(User user, PutUserRequest request, string? hash) =>
         user with
         {
@@ -256,6 +261,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             Labels = request.Labels ?? user.Labels,
             PasswordHash = hash ?? user.PasswordHash,
             TrustRules = request.TrustRules ?? user.TrustRules,
+            IsInvited = request.Invite || user.IsInvited,
             TotpSecret = request.RemoveTotp ? null : user.TotpSecret,
         };
 
@@ -267,6 +273,12 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
 
     private static string? ValidateRules(IReadOnlyList<string>? rules) =>
         rules?.Select(r => Privilege.ValidateRule(r ?? "")).FirstOrDefault(p => p is not null);
+
+    // Each login replaces the groups with those of the provider.
+    private static string? ValidateInvitation(User user) =>
+        user.IsInvited && (user.Groups.Count > 0 || !user.Name.Contains('@', StringComparison.Ordinal))
+            ? "An invited user needs their email address as their name, and roles instead of groups."
+            : null;
 
     private static string FormatRules(IReadOnlyList<string> rules) => string.Concat(rules.Select(r => $", allow {r}"));
 
@@ -288,6 +300,6 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             ? $"'{invalid}' is not a role: use viewer, deployer, operator or admin, and ROLE:STACK for a single stack."
             : null;
 
-    [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9._@-]{0,62}\z")]
+    [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9._@+'-]{0,62}\z")]
     private static partial Regex NameRegex();
 }
