@@ -31,7 +31,7 @@ internal sealed class DeploymentRoutes(StateStore store, TimeProvider time, Roll
             http => DeploymentLists.Create(http.GetQueryText("stack"), http.GetQueryFlag("brief")),
             [],
             ("stack", "Only return deployments of this stack."),
-            ("brief", "true: leave out what became of each task, which is most of a deployment.")
+            ("brief", "If true, leaves out what became of each task, which is most of a deployment.")
         );
         routes.MapStream(
             "/v1/deployments/{deployment}",

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Gantry.Manager.Operations;
 using Gantry.Model.Api;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;
@@ -13,15 +14,40 @@ namespace Gantry.Manager.Transport.OpenApi;
 internal static class OpenApiDocumentBuilder
 {
     private const string Name = "v1";
+    private const string TokenScheme = "token";
 
     private static readonly int[] ProblemsOfAnyRoute = [400, 401, 403, 421, 500];
+
+    /// <summary>The query parameters that are true or false.</summary>
+    private static readonly string[] Flags =
+    [
+        "all",
+        "brief",
+        "deleteData",
+        "dryRun",
+        "follow",
+        "force",
+        "pause",
+        "previous",
+        "refused",
+        "runJobs",
+        "scheduled",
+        "size",
+        "volumes",
+        "watch",
+    ];
 
     /// <summary>Registers the services that build the document.</summary>
     public static IServiceCollection AddOpenApiDocument(this IServiceCollection services)
     {
         services.AddOpenApiSchemas(ApiJsonContext.Default);
+        services.ConfigureHttpJsonOptions(options =>
+            options.SerializerOptions.NumberHandling = JsonNumberHandling.Strict
+        );
         services.AddOpenApi(Name, options =>
         {
+            options.CreateSchemaReferenceId = ConvertedTypeTransformer.CreateReferenceId;
+            options.AddSchemaTransformer(new ConvertedTypeTransformer());
             options.AddSchemaTransformer(new SchemaDescriptionTransformer());
             options.AddDocumentTransformer(
                 (document, _, _) =>
@@ -36,6 +62,11 @@ internal static class OpenApiDocumentBuilder
 
                     // The document is served on a different port than the API: the URL in it would be wrong.
                     document.Servers?.Clear();
+                    document.AddComponent<IOpenApiSecurityScheme>(
+                        TokenScheme,
+                        new OpenApiSecurityScheme { Type = SecuritySchemeType.Http, Scheme = "bearer" }
+                    );
+                    document.Security = [new() { [new OpenApiSecuritySchemeReference(TokenScheme, document)] = [] }];
                     return Task.CompletedTask;
                 }
             );
@@ -48,7 +79,12 @@ internal static class OpenApiDocumentBuilder
                             .FirstOrDefault() is
                         { } metadata
                     )
-                        Describe(operation, metadata, context.Description.RelativePath ?? "");
+                        Describe(
+                            operation,
+                            metadata,
+                            context.Description.HttpMethod ?? "",
+                            context.Description.RelativePath ?? ""
+                        );
                     return Task.CompletedTask;
                 }
             );
@@ -71,8 +107,11 @@ internal static class OpenApiDocumentBuilder
         return text.ToArray();
     }
 
-    private static void Describe(OpenApiOperation operation, RouteMetadata metadata, string path)
+    private static void Describe(OpenApiOperation operation, RouteMetadata metadata, string method, string path)
     {
+        operation.OperationId = FormatOperationId(method, path);
+        if (metadata.Access == AccessLevel.Public)
+            operation.Security = [];
         operation.Summary = metadata.Summary;
         operation.Description = $"Required access: {metadata.Access.ToString().ToLowerInvariant()}.";
         var segments = path.Split('/');
@@ -89,6 +128,16 @@ internal static class OpenApiDocumentBuilder
         ];
         if (metadata.CanWatch && operation.Responses?["200"] is OpenApiResponse { Content: { } content })
             content["text/event-stream"] = CreateWatchMediaType();
+    }
+
+    /// <returns>For example <c>getStacksByNameServices</c>.</returns>
+    private static string FormatOperationId(string method, string path)
+    {
+        var words = path.Replace("{", "by/", StringComparison.Ordinal)
+            .Split(['/', '-', '.', '}'], StringSplitOptions.RemoveEmptyEntries)
+            .Where(word => word != Name);
+        return method.ToLowerInvariant()
+            + string.Concat(words.Select(word => $"{char.ToUpperInvariant(word[0])}{word[1..]}"));
     }
 
     private static OpenApiMediaType CreateWatchMediaType() =>
@@ -110,7 +159,8 @@ internal static class OpenApiDocumentBuilder
             In = location,
             Description = description,
             Required = location == ParameterLocation.Path,
-            Schema = new OpenApiSchema { Type = JsonSchemaType.String },
+
+            Schema = new OpenApiSchema { Type = Flags.Contains(name) ? JsonSchemaType.Boolean : JsonSchemaType.String },
         };
 
     extension(RouteMetadata metadata)

@@ -155,6 +155,23 @@ public sealed class OpenApiDocumentTests
         );
     }
 
+    [Fact]
+    public async Task Every_value_has_one_type_and_every_operation_its_own_ID()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        var document = JsonNode.Parse(await OpenApiDocumentBuilder.WriteAsync(rig.App.Services, Ct))!;
+        var schemas = document["components"]!["schemas"]!.AsObject();
+
+        Assert.DoesNotContain(schemas, schema => schema.Value!["type"] is null);
+        Assert.Equal("integer", $"{schemas["TaskItem"]!["properties"]!["slot"]!["type"]}");
+        Assert.Contains("deployer", schemas["Role"]!["enum"]!.AsArray().GetValues<string>());
+        Assert.Distinct(
+            from path in document["paths"]!.AsObject()
+            from operation in path.Value!.AsObject()
+            select $"{operation.Value!["operationId"]}"
+        );
+    }
+
     /// <summary>Whether the route reads the header, shown by the expected error for an unusable value.</summary>
     private static async Task<bool> ReadsAsync(ApiRig rig, Operation operation, string header)
     {
