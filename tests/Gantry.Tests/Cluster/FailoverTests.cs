@@ -89,4 +89,15 @@ public sealed class FailoverTests
 
         await cluster.RunAsync("exec shop_web.1 true");
     }
+
+    [Fact]
+    public async Task A_demotion_is_refused_if_a_remaining_manager_has_just_failed()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
+
+        cluster["two"].PowerOff();
+        var refused = await cluster.RunAsync("node demote three", ExitCode.Error);
+
+        Assert.Contains("would have no quorum", refused.Error, StringComparison.Ordinal);
+    }
 }

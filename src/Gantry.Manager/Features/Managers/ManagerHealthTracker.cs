@@ -62,6 +62,15 @@ internal sealed class ManagerHealthTracker(
             await Task.Delay(MaxSilence / 100, time, ct);
     }
 
+    /// <summary>Waits until each follower has pinged again or counts as unreachable. One that has just failed still counts as reachable.</summary>
+    public async Task ConfirmFollowersAsync(CancellationToken ct)
+    {
+        var start = time.GetTimestamp();
+        await WaitForFollowersAsync(ct);
+        while (_pings.Values.Any(last => last.At <= start && time.GetElapsedTime(last.At) < MaxSilence))
+            await Task.Delay(MaxSilence / 100, time, ct);
+    }
+
     /// <summary>Returns the followers that can take over, the one that a user has chosen first.</summary>
     public List<ManagerMember> ListSuccessors(Snapshot state) =>
         [

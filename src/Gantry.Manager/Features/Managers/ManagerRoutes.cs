@@ -92,7 +92,7 @@ internal sealed class ManagerRoutes(
         var names = request.Read(ManagerJsonContext.Default.ManagerSelection).Nodes;
         if (findProblem?.Invoke() is { } obstacle)
             throw ApiProblemFactory.CreateRefused(obstacle);
-        await health.WaitForFollowersAsync(request.Aborted);
+        await health.ConfirmFollowersAsync(request.Aborted);
         var selection = await store.UpdateAsync(
             tx =>
             {

@@ -99,7 +99,7 @@ internal sealed class UpgradeRoutes(
                 )
             )
         );
-        await managers.WaitForFollowersAsync(request.Aborted);
+        await managers.ConfirmFollowersAsync(request.Aborted);
         var (state, version) = (store.Current, results.FirstOrDefault()?.Version ?? "");
         if (
             (
