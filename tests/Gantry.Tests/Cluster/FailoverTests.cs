@@ -100,4 +100,21 @@ public sealed class FailoverTests
 
         Assert.Contains("would have no quorum", refused.Error, StringComparison.Ordinal);
     }
+
+    [Fact]
+    public async Task A_command_that_waits_for_the_managers_ends_when_their_quorum_is_lost()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 2);
+        cluster["three"].PowerOff();
+        await using var fault = cluster.Time.Clock.CreateTimer(
+            _ => cluster["two"].Disconnect(),
+            null,
+            TimeSpan.FromSeconds(10),
+            Timeout.InfiniteTimeSpan
+        );
+
+        var failed = await cluster.RunAsync("node promote three", ExitCode.Error);
+
+        Assert.Contains("lost their quorum", failed.Error, StringComparison.Ordinal);
+    }
 }

@@ -2,12 +2,15 @@ using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
+using Gantry.Model.Conditions;
 
 namespace Gantry.Cli.Commands.Cluster;
 
 /// <summary><c>gantry cluster status</c></summary>
 internal static class ClusterStatusCommand
 {
+    private static readonly TimeSpan LeaderTimeout = TimeSpan.FromSeconds(30);
+
     public const string KeyWarning =
         "The recovery key is only on the manager. If its disk fails, no backup can be restored.";
 
@@ -40,11 +43,20 @@ internal static class ClusterStatusCommand
         CancellationToken ct
     )
     {
+        var ledAt = context.Time.GetTimestamp();
         while (true)
         {
             var status = await ReadAsync(context, ct);
             if (condition(status))
                 return status;
+            if (status.Conditions.FirstOrDefault(found => found.Type == ConditionType.QuorumLost) is not { } lost)
+                ledAt = context.Time.GetTimestamp();
+            else if (context.Time.GetElapsedTime(ledAt) > LeaderTimeout)
+                throw new CliException(
+                    ExitCode.Error,
+                    "The managers have lost their quorum. The change continues when it is back.",
+                    lost.Fix
+                );
             await Task.Delay(PollInterval, context.Time, ct);
         }
     }
