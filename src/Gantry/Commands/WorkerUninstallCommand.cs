@@ -59,7 +59,7 @@ internal static class WorkerUninstallCommand
                     throw new CliException(
                         ExitCode.Conflict,
                         $"Node {node.Name} is a manager, and {folder} has a copy of the cluster's state.",
-                        $"Start it, and run 'gantry node demote {node.Name}' first. If the cluster no longer exists, delete {EtcdStoreMarker.FileName} there."
+                        $"Start it, and run 'gantry node demote {node.Name}' first. If the cluster no longer exists, or this machine is a clone, instead delete {EtcdStoreMarker.FileName} there."
                     );
                 var printer = new Printer(environment);
                 if (

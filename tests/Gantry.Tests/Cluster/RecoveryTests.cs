@@ -386,6 +386,23 @@ public sealed class RecoveryTests
                 """;
     }
 
+    [Fact]
+    public async Task The_clone_of_a_manager_does_not_take_its_address()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
+        var (original, clone) = (cluster["two"], cluster.AddMachine());
+        clone.Settings = clone.Settings with { Join = original.Settings.Join };
+        clone.ReplaceDataDirectory(original.CopyDataDirectory());
+
+        await clone.StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+        original.PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(20));
+
+        Assert.Contains("node_cloned two DuplicateKey", await cluster.ListConditionsAsync());
+        Assert.DoesNotContain("has moved", (await cluster.RunAsync("events")).Out, StringComparison.Ordinal);
+    }
+
     /// <summary>Runs the commands of a section of the runbook.</summary>
     /// <returns>The output of the last one.</returns>
     private static async Task<string> FollowAsync(

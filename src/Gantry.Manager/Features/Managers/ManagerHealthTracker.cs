@@ -29,7 +29,12 @@ internal sealed class ManagerHealthTracker(
 
     private TimeSpan MaxSilence => SilentElectionTimeouts * (local.Group?.ElectionTimeout ?? TimeSpan.Zero);
 
-    public void Record(NodeId node, ManagerPing ping) => _pings[node] = (ping, time.GetTimestamp());
+    /// <summary>Ignores the ping of a machine with a copy of the manager's data directory, which would look like a move.</summary>
+    public void Record(ManagerMember member, ManagerPing ping)
+    {
+        if (!IsFromClone(member, ping))
+            _pings[member.NodeId] = (ping, time.GetTimestamp());
+    }
 
     /// <returns>Null if the manager has not been in contact lately.</returns>
     public ManagerPing? FindPing(NodeId node)
@@ -103,6 +108,18 @@ internal sealed class ManagerHealthTracker(
                 PeerUrl = url,
             }
             : null;
+
+    private bool IsFromClone(ManagerMember member, ManagerPing ping) =>
+        member.Phase == ManagerPhase.Active
+        && ping.Address is { } address
+        && address != member.Address
+        && (
+            FindPing(member.NodeId)?.Address == member.Address
+            || store
+                .Current.Find(member.NodeId)
+                ?.Clones?.Any(clone => clone.Addresses.Contains(new Uri(address).IdnHost))
+                is true
+        );
 
     private string? FindProblem(ManagerMember? member, ManagerPing? ping) =>
         member is not null && FindMoved(member) is { } moved

@@ -149,7 +149,7 @@ internal sealed class ManagerLinkRoutes(
         )
             return response;
 
-        health.Record(node, ping);
+        health.Record(member, ping);
         await nodes.RecordIssuerAsync(node, issuer, caller.KeyHash, ct);
         if (cipher.IsLocked && keys.FindCipherByUnlockKey(ping.UnlockKey) is { } opened)
             cipher.Unlock(opened);
