@@ -360,7 +360,12 @@ internal sealed class WorkerSessions(
             await store.UpdateAsync(tx => CloneRules.Record(tx, hello, time.GetUtcNow()), ct);
         }
 
-        throw new WorkerConnectionException(CloneRules.Describe(node, hello)) { IsRefused = true, IsOnRecord = true };
+        throw new WorkerConnectionException(CloneRules.Describe(node, hello))
+        {
+            IsRefused = true,
+            IsOnRecord = true,
+            IsClone = true,
+        };
     }
 
     // Wait for nodes whose worker is reconnecting or restarting, because their rules stay active. Do not wait for nodes

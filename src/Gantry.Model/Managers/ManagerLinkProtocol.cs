@@ -14,4 +14,7 @@ public static class ManagerLinkProtocol
 
     /// <summary>Marks a response of status 403: a user has removed or replaced the node.</summary>
     public const string RevokedHeader = "Gantry-Node-Revoked";
+
+    /// <summary>Marks a response of status 403: another machine uses the key of the node.</summary>
+    public const string CloneHeader = "Gantry-Node-Clone";
 }

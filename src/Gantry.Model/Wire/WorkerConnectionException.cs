@@ -17,4 +17,7 @@ public sealed class WorkerConnectionException(string message, Exception? cause =
 
     /// <summary>A user has removed or replaced the node, so its tasks run elsewhere.</summary>
     public bool IsRevoked { get; init; }
+
+    /// <summary>Another machine uses the key of the node, and this one was refused.</summary>
+    public bool IsClone { get; init; }
 }

@@ -98,13 +98,7 @@ internal sealed partial class WorkerSession(
             {
                 LogLost(ex.Message);
                 contact.RecordFailure(ex);
-                if (ex.IsRevoked)
-                    await tasks.PostAsync(
-                        new NodeTaskReconcilerMessage.AssignmentsReceived(
-                            new Assignments(_term, Version: 0, IsFull: true, Tasks: [], Gone: [])
-                        ),
-                        stoppingToken
-                    );
+                await HandleRefusalAsync(ex, stoppingToken);
                 delay = ex.IsRefused ? RefusedDelay : ReconnectDelay;
             }
             catch (OperationCanceledException) when (!stoppingToken.IsCancellationRequested)
@@ -119,6 +113,20 @@ internal sealed partial class WorkerSession(
 
             await Task.Delay(delay, time, stoppingToken);
         }
+    }
+
+    private async Task HandleRefusalAsync(WorkerConnectionException failure, CancellationToken ct)
+    {
+        // WireGuard sends a node's traffic to whichever machine last used its key.
+        if (failure.IsClone)
+            await mesh.FollowAsync(new AssignedMesh(IsEncrypted: false, Nodes: []), ct);
+        if (failure.IsRevoked)
+            await tasks.PostAsync(
+                new NodeTaskReconcilerMessage.AssignmentsReceived(
+                    new Assignments(_term, Version: 0, IsFull: true, Tasks: [], Gone: [])
+                ),
+                ct
+            );
     }
 
     private async Task RunAsync(CancellationTokenSource session, CancellationToken stopping)

@@ -207,6 +207,8 @@ public sealed class RecoveryTests
     public async Task A_refused_clone_stays_out_while_the_original_is_away_and_everything_restarts()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        // The copy must contain the saved mesh.
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
         var (original, clone) = (cluster["two"], cluster.AddMachine());
         clone.Settings = clone.Settings with { Join = original.Settings.Join };
         clone.ReplaceDataDirectory(original.CopyDataDirectory());
@@ -226,10 +228,12 @@ public sealed class RecoveryTests
             await cluster.ListConditionsAsync()
         );
 
+        Assert.False(clone.Kernel.IsInMesh);
         await FollowAsync(cluster, "A machine was cloned");
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
         Assert.Empty(await cluster.ListConditionsAsync());
         Assert.Equal(clone.Address, (await cluster.GetAsync<NodeItem>("node inspect two")).Address);
+        Assert.True(clone.Kernel.IsInMesh);
     }
 
     [Theory]

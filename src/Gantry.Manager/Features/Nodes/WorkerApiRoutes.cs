@@ -174,6 +174,8 @@ internal sealed class WorkerApiRoutes(
             {
                 if (!ex.IsOnRecord)
                     deniedRequests.Record(node, name, ex.Message);
+                if (ex.IsClone)
+                    http.Response.Headers[ManagerLinkProtocol.CloneHeader] = "true";
                 throw ApiProblemFactory.CreateForbidden(ex.Message);
             }
         });

@@ -185,6 +185,7 @@ internal sealed class ManagerConnection : IDisposable
         {
             IsRefused = isRefused,
             IsRevoked = response.Headers.Contains(ManagerLinkProtocol.RevokedHeader),
+            IsClone = response.Headers.Contains(ManagerLinkProtocol.CloneHeader),
             IsNotLeader = response.Headers.Contains(ManagerLinkProtocol.NotLeaderHeader),
         };
     }

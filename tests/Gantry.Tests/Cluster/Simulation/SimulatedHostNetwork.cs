@@ -28,6 +28,8 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
 
     public HashSet<string> MeshInterfaces { get; } = [];
 
+    public bool IsInMesh { get; private set; }
+
     public bool SupportsIpv6 => false;
 
     public string? Ipv6Problem => null;
@@ -87,10 +89,19 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
 
     public Task<string> ResolveNameAsync(MeshConfig config, CancellationToken ct) => Task.FromResult("gantry0");
 
-    public Task<bool> ApplyAsync(MeshConfig config, CancellationToken ct) =>
-        MeshFault is { } fault ? throw new NetworkingException(fault) : Task.FromResult(false);
+    public Task<bool> ApplyAsync(MeshConfig config, CancellationToken ct)
+    {
+        if (MeshFault is { } fault)
+            throw new NetworkingException(fault);
+        IsInMesh = true;
+        return Task.FromResult(false);
+    }
 
-    public Task RemoveAsync(CancellationToken ct) => Task.CompletedTask;
+    public Task RemoveAsync(CancellationToken ct)
+    {
+        IsInMesh = false;
+        return Task.CompletedTask;
+    }
 
     public Task<IReadOnlyList<string>> ShareSubnetsAsync(IReadOnlySet<string?> shared, CancellationToken ct) =>
         Task.FromResult(ListRanges());
