@@ -1,3 +1,4 @@
+using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 
@@ -6,9 +7,6 @@ namespace Gantry.Manager.State;
 /// <summary>Tells what is known of a task. Its stored status is only the last report of its node. Pure.</summary>
 internal static class TaskObservationQueries
 {
-    /// <summary>The state shown for a task whose node does not report.</summary>
-    public const string Unknown = "unknown";
-
     extension(Snapshot state)
     {
         public bool IsKnownInService(ServiceTask task) => task.IsInService && !state.IsUnknown(task);
@@ -24,9 +22,11 @@ internal static class TaskObservationQueries
             && task.NodeId is { } node
             && state.Find(node)?.Inventory?.Contains(task.Id) != true;
 
-        /// <summary>Returns <see cref="ServiceTask.StateWord"/>, or <see cref="Unknown"/>.</summary>
+        /// <summary>Returns <see cref="ServiceTask.StateWord"/>, or <see cref="TaskItem.Unknown"/>.</summary>
         public string FormatState(ServiceTask task) =>
-            task is { IsLost: false, HoldsResources: true } && state.IsUnknown(task) ? Unknown : task.StateWord;
+            task is { IsLost: false, HoldsResources: true } && state.IsUnknown(task)
+                ? TaskItem.Unknown
+                : task.StateWord;
 
         /// <summary>The newest task of the slot that has ended.</summary>
         public ServiceTask? FindPredecessor(ServiceTask task) =>

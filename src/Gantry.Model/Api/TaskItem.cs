@@ -30,6 +30,9 @@ public sealed record TaskItem(
     ObservedTaskStatus Observed
 )
 {
+    /// <summary>The state of a task whose node does not report it.</summary>
+    public const string Unknown = "unknown";
+
     /// <summary>
     /// What <c>scale</c> and <c>update</c> changed in its service since the deploy, one sentence each; empty once the
     /// task is being stopped.

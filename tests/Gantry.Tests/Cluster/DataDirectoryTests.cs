@@ -141,11 +141,9 @@ public sealed class DataDirectoryTests
             ["restore_pending cluster Restored", "service_degraded shop_web Restored"],
             await cluster.ListConditionsAsync()
         );
-        Assert.Contains(
-            "confirm the restore",
-            (await cluster.GetAsync<Explanation>("explain shop_web")).Fix,
-            StringComparison.Ordinal
-        );
+        var explanation = await cluster.GetAsync<Explanation>("explain shop_web");
+        Assert.Contains("confirm the restore", explanation.Fix, StringComparison.Ordinal);
+        Assert.DoesNotContain(explanation.Facts, fact => fact.Name == "ready");
     }
 
     [Fact]

@@ -78,7 +78,7 @@ internal static class TaskTableDefinition
     {
         var state = char.ToUpperInvariant(task.State[0]) + task.State[1..];
         var health =
-            task.Observed.State != TaskState.Running || task.LostAt is not null ? ""
+            task.Observed.State != TaskState.Running || task is { LostAt: not null } or { State: TaskItem.Unknown } ? ""
             : task.Observed.IsPaused ? " (paused)"
             : task.Observed.Health switch
             {

@@ -7,6 +7,7 @@ using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
+using Gantry.Model.Managers;
 using Gantry.Model.Secrets;
 using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Http;

@@ -5,6 +5,7 @@ using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Conditions;
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Certificates;
 using Gantry.Model.Conditions;
 using Gantry.Model.Ids;
@@ -29,7 +30,7 @@ internal sealed class ClusterMetrics : IDisposable
             .Select(s => s.ToDisplayString())
             .Distinct(),
         "lost",
-        TaskObservationQueries.Unknown,
+        TaskItem.Unknown,
         ServiceTask.CrashLoop,
     ];
 

@@ -19,9 +19,9 @@ internal static class TaskExplanationDetailCollector
         [
             ("node", task.NodeId is { } id ? state.Find(id)?.Name ?? id.ToString() : null),
             ("image", state.FindRevision(task.ServiceId, task.Revision)?.Container.Image),
-            .. DescribeTimes(task, now),
+            .. state.IsUnknown(task) ? [] : DescribeTimes(task, now),
             .. ended is null ? [] : DescribeTermination(ended, now),
-            .. DescribeHealth(task, ended),
+            .. state.IsUnknown(task) ? [] : DescribeHealth(task, ended),
             .. task.Observed.EngineWarnings.Select(w => (EngineWarning, (string?)w)),
         ];
         return
