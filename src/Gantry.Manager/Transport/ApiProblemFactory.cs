@@ -159,7 +159,7 @@ internal static class ApiProblemFactory
             FailoverProtocol.NoLeader,
             hasExternalEtcd
                 ? "This manager cannot reach a leader, and cannot take over. Containers keep running. Check that etcd has a quorum and has lost no data: see 'gantry health' and the log on this manager."
-                : "This manager cannot reach a leader or a majority of the managers. Containers keep running. Start or reconnect the other managers. If they are lost for good, run 'gantry cluster recover' on this machine."
+                : "This manager cannot reach a leader or a majority of the managers. Containers keep running. Start or reconnect the other managers. If they are lost for good, run 'gantry cluster recover' on the machine of this manager."
         );
 
     public static ApiProblemException CreateStoreFull(string detail) => Create(507, "Store full", "store_full", detail);
