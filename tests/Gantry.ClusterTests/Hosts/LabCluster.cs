@@ -87,6 +87,13 @@ internal sealed class LabCluster : IAsyncDisposable
             ct
         );
 
+    /// <summary>On a busy machine, a node that misses three heartbeats would get none of a test's tasks.</summary>
+    public async Task AllowLateHeartbeatsAsync(CancellationToken ct)
+    {
+        (await RunGantryAsync(ct, "cluster", "update", "--suspect-after", "30s", "--down-after", "60s")).Expect(0);
+        await WaitUntilReadyAsync(Eventually.WaitTimeout, ct);
+    }
+
     /// <returns>Node states by name, or null if the server does not respond.</returns>
     public async Task<IReadOnlyDictionary<string, NodeState>?> GetNodesAsync(CancellationToken ct)
     {

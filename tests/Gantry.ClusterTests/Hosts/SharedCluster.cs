@@ -1,5 +1,3 @@
-using Gantry.ClusterTests.Testing;
-
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>
@@ -19,11 +17,7 @@ public sealed class SharedCluster : ICollectionFixture<SharedCluster>, IAsyncLif
     {
         _cluster = await LabCluster.StartAsync(workers: 2, Ct, spares: 1);
 
-        // On a busy machine, a node that misses three heartbeats would get none of a test's tasks.
-        (
-            await _cluster.RunGantryAsync(Ct, "cluster", "update", "--suspect-after", "30s", "--down-after", "60s")
-        ).Expect(0);
-        await _cluster.WaitUntilReadyAsync(Eventually.WaitTimeout, Ct);
+        await _cluster.AllowLateHeartbeatsAsync(Ct);
     }
 
     public async ValueTask DisposeAsync()

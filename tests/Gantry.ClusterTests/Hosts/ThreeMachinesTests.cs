@@ -18,6 +18,7 @@ public sealed class ThreeMachinesTests
     public async Task A_stack_is_deployed_scaled_and_replaced_when_an_engine_dies_with_its_containers()
     {
         await using var cluster = await LabCluster.StartAsync(workers: 2, Ct);
+        await cluster.AllowLateHeartbeatsAsync(Ct);
         var machines = cluster.Lab.Machines;
         var stack = RandomStack.CreateName("three");
 
@@ -33,6 +34,9 @@ public sealed class ThreeMachinesTests
         await cluster.Server.Api.ScaleAsync($"{stack}_web", Scaled, Ct);
         await UntilServedAsync("each machine has two of six", () => machines.All(m => m.Engine.Running().Count == 2));
 
+        (await cluster.RunGantryAsync(Ct, "cluster", "update", "--suspect-after", "10s", "--down-after", "15s")).Expect(
+            0
+        );
         await machines[2].KillEngineAsync(Ct);
         await UntilServedAsync("six run on the two machines that are left", () =>
             machines.Take(2).Sum(m => m.Engine.Running().Count) == Scaled
