@@ -76,21 +76,15 @@ public sealed class CrossNodeRequestTests(SharedCluster shared) : IAsyncDisposab
             Ct
         );
 
-        var entry = Match.Empty;
+        // Until its FIN is acknowledged, an entry has a timeout of five minutes.
         await WaitAsync(
             async () =>
-                (
-                    entry = Regex.Match(
-                        await RunOnAsync("m2", "cat", "/proc/net/nf_conntrack"),
-                        @"(\d+) CLOSE_WAIT .* dport=7001"
-                    )
-                ).Success,
-            "the client has closed its half"
-        );
-
-        Assert.True(
-            TimeSpan.FromSeconds(int.Parse(entry.Groups[1].Value, CultureInfo.InvariantCulture)) > TimeSpan.FromDays(1),
-            entry.Value
+                Regex
+                    .Matches(await RunOnAsync("m2", "cat", "/proc/net/nf_conntrack"), @"(\d+) CLOSE_WAIT .* dport=7001")
+                    .Any(entry =>
+                        int.Parse(entry.Groups[1].Value, CultureInfo.InvariantCulture) > TimeSpan.SecondsPerDay
+                    ),
+            "a half-closed connection is kept for more than a day"
         );
     }
 
