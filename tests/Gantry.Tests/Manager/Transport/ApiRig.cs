@@ -150,8 +150,18 @@ internal sealed class ApiRig : IAsyncDisposable
         await socket.ConnectAsync(new UnixDomainSocketEndPoint(SocketPath), Ct);
         await using var stream = new NetworkStream(socket);
         await stream.WriteAsync(Encoding.Latin1.GetBytes(text), Ct);
-        using var reader = new StreamReader(stream);
-        return await reader.ReadToEndAsync(Ct);
+        using var answers = new MemoryStream();
+        try
+        {
+            await stream.CopyToAsync(answers, Ct);
+        }
+        catch (IOException ex)
+            when (ex.InnerException is SocketException { SocketErrorCode: SocketError.ConnectionReset })
+        {
+            // The server closed the connection with a part of the request unread. Its answer arrives before the reset.
+        }
+
+        return Encoding.UTF8.GetString(answers.ToArray());
     }
 
     public async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type)
