@@ -22,7 +22,7 @@ internal sealed record NodeVolumeCopy(Node Node, VolumeCopy? Marker)
 
     /// <summary>Whether it was the home on a node that was removed, and whose machine has joined again.</summary>
     public bool IsFormerHome(Snapshot state, Volume volume) =>
-        volume.Homes.Any(home => HasDataOf(home) && state.Find(home.Node) is null);
+        volume.Homes.Any(home => Matches(home) && state.Find(home.Node) is null);
 
-    public bool HasDataOf(VolumeHome home) => IsUsable && Generation == home.Generation;
+    public bool Matches(VolumeHome home) => IsUsable && Generation == home.Generation;
 }

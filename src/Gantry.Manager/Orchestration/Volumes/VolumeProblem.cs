@@ -42,7 +42,7 @@ internal sealed record VolumeProblem(string Reason, string? Fix)
         if (state.Find(home.Node) is not { } node)
             return new VolumeProblem(
                 $"The data of volume {volume.Name} was on a node that has been removed from the cluster.",
-                state.FindCopies(volume.Name).Find(copy => copy.HasDataOf(home)) is { Node.Name: var name }
+                state.FindCopies(volume.Name).Find(copy => copy.Matches(home)) is { Node.Name: var name }
                     ? $"That copy is now on node {name}. To use it: gantry volume use {volume.Name} --node {name}"
                     : $"If that machine still exists, join it again. {FormatRecovery(state, volume, "NODE --use")}"
             );

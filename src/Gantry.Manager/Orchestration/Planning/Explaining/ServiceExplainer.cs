@@ -20,14 +20,14 @@ internal static class ServiceExplainer
     )
     {
         var (explanation, task) = ExplainTasks(state, service, now);
+        var count = ReplicaCounts.FromService(state, service);
         // The conditions decide whether a service is well. Its current tasks do not show all of them.
         if (
             explanation.State != "running"
-            || ServiceConditions.Derive(state, service).Find(ServiceConditions.IsDegrading) is not { } condition
+            || ServiceConditions.Derive(state, service, count).Find(ServiceConditions.IsDegrading) is not { } condition
         )
             return (explanation, task);
 
-        var count = ReplicaCounts.FromService(state, service);
         return (
             explanation with
             {
