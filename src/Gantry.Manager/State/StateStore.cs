@@ -234,6 +234,14 @@ internal sealed partial class StateStore : IAsyncDisposable
         }
     }
 
+    /// <summary>Changes what readers see, without saving it. Only for a store whose backend is read-only.</summary>
+    public void Overlay(Action<Transaction> change)
+    {
+        var tx = Begin();
+        change(tx);
+        Volatile.Write(ref _current, tx.State);
+    }
+
     /// <summary>Reads past events, oldest first, from the backend: they need not fit in memory.</summary>
     public async Task<IReadOnlyList<StoredEvent>> ReadEventsAsync(EventQuery query, CancellationToken ct)
     {

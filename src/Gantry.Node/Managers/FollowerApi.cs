@@ -136,6 +136,7 @@ internal sealed class FollowerApi : IAsyncDisposable
             if (Interlocked.Exchange(ref _copy, null) is { } outdated)
                 await outdated.DisposeAsync();
             (_copy, _copyIndex) = (await _openCopy(), index);
+            _copy.SuspectNodes();
             return _copy;
         }
         catch (Exception ex) when (ex is StoreUnavailableException or StoreOpenException)

@@ -2,6 +2,7 @@ using Gantry.Manager.Features.Managers;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
 using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
 using Gantry.Nodes.Replication;
 
 namespace Gantry.Nodes.Managers;
@@ -37,6 +38,21 @@ internal sealed class ReadOnlyCopy(ManagerTerm term) : IAsyncDisposable
         };
         return new ReadOnlyCopy(new ManagerTerm(node, host, store, id, local));
     }
+
+    /// <summary>Workers report only to a leader, so the copy must not show their last reports as current.</summary>
+    public void SuspectNodes() =>
+        term.Store.Overlay(tx =>
+        {
+            foreach (var node in tx.State.Nodes.Where(node => node is { State: NodeState.Ready, HasNoWorker: false }))
+                tx.Put(
+                    node with
+                    {
+                        State = NodeState.Suspected,
+                        StateSince = term.GetService<LocalManager>().LeaderLostAt,
+                        Problem = "its state is unknown, because this manager has no leader",
+                    }
+                );
+        });
 
     public async ValueTask DisposeAsync()
     {

@@ -274,6 +274,24 @@ public sealed class ConditionTests
             );
     }
 
+    [Fact]
+    public async Task A_manager_without_a_leader_shows_no_node_as_ready_and_no_task_as_running()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
+        await cluster.DeployAsync("shop", Web);
+
+        cluster["two"].PowerOff();
+        cluster["three"].PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(
+            [NodeState.Suspected],
+            (await cluster.ListAsync<NodeItem>("node ls")).Select(node => node.State).Distinct()
+        );
+        Assert.Equal(["unknown"], (await cluster.ListAsync<TaskItem>("ps")).Select(task => task.State).Distinct());
+        Assert.Equal(0, (await cluster.ListAsync<ServiceItem>("service ls")).Single().InService);
+    }
+
     private static void BreakNetworks(TestNode node) =>
         node.Engine.Gate.Fault = call =>
             call.Operation == "create network"
