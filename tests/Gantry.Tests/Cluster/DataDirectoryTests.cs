@@ -161,4 +161,22 @@ public sealed class DataDirectoryTests
 
         Assert.Equal("three", (await cluster.GetAsync<ClusterStatus>("cluster status")).Manager);
     }
+
+    [Fact]
+    public async Task A_node_that_has_not_reported_since_a_restore_is_never_shown_as_ready()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        var backup = await cluster.BackUpAsync();
+        cluster["two"].PowerOff();
+
+        await cluster["one"].StopAsync();
+        await cluster["one"].StartAsync(backup);
+
+        Assert.Equal(NodeState.Suspected, (await GetNodeAsync()).State);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(60));
+        Assert.Contains("no tasks are replaced", (await GetNodeAsync()).Problem, StringComparison.Ordinal);
+
+        async Task<NodeItem> GetNodeAsync() =>
+            (await cluster.ListAsync<NodeItem>("node ls")).Single(node => node.Name == "two");
+    }
 }

@@ -17,7 +17,7 @@ internal static class NodeItemMapper
         return new(
             node.Id,
             node.Name,
-            node.State,
+            NodeConditions.AccountForRestore(state, node).State,
             node.Availability,
             node.Address,
             node.IsManager,

@@ -81,7 +81,9 @@ internal sealed record VolumeProblem(string Reason, string? Fix)
             ? null
             : new VolumeProblem(
                 $"Node {newer} has a newer copy of volume {volume.Name} than the manager knows of. The manager's data may have been restored from a backup.",
-                $"Choose the copy to use, for example: gantry volume use {volume.Name} --node {newer}"
+                state.Settings is { IsRestoring: true, Restore.ConfirmedAt: null }
+                    ? "The newest copy is used once you confirm the restore. See: gantry cluster status"
+                    : $"Choose the copy to use, for example: gantry volume use {volume.Name} --node {newer}"
             );
     }
 

@@ -16,7 +16,7 @@ internal static class NodeConditions
             [
                 .. new[]
                 {
-                    FindDown(node),
+                    FindDown(AccountForRestore(state, node)),
                     FindNetworkProblem(state, node),
                     FindClones(node),
                     FindFlapping(node),
@@ -25,6 +25,24 @@ internal static class NodeConditions
                     FindIngressProblem(node),
                 }.OfType<Condition>(),
             ];
+
+    /// <summary>Returns the node as it is shown. During a restore, its stored state may be that of the backup.</summary>
+    public static Node AccountForRestore(Snapshot state, Node node) =>
+        node switch
+        {
+            _ when !state.Settings.IsRestoring || node.HasNoWorker => node,
+            { State: NodeState.Ready, Inventory: null } => node with
+            {
+                State = NodeState.Suspected,
+                StateSince = state.Settings.Restore?.StartedAt,
+                Problem = "it has not reported since the restore",
+            },
+            { State: NodeState.Down } => node with
+            {
+                Problem = "unreachable: no tasks are replaced until the restore is complete",
+            },
+            _ => node,
+        };
 
     private static Condition Create(Node node, string type, string reason, string message, string fix) =>
         new(Condition.OfNode, node.Name, type, reason, message, fix);
