@@ -183,6 +183,7 @@ internal sealed class NodeRecordUpdater(StateStore store, TimeProvider time)
                 report.HeldPorts is { } conflicts && !conflicts.SequenceEqual(node.HeldPorts)
                     ? conflicts
                     : node.HeldPorts,
+            PortsHeldSince = KeepSince((report.HeldPorts ?? node.HeldPorts).Count > 0, node.PortsHeldSince),
             IngressProblem = report.IngressProblem,
             IngressBlockedSince = KeepSince(report.IngressProblem is not null, node.IngressBlockedSince),
             MeshProblem = report.MeshProblem,

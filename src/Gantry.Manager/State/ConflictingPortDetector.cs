@@ -8,10 +8,13 @@ namespace Gantry.Manager.State;
 internal static class ConflictingPortDetector
 {
     /// <returns>A description of the conflict, without a full stop; null when there is no conflict.</returns>
-    public static string? DescribeConflict(Snapshot state, Service service)
+    public static string? DescribeConflict(Snapshot state, Service service) => FindConflict(state, service).Description;
+
+    /// <returns>Nulls when there is no conflict.</returns>
+    public static (string? Description, DateTimeOffset? Since) FindConflict(Snapshot state, Service service)
     {
         if (service.Spec.Ports.Count == 0 || service.IsStopped || service.IsRemoved)
-            return null;
+            return default;
         var conflicts =
             from task in state.GetTasks(service.Id)
             where task.IsLive
@@ -22,7 +25,10 @@ internal static class ConflictingPortDetector
                 port.Stack == service.Stack
                 && port.Service == service.Name
                 && service.PublishedPorts.Any(p => p.Published == port.Port && p.Protocol == port.Protocol)
-            select $"port {port.Port}/{port.Protocol} of node {node.Name} is in use by {port.Holder}";
+            select (
+                $"port {port.Port}/{port.Protocol} of node {node.Name} is in use by {port.Holder}",
+                node.PortsHeldSince
+            );
         return conflicts.FirstOrDefault();
     }
 }

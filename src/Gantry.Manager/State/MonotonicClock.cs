@@ -28,6 +28,7 @@ internal sealed class MonotonicClock : TimeProvider
     private long _readAt;
     private DateTimeOffset _now;
     private DateTimeOffset _runsSince;
+    private DateTimeOffset? _leadsSince;
 
     /// <param name="stored">The newest time stored by an earlier run.</param>
     public MonotonicClock(TimeProvider systemClock, DateTimeOffset stored)
@@ -69,6 +70,16 @@ internal sealed class MonotonicClock : TimeProvider
     public TimeSpan Lead =>
         GetUtcNow() - _systemClock.GetUtcNow() is var lead && lead > JumpThreshold ? lead : TimeSpan.Zero;
 
+    /// <summary>The machine's time when the <see cref="Lead"/> was first seen; null if there is none.</summary>
+    public DateTimeOffset? LeadsSince
+    {
+        get
+        {
+            lock (_lock)
+                return _leadsSince;
+        }
+    }
+
     public override long TimestampFrequency => _systemClock.TimestampFrequency;
 
     public override DateTimeOffset GetUtcNow()
@@ -79,6 +90,7 @@ internal sealed class MonotonicClock : TimeProvider
             _readAt = _systemClock.GetTimestamp();
             var there = _systemClock.GetUtcNow();
             var slowed = _now + (passed * CatchUpRate);
+            _leadsSince = slowed - there > JumpThreshold ? _leadsSince ?? there : null;
             if (there < slowed && slowed - there <= MaxClockLead)
                 return _now = slowed;
             if (there < slowed || there - _now - passed > JumpThreshold)

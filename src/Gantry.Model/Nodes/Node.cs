@@ -91,6 +91,9 @@ public sealed record Node(
     /// <summary>Null unless there is an <see cref="IngressProblem"/>.</summary>
     public DateTimeOffset? IngressBlockedSince { get; init; }
 
+    /// <summary>Since when it has had <see cref="HeldPorts"/>; null if it has none.</summary>
+    public DateTimeOffset? PortsHeldSince { get; init; }
+
     /// <summary>Since when the disk has been nearly full; null if it is not.</summary>
     public DateTimeOffset? DiskFillingSince { get; init; }
 

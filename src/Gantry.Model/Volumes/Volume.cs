@@ -35,6 +35,9 @@ public sealed record Volume(string? Stack, VolumeSpec Spec, IReadOnlyList<NodeId
     /// <summary>The move that is under way, or the last one. Null: it was never moved.</summary>
     public VolumeMove? Move { get; init; }
 
+    /// <summary>Since when a user has had to decide about its data; null if nobody has to.</summary>
+    public DateTimeOffset? InDoubtSince { get; init; }
+
     public string Name => Spec.Name;
 
     /// <returns>Null if the node is no home of the volume.</returns>

@@ -292,6 +292,43 @@ public sealed class ConditionTests
         Assert.Equal(0, (await cluster.ListAsync<ServiceItem>("service ls")).Single().InService);
     }
 
+    [Fact]
+    public async Task A_lost_volume_a_service_without_a_node_and_a_wrong_clock_say_when_they_began()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.DeployAsync("shop", Database);
+        await cluster.DeployAsync(
+            "agent",
+            "services: {a: {image: 'sim:v1', deploy: {mode: global, placement: {constraints: [node.name == two]}}}}"
+        );
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(60));
+
+        await ExpectAsync(ConditionReason.Unschedulable, () =>
+        {
+            cluster["two"].PowerOff();
+            return cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        });
+        await ExpectAsync(ConditionReason.DataInDoubt, () => cluster.RunAsync("node rm two --force"));
+        await ExpectAsync(ConditionReason.ClockWasSet, async () =>
+        {
+            cluster["one"].Clock.Skew = TimeSpan.FromHours(1);
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+            cluster["one"].Clock.Skew = TimeSpan.Zero;
+        });
+
+        async Task ExpectAsync(string reason, Func<Task> cause)
+        {
+            var start = cluster.Time.Clock.GetUtcNow();
+            await cause();
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(60));
+            var conditions = (await cluster.ListAsync<Condition>("conditions"))
+                .Where(found => found.Reason == reason)
+                .ToList();
+            Assert.NotEmpty(conditions);
+            Assert.All(conditions, found => Assert.InRange(Assert.NotNull(found.Since), start, start.AddSeconds(30)));
+        }
+    }
+
     private static void BreakNetworks(TestNode node) =>
         node.Engine.Gate.Fault = call =>
             call.Operation == "create network"

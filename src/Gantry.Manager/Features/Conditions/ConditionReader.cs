@@ -21,12 +21,13 @@ internal sealed class ConditionReader(
                 clock.Wall.GetUtcNow(),
                 managers.ListManagers(state),
                 clock.Lead,
-                local.IsReadOnly,
+                local.LeaderLostAt,
                 cipher.IsLocked
             )
             {
                 StartedAt = managers.StartedAt,
-                FindSilentSince = managers.FindSilentSince,
+                ClockLeadsSince = clock.LeadsSince,
+                FindUnhealthySince = managers.FindUnhealthySince,
             }
         );
 }

@@ -19,21 +19,26 @@ internal sealed class ManagerHealthTracker(
     private const int SilentElectionTimeouts = 4;
 
     private readonly ConcurrentDictionary<NodeId, (ManagerPing Ping, long At)> _pings = new();
+    private readonly ConcurrentDictionary<NodeId, DateTimeOffset> _problemSince = new();
     private readonly long _startedAt = time.GetTimestamp();
 
     /// <inheritdoc cref="LocalManager.HasExternalEtcd"/>
     public bool HasExternalEtcd => local.HasExternalEtcd;
 
-    /// <summary>When this manager began to lead, or lost its leader.</summary>
-    public DateTimeOffset StartedAt { get; } = local.LeaderLostAt ?? time.GetUtcNow();
+    /// <summary>When this manager began to lead.</summary>
+    public DateTimeOffset StartedAt { get; } = time.GetUtcNow();
 
     private TimeSpan MaxSilence => SilentElectionTimeouts * (local.Group?.ElectionTimeout ?? TimeSpan.Zero);
 
     /// <summary>Ignores the ping of a machine with a copy of the manager's data directory, which would look like a move.</summary>
     public void Record(ManagerMember member, ManagerPing ping)
     {
-        if (!IsFromClone(member, ping))
-            _pings[member.NodeId] = (ping, time.GetTimestamp());
+        if (IsFromClone(member, ping))
+            return;
+        _pings[member.NodeId] = (ping, time.GetTimestamp());
+        TrackProblem(member.NodeId, FindProblem(member, ping));
+        if (server.NodeId() is { } self)
+            TrackProblem(self, local.GetEtcdStatus().Problem);
     }
 
     /// <returns>Null if the manager has not been in contact lately.</returns>
@@ -48,9 +53,10 @@ internal sealed class ManagerHealthTracker(
         return _pings.TryGetValue(node, out var last) && time.GetElapsedTime(last.At) < MaxSilence ? last.Ping : null;
     }
 
-    /// <returns>The time of its last ping, or the start of the term; null while it is in contact.</returns>
-    public DateTimeOffset? FindSilentSince(NodeId node) =>
-        FindPing(node) is not null ? null
+    /// <returns>When its problem was first seen in this term, or when it fell silent; null if it is healthy.</returns>
+    public DateTimeOffset? FindUnhealthySince(NodeId node) =>
+        _problemSince.TryGetValue(node, out var since) ? since
+        : FindPing(node) is not null ? null
         : _pings.TryGetValue(node, out var last) ? StartedAt + time.GetElapsedTime(_startedAt, last.At)
         : StartedAt;
 
@@ -108,6 +114,14 @@ internal sealed class ManagerHealthTracker(
                 PeerUrl = url,
             }
             : null;
+
+    private void TrackProblem(NodeId node, string? problem)
+    {
+        if (problem is null)
+            _problemSince.TryRemove(node, out _);
+        else
+            _problemSince.TryAdd(node, time.GetUtcNow());
+    }
 
     private bool IsFromClone(ManagerMember member, ManagerPing ping) =>
         member.Phase == ManagerPhase.Active

@@ -178,7 +178,7 @@ internal static class VolumeReconciler
             return;
         }
 
-        context.Tx.Put(next);
+        context.Tx.Put(TrackDoubt(state, next, context.Now));
         RecordEvents(context, state, volume, next);
         foreach (
             var holder in holders
@@ -187,6 +187,12 @@ internal static class VolumeReconciler
         )
             context.Stop(context.Tx.Find(holder.Task.Id) ?? holder.Task);
     }
+
+    private static Volume TrackDoubt(Snapshot state, Volume volume, DateTimeOffset now) =>
+        volume with
+        {
+            InDoubtSince = VolumeProblem.Find(state, volume) is null ? null : volume.InDoubtSince ?? now,
+        };
 
     // The record can be removed once every node has marked its copy, because a later stack finds the same home from the
     // markers.

@@ -14,7 +14,7 @@ internal static class ClusterConditions
     public static List<Condition> Derive(Snapshot state, ManagerObservations seen) =>
         [
             .. DeriveForCluster(state, seen),
-            .. seen.IsReadOnly ? [] : DeriveForManagers(state, seen),
+            .. seen.LeaderLostAt is null ? DeriveForManagers(state, seen) : [],
             .. state
                 .Nodes.OrderBy(node => node.Name, StringComparer.Ordinal)
                 .SelectMany(node => NodeConditions.Derive(state, node)),
@@ -28,13 +28,13 @@ internal static class ClusterConditions
 
     private static IEnumerable<Condition> DeriveForCluster(Snapshot state, ManagerObservations seen)
     {
-        if (seen.IsReadOnly)
+        if (seen.LeaderLostAt is not null)
             yield return Create(
                 ConditionType.QuorumLost,
                 ConditionReason.NoLeader,
                 "This manager has no leader, so all that it shows may be out of date.",
                 "Start or reconnect the other managers. If they are lost for good, run 'gantry cluster recover' on this one.",
-                seen.StartedAt
+                seen.LeaderLostAt
             );
         if (state.Settings is { IsRestoring: true, Restore: { } restore })
             yield return Create(
@@ -58,7 +58,7 @@ internal static class ClusterConditions
                 ConditionReason.ClockWasSet,
                 $"A manager's clock was ahead, so events and tasks show times that are {Math.Ceiling(seen.ClockLead.TotalMinutes)} min too late. Schedules are not affected.",
                 "Check the clocks of the managers. The difference shrinks by 6 minutes an hour.",
-                since: null
+                seen.ClockLeadsSince
             );
 
         static Condition Create(string type, string reason, string message, string fix, DateTimeOffset? since) =>
@@ -81,7 +81,7 @@ internal static class ClusterConditions
             $"Check the machine and its log. If it is lost, or its data is damaged: gantry node demote {manager.Node}"
         )
         {
-            Since = seen.FindSilentSince(node.Id),
+            Since = seen.FindUnhealthySince(node.Id),
         };
 
     private static IEnumerable<Condition> DeriveForBackups(Snapshot state) =>
@@ -128,13 +128,16 @@ internal sealed record ManagerObservations(
     DateTimeOffset Now,
     IReadOnlyList<ManagerItem> Managers,
     TimeSpan ClockLead = default,
-    bool IsReadOnly = false,
+    DateTimeOffset? LeaderLostAt = null,
     bool AreSecretsLocked = false
 )
 {
-    /// <summary>When it began to lead, or lost its leader.</summary>
+    /// <summary>When it began to lead.</summary>
     public DateTimeOffset? StartedAt { get; init; }
 
-    /// <summary>Returns since when another manager is out of contact; null if it is not.</summary>
-    public Func<NodeId, DateTimeOffset?> FindSilentSince { get; init; } = _ => null;
+    /// <inheritdoc cref="MonotonicClock.LeadsSince"/>
+    public DateTimeOffset? ClockLeadsSince { get; init; }
+
+    /// <summary>Returns since when a manager is unhealthy; null if it is not.</summary>
+    public Func<NodeId, DateTimeOffset?> FindUnhealthySince { get; init; } = _ => null;
 }

@@ -138,9 +138,15 @@ internal static class ServiceConditions
             count is { Wanted: 0, Completed: 0 }
             && PendingTaskScheduler.DescribeNoEligibleNode(state, service) is { } missing
         )
-            return Create(service, ConditionType.ServiceDegraded, ConditionReason.Unschedulable, missing, since: null);
-        if (ConflictingPortDetector.DescribeConflict(state, service) is { } conflict)
-            return Create(service, ConditionType.ServiceDegraded, ConditionReason.PortInUse, conflict, since: null);
+            return Create(
+                service,
+                ConditionType.ServiceDegraded,
+                ConditionReason.Unschedulable,
+                missing,
+                state.Nodes.Select(node => node.StateSince).Append(service.UpdatedAt).Max()
+            );
+        if (ConflictingPortDetector.FindConflict(state, service) is ({ } conflict, var since))
+            return Create(service, ConditionType.ServiceDegraded, ConditionReason.PortInUse, conflict, since);
         return
             state.GetTasks(service.Id).FirstOrDefault(task => task is { IsLive: true, Observed.IsPaused: true })
                 is { } paused

@@ -12,7 +12,13 @@ internal static class VolumeConditions
     public static List<Condition> Derive(Snapshot state, Volume volume)
     {
         if (VolumeProblem.Find(state, volume) is { } problem)
-            return [Create(ConditionReason.DataInDoubt, problem.Reason, problem.Fix ?? "")];
+            return
+            [
+                Create(ConditionReason.DataInDoubt, problem.Reason, problem.Fix ?? "") with
+                {
+                    Since = volume.InDoubtSince ?? state.Settings.Restore?.StartedAt,
+                },
+            ];
         var down = volume
             .Homes.Select(home => state.Find(home.Node))
             .FirstOrDefault(node => node is { State: NodeState.Down } or { IsHeldBack: true });
