@@ -1,5 +1,6 @@
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
+using Gantry.Model.Conditions;
 
 namespace Gantry.Doctor;
 
@@ -13,7 +14,7 @@ internal static class QuorumCheck
             yield break;
         var tolerance = status.DescribeTolerance();
         yield return (managers.Count > 2 || status.HasExternalEtcd)
-        && managers.All(manager => manager is { IsReachable: true, Problem: null })
+        && !status.Conditions.Any(found => found is { Kind: Condition.OfManager } or { Type: ConditionType.QuorumLost })
             ? DoctorCheck.Pass("managers", tolerance)
             : DoctorCheck.Warn("managers", tolerance, "gantry cluster status");
     }
