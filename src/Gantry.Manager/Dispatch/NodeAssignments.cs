@@ -106,10 +106,12 @@ internal sealed record NodeAssignments(
     /// Whether the node has or is about to get a task that has not ended and whose image, as named in its file, is from
     /// this registry.
     /// </summary>
-    public static bool NeedsRegistry(Snapshot state, NodeId node, string registryHost) =>
+    /// <param name="stack">The stack of the task; null for any.</param>
+    public static bool NeedsRegistry(Snapshot state, NodeId node, string registryHost, string? stack) =>
         FindPresentAndArriving(state, node)
             .Any(task =>
                 task.HoldsResources
+                && (stack is null || task.Stack == stack)
                 && state.FindRevision(task.ServiceId, task.Revision) is { } revision
                 && revision
                     .Container.GetImages()

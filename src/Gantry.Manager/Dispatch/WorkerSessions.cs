@@ -15,7 +15,7 @@ namespace Gantry.Manager.Dispatch;
 /// <summary>
 /// The manager's side of the worker connections: sends assignments, receives reports, opens streams on request.
 /// </summary>
-/// <param name="openLogin">Decrypts a registry's login.</param>
+/// <param name="openLogin">Decrypts the login for a registry and a stack; for a null stack, that of the cluster.</param>
 /// <param name="openSecret">Decrypts a secret or config.</param>
 /// <param name="managers">Addresses of all managers, for workers to store.</param>
 internal sealed class WorkerSessions(
@@ -25,7 +25,7 @@ internal sealed class WorkerSessions(
     NodeHeartbeatTracker heartbeats,
     NodeResourceUsageCache usages,
     PendingWorkerStreams streams,
-    Func<string, RegistryLogin?> openLogin,
+    Func<string, string?, RegistryLogin?> openLogin,
     Func<byte[], byte[]> openSecret,
     Func<IReadOnlyList<string>> managers,
     ClusterCertificateAuthority authority,
@@ -198,9 +198,14 @@ internal sealed class WorkerSessions(
     /// <exception cref="WorkerConnectionException">
     /// No task of the node uses this registry: a compromised node must not get the logins of all registries.
     /// </exception>
-    public Task<RegistryLogin?> GetRegistryLoginAsync(NodeId node, string registryHost, CancellationToken ct) =>
-        NodeAssignments.NeedsRegistry(store.Current, node, registryHost)
-            ? Task.FromResult(openLogin(registryHost))
+    public Task<RegistryLogin?> GetRegistryLoginAsync(
+        NodeId node,
+        string registryHost,
+        string? stack,
+        CancellationToken ct
+    ) =>
+        NodeAssignments.NeedsRegistry(store.Current, node, registryHost, stack)
+            ? Task.FromResult(openLogin(registryHost, stack))
             : throw new WorkerConnectionException(
                 $"Node {node} requested the login for {registryHost}, but none of its tasks uses an image from there."
             )

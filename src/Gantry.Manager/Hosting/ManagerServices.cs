@@ -87,7 +87,7 @@ internal static class ManagerServices
                 provider.GetRequiredService<NodeHeartbeatTracker>(),
                 provider.GetRequiredService<NodeResourceUsageCache>(),
                 new PendingWorkerStreams(),
-                host => EncryptedRegistryLoginReader.Find(options.Store.Current, host, options.Cipher),
+                (host, stack) => EncryptedRegistryLoginReader.Find(options.Store.Current, host, stack, options.Cipher),
                 value => options.Cipher.Open(value),
                 options.ListManagers,
                 options.Authority,

@@ -4,6 +4,7 @@ using System.Text.Json.Serialization;
 namespace Gantry.Model.Api;
 
 /// <summary>A stored registry login, without its password.</summary>
+/// <param name="Host">The registry. For the login of one stack, it is <c>STACK@HOST</c>.</param>
 public sealed record RegistryItem(string Host, string Username, DateTimeOffset UpdatedAt)
 {
     public IReadOnlyDictionary<string, string> Labels

@@ -17,4 +17,7 @@ public static class ManagerLinkProtocol
 
     /// <summary>Marks a response of status 403: another machine uses the key of the node.</summary>
     public const string CloneHeader = "Gantry-Node-Clone";
+
+    /// <summary>The stack that needs a registry login. A leader that is not upgraded yet would refuse a query parameter.</summary>
+    public const string StackHeader = "Gantry-Stack";
 }

@@ -27,10 +27,11 @@ public interface IManagerClient
     Task ReportAsync(NodeReport report, CancellationToken ct);
 
     /// <summary>
-    /// The login for one pull; null when the cluster has none for that host. Refused to a node without a task that uses
+    /// The login for one pull; null when there is none for that host. Refused to a node without a task that uses
     /// this registry.
     /// </summary>
-    Task<RegistryLogin?> GetRegistryLoginAsync(NodeId node, string registryHost, CancellationToken ct);
+    /// <param name="stack">The stack whose own login is wanted; null for that of the cluster.</param>
+    Task<RegistryLogin?> GetRegistryLoginAsync(NodeId node, string registryHost, string? stack, CancellationToken ct);
 
     /// <summary>
     /// One version of a secret or config; null when it no longer exists. Refused to a node without a task that uses it.

@@ -36,8 +36,12 @@ internal sealed class InProcessManagerClient(IManagerClient manager) : IManagerC
     public Task ReportAsync(NodeReport report, CancellationToken ct) =>
         TranslateStoreErrorsAsync(ApplyReportAsync(report, ct));
 
-    public async Task<RegistryLogin?> GetRegistryLoginAsync(NodeId node, string registryHost, CancellationToken ct) =>
-        await manager.GetRegistryLoginAsync(node, registryHost, ct) is { } login ? CloneViaJson(login) : null;
+    public async Task<RegistryLogin?> GetRegistryLoginAsync(
+        NodeId node,
+        string registryHost,
+        string? stack,
+        CancellationToken ct
+    ) => await manager.GetRegistryLoginAsync(node, registryHost, stack, ct) is { } login ? CloneViaJson(login) : null;
 
     public async Task<SecretValue?> GetSecretAsync(
         NodeId node,

@@ -40,8 +40,12 @@ internal sealed class SwitchingManagerClient : IManagerClient
 
     public Task ReportAsync(NodeReport report, CancellationToken ct) => Session.ReportAsync(report, ct);
 
-    public Task<RegistryLogin?> GetRegistryLoginAsync(NodeId node, string registryHost, CancellationToken ct) =>
-        Session.GetRegistryLoginAsync(node, registryHost, ct);
+    public Task<RegistryLogin?> GetRegistryLoginAsync(
+        NodeId node,
+        string registryHost,
+        string? stack,
+        CancellationToken ct
+    ) => Session.GetRegistryLoginAsync(node, registryHost, stack, ct);
 
     public Task<SecretValue?> GetSecretAsync(
         NodeId node,

@@ -250,9 +250,9 @@ internal sealed class WorkerComponents : IDisposable
             Session,
         ];
 
-        async Task<EngineRegistryAuth?> GetRegistryLoginAsync(string host, CancellationToken ct)
+        async Task<EngineRegistryAuth?> GetRegistryLoginAsync(string host, string? stack, CancellationToken ct)
         {
-            return await managerClient.GetRegistryLoginAsync(Identity.Id, host, ct) is { } login
+            return await managerClient.GetRegistryLoginAsync(Identity.Id, host, stack, ct) is { } login
                 ? EngineRegistryAuth.FromLogin(login)
                 : null;
         }

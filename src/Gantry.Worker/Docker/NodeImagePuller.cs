@@ -9,11 +9,11 @@ namespace Gantry.Worker.Docker;
 
 /// <summary>The images of this node: one pull per image at a time, however many tasks wait for it.</summary>
 /// <param name="loginFor">
-/// Returns the cluster's login for a registry host; called for each pull and never stored.
+/// Returns the login for a registry host and a stack, or that of the cluster for a null stack. It is never stored.
 /// </param>
 internal sealed partial class NodeImagePuller(
     IEngine engine,
-    Func<string, CancellationToken, Task<EngineRegistryAuth?>> loginFor,
+    Func<string, string?, CancellationToken, Task<EngineRegistryAuth?>> loginFor,
     ImageTransferClient transfers,
     PulledImages pulled,
     TimeProvider time,
@@ -35,13 +35,15 @@ internal sealed partial class NodeImagePuller(
     /// <param name="container">The container spec, which provides the pull policy and the image name.</param>
     /// <param name="progress">Called from time to time with the pull's progress, for display.</param>
     /// <param name="content">An image of the same name and with this content is as good as the one with the id.</param>
+    /// <param name="stack">The stack whose registry login is tried before that of the cluster.</param>
     /// <exception cref="EngineException">The image is not on this node and cannot be pulled.</exception>
     public async Task<ImageDetails> EnsureAsync(
         string image,
         ContainerSpec container,
         Action<string> progress,
         CancellationToken ct,
-        string? content = null
+        string? content = null,
+        string? stack = null
     )
     {
         var isId = ImageReferenceParser.IsId(image);
@@ -52,13 +54,18 @@ internal sealed partial class NodeImagePuller(
                     ?? await FindSameContentAsync(container.Image, content, ct);
         if (present is not null && !(container.PullAfter is { } age && !isId && IsOlder(image, present, age)))
             return present;
-        await GetSharedAsync(new ImagePullRequest(image, container, content), present is null, progress, ct);
+        await GetSharedAsync(new ImagePullRequest(image, container, content, stack), present is null, progress, ct);
         return await engine.Images.InspectAsync(_own.GetValueOrDefault(image, image), ct);
     }
 
     /// <summary>Gets the container's auxiliary images, by its pull policy.</summary>
     /// <exception cref="EngineException">An image is not on this node and cannot be pulled.</exception>
-    public async Task EnsureAuxiliaryAsync(ContainerSpec container, Action<string> progress, CancellationToken ct)
+    public async Task EnsureAuxiliaryAsync(
+        ContainerSpec container,
+        string stack,
+        Action<string> progress,
+        CancellationToken ct
+    )
     {
         var policy = container.PullPolicy == PullPolicy.Build ? PullPolicy.Missing : container.PullPolicy;
         foreach (var image in container.GetAuxiliaryImages())
@@ -66,7 +73,8 @@ internal sealed partial class NodeImagePuller(
                 image,
                 new ContainerSpec(image) { PullPolicy = policy, PullAfter = container.PullAfter },
                 progress,
-                ct
+                ct,
+                stack: stack
             );
     }
 
@@ -150,7 +158,7 @@ internal sealed partial class NodeImagePuller(
 
     private async Task GetAsync(ImagePullRequest request, bool isMissing, Action<string> progress, CancellationToken ct)
     {
-        var (image, container, _) = request;
+        var (image, container, _, _) = request;
         var before = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
         if (
             ImageReferenceParser.IsId(image)
@@ -163,7 +171,7 @@ internal sealed partial class NodeImagePuller(
         }
         else if (!isMissing || container.PullPolicy == PullPolicy.Always)
         {
-            await PullAsync(image, progress, ct);
+            await PullAsync(request, progress, ct);
         }
         else if (await FetchAsync(request, isOnlyIfLocal: true, progress, ct) is not null)
         {
@@ -197,7 +205,7 @@ internal sealed partial class NodeImagePuller(
     {
         try
         {
-            await PullAsync(request.Image, progress, ct);
+            await PullAsync(request, progress, ct);
         }
         catch (EngineException ex) when (ex.Failure is EngineFailureReason.Refused or EngineFailureReason.PullStalled)
         {
@@ -244,11 +252,27 @@ internal sealed partial class NodeImagePuller(
         }
     }
 
-    private async Task PullAsync(string image, Action<string> progress, CancellationToken ct)
+    private async Task PullAsync(ImagePullRequest request, Action<string> progress, CancellationToken ct)
+    {
+        var host = ImageReferenceParser.GetRegistryHost(request.Image);
+        var own = request.Stack is null ? null : await loginFor(host, request.Stack, ct);
+        try
+        {
+            await PullAsync(request.Image, own ?? await loginFor(host, null, ct), progress, ct);
+        }
+        catch (EngineException ex) when (own is not null && ex.Failure == EngineFailureReason.Refused)
+        {
+            // The stack's login may have been a token of one CI job.
+            if (await loginFor(host, null, ct) is not { } shared)
+                throw;
+            await PullAsync(request.Image, shared, progress, ct);
+        }
+    }
+
+    private async Task PullAsync(string image, EngineRegistryAuth? login, Action<string> progress, CancellationToken ct)
     {
         var layers = new PullProgressSummary(image);
         progress(layers.Begun);
-        var login = await loginFor(ImageReferenceParser.GetRegistryHost(image), ct);
         LogPulling(image);
         try
         {
@@ -293,4 +317,4 @@ internal sealed partial class NodeImagePuller(
 /// <param name="Image">The image reference or ID.</param>
 /// <param name="Container">The container spec, which provides the pull policy and the image name.</param>
 /// <param name="Content">See <see cref="ImageContentHash"/>; null while unknown.</param>
-internal sealed record ImagePullRequest(string Image, ContainerSpec Container, string? Content);
+internal sealed record ImagePullRequest(string Image, ContainerSpec Container, string? Content, string? Stack);

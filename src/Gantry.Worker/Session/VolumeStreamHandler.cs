@@ -65,7 +65,14 @@ internal sealed class VolumeStreamHandler(TaskRunnerContext context, TimeProvide
         string? problem = null;
         try
         {
-            await context.Images.EnsureAsync(task.Image, task.Container, progress: _ => { }, ct, task.ImageContent);
+            await context.Images.EnsureAsync(
+                task.Image,
+                task.Container,
+                progress: _ => { },
+                ct,
+                task.ImageContent,
+                task.Stack
+            );
         }
         catch (EngineException ex)
         {

@@ -98,8 +98,15 @@ internal sealed class TaskPreparer(TaskRunnerContext context, ILogger log)
         CancellationToken ct
     )
     {
-        var image = await context.Images.EnsureAsync(task.Image, task.Container, progress, ct, task.ImageContent);
-        await context.Images.EnsureAuxiliaryAsync(task.Container, progress, ct);
+        var image = await context.Images.EnsureAsync(
+            task.Image,
+            task.Container,
+            progress,
+            ct,
+            task.ImageContent,
+            task.Stack
+        );
+        await context.Images.EnsureAuxiliaryAsync(task.Container, task.Stack, progress, ct);
         Failpoint.Hit("worker.before-create");
 
         // Without a stop signal, the engine takes any signal for a request to stop, and thaws a paused container.

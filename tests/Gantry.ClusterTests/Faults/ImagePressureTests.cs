@@ -24,7 +24,7 @@ public sealed class ImagePressureTests
         var pulled = new PulledImages([], _ => { });
         var images = new NodeImagePuller(
             engine.Engine,
-            (_, _) => Task.FromResult<EngineRegistryAuth?>(registry.Login),
+            (_, _, _) => Task.FromResult<EngineRegistryAuth?>(registry.Login),
             new ImageTransferClient(
                 engine.Engine,
                 _ => throw new WorkerConnectionException("There is no manager."),

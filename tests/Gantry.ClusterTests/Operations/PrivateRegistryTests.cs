@@ -110,6 +110,7 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
         await WriteComposeAsync("v1");
         (await RunAsync("deploy", _stack, "--yes")).Expect(0);
         var before = await Server.Cluster.GetStartTimesAsync(_stack, Ct);
+        (await RunAsync("registry", "rm", _registry.Host)).Expect(0);
 
         // A deploy sends the credentials from Docker's configuration, which are outdated here.
         var stale = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{User}:an-old-one"));
@@ -131,6 +132,10 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
         Assert.Contains("unauthorized", failed.Errors, StringComparison.Ordinal);
         Assert.DoesNotContain("an-old-one", failed.Errors + failed.Output + Server.Log, StringComparison.Ordinal);
         Assert.Equal(before, await Server.Cluster.GetStartTimesAsync(_stack, Ct));
+
+        // The cluster's login is tried when the registry refuses that of the stack.
+        (await LoginAsync(Password)).Expect(0);
+        (await RunAsync("deploy", _stack, "--yes")).Expect(0);
     }
 
     private string Image(string tag) => $"{_registry.Host}/team/app:{tag}";

@@ -15,7 +15,7 @@ public sealed class ImageGarbageCollectorTests(LocalEngine local)
         await using var registry = await LocalRegistry.StartAsync(Ct);
         await registry.PushAsync("team/app", "v1", Ct);
         var image = $"{registry.Host}/team/app:v1";
-        await using var worker = new RealWorker(local.Engine, (_, _) =>
+        await using var worker = new RealWorker(local.Engine, (_, _, _) =>
             Task.FromResult<EngineRegistryAuth?>(registry.Login)
         );
         using var imageCollector = new ImageGarbageCollector(
@@ -50,7 +50,7 @@ public sealed class ImageGarbageCollectorTests(LocalEngine local)
         await using var registry = await LocalRegistry.StartAsync(Ct);
         await registry.PushAsync("team/app", "v2", Ct);
         var image = $"{registry.Host}/team/app:v2";
-        await using var worker = new RealWorker(local.Engine, (_, _) =>
+        await using var worker = new RealWorker(local.Engine, (_, _, _) =>
             Task.FromResult<EngineRegistryAuth?>(registry.Login)
         );
         using var imageCollector = new ImageGarbageCollector(

@@ -23,13 +23,16 @@ internal sealed class RealWorker : IAsyncDisposable
     private readonly string _cluster = "gt" + RandomNumberGenerator.GetHexString(14, lowercase: true);
     private readonly IdGenerator _ids = IdGenerator.CreateSecure();
 
-    public RealWorker(IEngine engine, Func<string, CancellationToken, Task<EngineRegistryAuth?>>? loginFor = null)
+    public RealWorker(
+        IEngine engine,
+        Func<string, string?, CancellationToken, Task<EngineRegistryAuth?>>? loginFor = null
+    )
     {
         _engine = engine;
         Pulled = new PulledImages([], _ => { });
         var images = new NodeImagePuller(
             engine,
-            loginFor ?? ((_, _) => Task.FromResult<EngineRegistryAuth?>(null)),
+            loginFor ?? ((_, _, _) => Task.FromResult<EngineRegistryAuth?>(null)),
             new ImageTransferClient(
                 engine,
                 _ => throw new WorkerConnectionException("There is no manager."),

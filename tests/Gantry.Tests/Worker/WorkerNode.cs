@@ -38,7 +38,7 @@ internal sealed class WorkerNode : IAsyncDisposable
         Pulled = new PulledImages([], _ => { });
         var images = new NodeImagePuller(
             Engine,
-            (_, _) => Task.FromResult<EngineRegistryAuth?>(null),
+            (_, _, _) => Task.FromResult<EngineRegistryAuth?>(null),
             new ImageTransferClient(Engine, ct => ImageStreams(ct), Path.GetTempPath(), Time),
             Pulled,
             Time,

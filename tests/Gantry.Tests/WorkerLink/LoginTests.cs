@@ -27,7 +27,7 @@ public sealed class LoginTests
         using var managerClient = rig.CreateClient(node);
         await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
 
-        Assert.Equal("secret", (await managerClient.GetRegistryLoginAsync(node.Id, Host, Ct))?.Password);
+        Assert.Equal("secret", (await managerClient.GetRegistryLoginAsync(node.Id, Host, stack: null, Ct))?.Password);
     }
 
     [Fact]
@@ -43,7 +43,7 @@ public sealed class LoginTests
         await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
 
         var rejected = await Assert.ThrowsAsync<WorkerConnectionException>(() =>
-            managerClient.GetRegistryLoginAsync(node.Id, Host, Ct)
+            managerClient.GetRegistryLoginAsync(node.Id, Host, stack: null, Ct)
         );
 
         Assert.True(rejected.IsRefused, rejected.Message);

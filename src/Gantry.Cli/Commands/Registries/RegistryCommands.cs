@@ -81,7 +81,7 @@ internal static class RegistryCommands
         var hosts = SharedArguments.ToVariadic(
             shared.CreateNameArgument(
                 "HOST",
-                "Registry as HOST[:PORT], for example ghcr.io",
+                "Registry as HOST[:PORT], or STACK@HOST for the login of one stack",
                 new CompletionSource("registries", "host")
             )
         );

@@ -33,9 +33,10 @@ internal sealed class ImageDigestLookup(
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(30);
 
     /// <param name="images">Names as written in files.</param>
-    /// <param name="logins">Logins sent with the request; for other hosts those stored in the cluster are used.</param>
+    /// <param name="logins">Logins sent with the request; for other hosts those stored for the stack are used.</param>
     public async Task<ResolvedImages> FindAsync(
         IEnumerable<string> images,
+        string stack,
         IReadOnlyList<RegistryLogin> logins,
         CancellationToken ct
     )
@@ -70,7 +71,7 @@ internal sealed class ImageDigestLookup(
                 await semaphore.WaitAsync(linkedCts.Token);
                 try
                 {
-                    return await ResolveAsync(image, logins, linkedCts.Token);
+                    return await ResolveAsync(image, stack, logins, linkedCts.Token);
                 }
                 finally
                 {
@@ -87,6 +88,7 @@ internal sealed class ImageDigestLookup(
     /// <param name="logins">See <see cref="FindAsync"/>.</param>
     public async Task<ResolvedImage> ResolveAsync(
         string image,
+        string? stack,
         IReadOnlyList<RegistryLogin> logins,
         CancellationToken ct
     )
@@ -102,8 +104,18 @@ internal sealed class ImageDigestLookup(
             );
 
         var host = ImageReferenceParser.GetRegistryHost(image);
-        var login = logins.FirstOrDefault(l => l.Host == host)
-            ?? EncryptedRegistryLoginReader.Find(store.Current, host, cipher);
+        var own = logins.FirstOrDefault(l => l.Host == host)
+            ?? (stack is null ? null : EncryptedRegistryLoginReader.Find(store.Current, host, stack, cipher));
+        var shared = EncryptedRegistryLoginReader.Find(store.Current, host, stack: null, cipher);
+        var answer = await AskAsync(node, image, own ?? shared, ct);
+        // The stack's login may have been a token of one CI job.
+        return answer.Digest is null && own is not null && shared is not null
+            ? await AskAsync(node, image, shared, ct)
+            : answer;
+    }
+
+    private async Task<ResolvedImage> AskAsync(Node node, string image, RegistryLogin? login, CancellationToken ct)
+    {
         try
         {
             var response = await streams.ReadAsync(

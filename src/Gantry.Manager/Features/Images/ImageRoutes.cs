@@ -61,7 +61,7 @@ internal sealed class ImageRoutes(
                         StackHostPrivilegeDetector.InspectImage(store.Current, $"image {image}", image)
                     )
                 );
-                var found = await digests.ResolveAsync(image, [], ct);
+                var found = await digests.ResolveAsync(image, http.Caller.Stack, [], ct);
                 return new ImageTagResolution(found.Digest, found.Problem);
             },
             ApiJsonContext.Default.ImageTagResolution,

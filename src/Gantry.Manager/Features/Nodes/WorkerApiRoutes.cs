@@ -222,7 +222,15 @@ internal sealed class WorkerApiRoutes(
 
     private async Task ServeRegistryLoginAsync(HttpContext http, NodeId node, CancellationToken ct)
     {
-        if (await managerClient.GetRegistryLoginAsync(node, http.GetRouteText("host"), ct) is { } login)
+        if (
+            await managerClient.GetRegistryLoginAsync(
+                node,
+                http.GetRouteText("host"),
+                http.Request.Headers[ManagerLinkProtocol.StackHeader],
+                ct
+            ) is
+            { } login
+        )
             await WriteJsonAsync(http, login, ct);
         else
             http.Response.StatusCode = StatusCodes.Status204NoContent;

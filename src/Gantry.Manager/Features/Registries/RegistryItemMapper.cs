@@ -11,5 +11,5 @@ internal static class RegistryItemMapper
         state.GetAll<StoredRegistryLogin>().Select(ToItem);
 
     public static RegistryItem ToItem(StoredRegistryLogin login) =>
-        new(login.Host, login.Username, login.UpdatedAt) { Labels = login.Labels };
+        new(login.GetName(), login.Username, login.UpdatedAt) { Labels = login.Labels };
 }

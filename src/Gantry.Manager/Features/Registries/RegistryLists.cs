@@ -14,7 +14,7 @@ internal static class RegistryLists
             item => item.Host,
             (state, host) => RegistryItemMapper.GetAll(state).FirstOrDefault(r => r.Host == host),
             (_, change) =>
-                change is ObjectChange.Of<StoredRegistryLogin> { Latest: var registry } ? [registry.Host] : [],
+                change is ObjectChange.Of<StoredRegistryLogin> { Latest: var registry } ? [registry.GetName()] : [],
             RegistryJsonContext.Default.ListResponseRegistryItem,
             RegistryJsonContext.Default.WatchEventRegistryItem
         );

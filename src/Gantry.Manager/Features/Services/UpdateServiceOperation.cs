@@ -33,11 +33,7 @@ internal sealed class UpdateServiceOperation(
         CancellationToken ct
     )
     {
-        var specified = logins.Encrypt(
-            executor.State,
-            addresses.WithoutOwnLogins(request.RegistryLogins ?? []),
-            caller
-        );
+        var specified = logins.Encrypt(addresses.WithoutOwnLogins(request.RegistryLogins ?? []));
         if (request.Image is { } image)
             request = request with { Image = addresses.Normalize(image) };
         return executor.RunAsync(
@@ -46,7 +42,7 @@ internal sealed class UpdateServiceOperation(
                 var outcome = CheckAccess(context.Tx.State, id, request, caller)
                     ?? Apply(context, id, request, condition);
                 if (outcome is StackChangeOutcome.DeploymentStarted or StackChangeOutcome.Unchanged)
-                    logins.Store(context, specified);
+                    logins.Store(context, context.Tx.State.Find(id)!.Stack, specified);
                 return outcome;
             },
             caller.Actor,

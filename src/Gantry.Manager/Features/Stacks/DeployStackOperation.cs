@@ -290,7 +290,7 @@ internal sealed class DeployStackOperation(
 
     private void StoreDependencies(ChangeContext context, StackSpec spec, PreparedStackDeployment request)
     {
-        logins.Store(context, request.Logins);
+        logins.Store(context, spec.Name, request.Logins);
         foreach (
             var tree in request.Trees.Where(tree =>
                 context.Tx.State.FindTree(tree.Stack, tree.Digest)?.Packs.SequenceEqual(tree.Packs) != true
@@ -442,7 +442,7 @@ internal sealed class DeployStackOperation(
             .Select(s => s.Container.Image)
             .ToList()
             is { Count: > 0 } requested
-            ? await images.FindAsync(requested, request.Bundle.RegistryLogins, ct)
+            ? await images.FindAsync(requested, stack.Name, request.Bundle.RegistryLogins, ct)
             : ResolvedImages.None;
 
     private PreparedStackDeployment Prepare(
@@ -456,7 +456,7 @@ internal sealed class DeployStackOperation(
         return new PreparedStackDeployment(
             stack,
             EncryptBundle(request.Bundle),
-            logins.Encrypt(executor.State, addresses.WithoutOwnLogins(request.Bundle.RegistryLogins), caller),
+            logins.Encrypt(addresses.WithoutOwnLogins(request.Bundle.RegistryLogins)),
             request.Prune,
             condition,
             message

@@ -161,7 +161,7 @@ internal static class ObjectTypeRegistry
                     ),
                 }
         ),
-        DescribeNamed<StoredRegistryLogin>(11, "registry", RegistryJsonContext.Default, login => login.Host),
+        DescribeNamed<StoredRegistryLogin>(11, "registry", RegistryJsonContext.Default, login => login.GetName()),
         new ObjectTypeDescriptor<JoinToken>(
             StoredObjectKind.JoinToken,
             "join token",

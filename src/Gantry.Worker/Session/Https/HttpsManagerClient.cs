@@ -157,8 +157,12 @@ internal sealed class HttpsManagerClient(
     public Task ReportAsync(NodeReport report, CancellationToken ct) =>
         Main.PostAsync(BuildPath(report.NodeId, "tell"), report, timeout: null, ct);
 
-    public Task<RegistryLogin?> GetRegistryLoginAsync(NodeId node, string registryHost, CancellationToken ct) =>
-        Main.FindAsync<RegistryLogin>(BuildPath(node, $"logins/{Uri.EscapeDataString(registryHost)}"), ct);
+    public Task<RegistryLogin?> GetRegistryLoginAsync(
+        NodeId node,
+        string registryHost,
+        string? stack,
+        CancellationToken ct
+    ) => Main.FindAsync<RegistryLogin>(BuildPath(node, $"logins/{Uri.EscapeDataString(registryHost)}"), ct, stack);
 
     public Task<SecretValue?> GetSecretAsync(
         NodeId node,

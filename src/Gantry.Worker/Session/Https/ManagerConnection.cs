@@ -66,10 +66,17 @@ internal sealed class ManagerConnection : IDisposable
     }
 
     /// <returns>Null if the manager does not have the object.</returns>
-    public async Task<TAnswer?> FindAsync<TAnswer>(string path, CancellationToken ct)
+    public async Task<TAnswer?> FindAsync<TAnswer>(string path, CancellationToken ct, string? stack = null)
         where TAnswer : class
     {
-        using var response = await SendAsync(HttpMethod.Get, path, body: null, ct);
+        var request = CreateRequest(HttpMethod.Get, path);
+        if (stack is not null)
+            request.Headers.Add(ManagerLinkProtocol.StackHeader, stack);
+        using var response = await EnsureSuccessAsync(
+            _client.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct),
+            ResponseTimeout,
+            ct
+        );
         return response.StatusCode == HttpStatusCode.NoContent ? null : await ReadAsync<TAnswer>(response, ct);
     }
 

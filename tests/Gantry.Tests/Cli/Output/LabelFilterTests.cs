@@ -119,7 +119,7 @@ public sealed class LabelFilterTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_login_that_is_sent_with_a_deploy_keeps_the_labels_of_the_stored_one()
+    public async Task A_login_that_is_sent_with_a_deploy_leaves_the_labelled_one_of_the_cluster_alone()
     {
         await RunAsync($"{Login} --label tier=web");
         var request = ApiRig.Compose(Compose);
@@ -135,7 +135,7 @@ public sealed class LabelFilterTests : IAsyncLifetime
             JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest)
         );
 
-        Assert.Equal("bob\n", await RunAsync("registry ls --filter label=tier=web --format {{.Username}}"));
+        Assert.Equal("ann\n", await RunAsync("registry ls --filter label=tier=web --format {{.Username}}"));
     }
 
     [Theory]

@@ -167,6 +167,7 @@ internal sealed partial class TestCluster : IAsyncDisposable
                 (await RunAsync($"{command} -o json", on: on)).Out,
                 ApiJsonContext.Default.GetTypeInfo(typeof(T))
                     ?? NotificationJsonContext.Default.GetTypeInfo(typeof(T))
+                    ?? RegistryJsonContext.Default.GetTypeInfo(typeof(T))
                     ?? BackupJsonContext.Default.GetTypeInfo(typeof(T))!
             )!;
 

@@ -60,7 +60,7 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
                 _heartbeats,
                 new NodeResourceUsageCache(),
                 new PendingWorkerStreams(),
-                _ => null,
+                (_, _) => null,
                 value => value,
                 () => [],
                 authority,

@@ -100,8 +100,12 @@ internal sealed class ScriptedLink : IManagerClient
         return Task.CompletedTask;
     }
 
-    public Task<RegistryLogin?> GetRegistryLoginAsync(NodeId node, string registryHost, CancellationToken ct) =>
-        Task.FromResult<RegistryLogin?>(null);
+    public Task<RegistryLogin?> GetRegistryLoginAsync(
+        NodeId node,
+        string registryHost,
+        string? stack,
+        CancellationToken ct
+    ) => Task.FromResult<RegistryLogin?>(null);
 
     public Task<SecretValue?> GetSecretAsync(
         NodeId node,

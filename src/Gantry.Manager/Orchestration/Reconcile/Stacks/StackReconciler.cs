@@ -4,6 +4,7 @@ using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
+using Gantry.Model.Registries;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
@@ -329,6 +330,8 @@ internal static class StackReconciler
             tx.Remove(revision);
         foreach (var secret in tx.State.Secrets.Where(s => s.Stack == stack.Name).ToList())
             tx.Remove(secret);
+        foreach (var login in tx.State.GetAll<StoredRegistryLogin>().Where(l => l.Stack == stack.Name).ToList())
+            tx.Remove(login);
         tx.Remove(stack);
         tx.AddEvent(
             new ClusterEvent(context.Now, EventType.StackRemoved, $"Stack {stack.Name} was removed.")

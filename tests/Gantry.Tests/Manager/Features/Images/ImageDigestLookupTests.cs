@@ -26,7 +26,7 @@ public sealed class ImageDigestLookupTests
         await rig.Store.UpdateAsync(tx => tx.Put(new SampleObjects().Node("n1")), Ct);
 
         // More images than the concurrency limit, so the last ones are still queued.
-        var finding = Silent(rig).FindAsync(["a", "b", "c", "d", "e", "f"], [], Ct);
+        var finding = Silent(rig).FindAsync(["a", "b", "c", "d", "e", "f"], "shop", [], Ct);
         for (var requested = 0; requested < 4; requested++)
             await _requested.Reader.ReadAsync(Ct);
         Assert.False(_requested.Reader.TryRead(out _));
@@ -44,7 +44,7 @@ public sealed class ImageDigestLookupTests
         await using var rig = await ChangeRig.OpenAsync();
         await rig.Store.UpdateAsync(tx => tx.Put(new SampleObjects().Node("n1")), Ct);
         using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
-        var finding = Silent(rig).FindAsync(["a"], [], stopCts.Token);
+        var finding = Silent(rig).FindAsync(["a"], "shop", [], stopCts.Token);
         await _requested.Reader.ReadAsync(Ct);
 
         await stopCts.CancelAsync();
@@ -57,7 +57,7 @@ public sealed class ImageDigestLookupTests
     {
         await using var rig = await ChangeRig.OpenAsync();
 
-        var finding = Silent(rig).FindAsync(["a"], [], Ct);
+        var finding = Silent(rig).FindAsync(["a"], "shop", [], Ct);
         _time.Advance(TimeSpan.FromSeconds(5));
 
         var found = await finding;
@@ -68,7 +68,7 @@ public sealed class ImageDigestLookupTests
     public async Task A_server_that_was_just_started_waits_for_its_node()
     {
         await using var rig = await ChangeRig.OpenAsync();
-        var finding = Silent(rig).FindAsync(["a"], [], Ct);
+        var finding = Silent(rig).FindAsync(["a"], "shop", [], Ct);
 
         await rig.Store.UpdateAsync(tx => tx.Put(new SampleObjects().Node("n1")), Ct);
 

@@ -33,6 +33,9 @@ public sealed class UpdateLoginTests
         var retained = (
             await rig.GetAsync("/v1/registries", RegistryJsonContext.Default.ListResponseRegistryItem)
         ).Items;
-        Assert.Equal(username, string.Join(',', retained.Where(r => r.Host == "r.example").Select(r => r.Username)));
+        Assert.Equal(
+            username,
+            string.Join(',', retained.Where(r => r.Host == "shop@r.example").Select(r => r.Username))
+        );
     }
 }

@@ -295,11 +295,10 @@ public sealed class UserTests
         );
 
         Assert.Equal(
-            ("ann", "dora"),
-            (
-                rig.Store.Current.FindByName<StoredRegistryLogin>("r.example")?.Username,
-                rig.Store.Current.FindByName<StoredRegistryLogin>("new.example")?.Username
-            )
+            ["r.example ann", "shop@new.example dora", "shop@r.example dora"],
+            rig.Store.Current.GetAll<StoredRegistryLogin>()
+                .Select(login => $"{login.GetName()} {login.Username}")
+                .Order()
         );
 
         async Task<HttpStatusCode> DeployAsync(string used, string declared)

@@ -63,8 +63,12 @@ internal sealed class SimulatedEngine : IEngine
     /// <summary>The engine's info about its host.</summary>
     public EngineInfo Info { get; set; }
 
-    /// <summary>Passwords by user name; other logins are rejected. Null accepts every login.</summary>
-    public IReadOnlyDictionary<string, string>? Logins { get; set; }
+    /// <summary>Passwords by user name; other logins and pulls are rejected. Null accepts every login.</summary>
+    public IReadOnlyDictionary<string, string>? Logins
+    {
+        get => _state.Logins;
+        set => _state.Logins = value;
+    }
 
     /// <inheritdoc cref="SimulatedEngineState.VolumesFolder"/>
     public string? VolumesFolder
@@ -201,11 +205,7 @@ internal sealed class SimulatedEngine : IEngine
     {
         var call = new EngineCallDescription("log in to registry", login.Server);
         await Gate.EnterAsync(call, ct);
-        if (Logins is not null && Logins.GetValueOrDefault(login.UserName ?? "") != login.Password)
-            throw SimulatedErrorFactory.ServerError(
-                call,
-                $"login attempt to https://{login.Server}/v2/ failed with status: 401 Unauthorized"
-            );
+        _state.CheckLogin(call, login);
     }
 
     public IAsyncEnumerable<EngineEvent> WatchEventsAsync(

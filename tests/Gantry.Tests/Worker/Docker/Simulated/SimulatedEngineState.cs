@@ -76,4 +76,16 @@ internal sealed class SimulatedEngineState(
         var parts = label.Split('=', 2);
         return labels?.TryGetValue(parts[0], out var value) is true && (parts.Length == 1 || value == parts[1]);
     }
+
+    /// <inheritdoc cref="SimulatedEngine.Logins"/>
+    public IReadOnlyDictionary<string, string>? Logins { get; set; }
+
+    public void CheckLogin(EngineCallDescription call, EngineRegistryAuth? login)
+    {
+        if (Logins is not null && (login is null || Logins.GetValueOrDefault(login.UserName ?? "") != login.Password))
+            throw SimulatedErrorFactory.ServerError(
+                call,
+                $"login attempt to https://{login?.Server}/v2/ failed with status: 401 Unauthorized"
+            );
+    }
 }

@@ -85,6 +85,7 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
     {
         var call = new EngineCallDescription("pull image", image);
         await state.Gate.EnterAsync(call, ct, state.Gate.Deadlines.PullSilence);
+        state.CheckLogin(call, login);
         var reference = ImageReferenceParser.WithTag(image);
         var remote = Remote(call, reference);
         yield return new PullProgress { Status = $"Pulling from {reference}" };
