@@ -27,7 +27,10 @@ internal static class ServiceOverrideFormatter
     /// The overrides that the next deploy discards, one sentence each. Overrides that match the new file are not
     /// listed.
     /// </summary>
-    public static IEnumerable<string> DescribeDiscarded(Service service, ServiceSpec next)
+    public static IEnumerable<string> DescribeDiscarded(Service service, ServiceSpec next) =>
+        [.. DescribeDiscardedSettings(service, next), .. DescribeDiscardedVariables(service, next)];
+
+    private static IEnumerable<string> DescribeDiscardedSettings(Service service, ServiceSpec next)
     {
         var overrides = service.Overrides;
         if (overrides.Replicas is not null && next.Autoscale is not null)
@@ -36,8 +39,13 @@ internal static class ServiceOverrideFormatter
             yield return $"{service.FullName}: replicas {replicas} {OverrideNote} replaced by {next.Replicas} from the compose file.";
         if (overrides.Image is { } image && image != next.Container.Image)
             yield return $"{service.FullName}: image {image} {OverrideNote} replaced by {next.Container.Image} from the compose file.";
+        else if (overrides.ImageDigest is { } digest && digest != next.Container.ImageDigest)
+            yield return $"{service.FullName}: digest {digest} of image {overrides.Image} {OverrideNote} replaced by {next.Container.ImageDigest}.";
+    }
 
-        var environment = next.Container.Environment;
+    private static IEnumerable<string> DescribeDiscardedVariables(Service service, ServiceSpec next)
+    {
+        var (overrides, environment) = (service.Overrides, next.Container.Environment);
         foreach (var (name, value) in overrides.EnvAdd.OrderBy(v => v.Key, StringComparer.Ordinal))
         {
             if (!environment.TryGetValue(name, out var rawText))

@@ -14,6 +14,9 @@ public sealed record ServiceOverrides
 
     public string? Image { get; init; }
 
+    /// <summary>What <see cref="Image"/> stood for in the cluster's registry; null for other images.</summary>
+    public string? ImageDigest { get; init; }
+
     public IReadOnlyDictionary<string, string> EnvAdd
     {
         get;
@@ -41,7 +44,6 @@ public sealed record ServiceOverrides
         foreach (var (name, value) in EnvAdd)
             environment[name] = value;
 
-        // The digest belongs to the file's image: another image has none yet.
         var container = Image is null
             ? spec.Container with
             {
@@ -50,7 +52,7 @@ public sealed record ServiceOverrides
             : spec.Container with
             {
                 Image = Image,
-                ImageDigest = null,
+                ImageDigest = ImageDigest,
                 BuiltImage = null,
                 Environment = environment,
             };

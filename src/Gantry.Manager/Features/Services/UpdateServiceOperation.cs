@@ -64,7 +64,7 @@ internal sealed class UpdateServiceOperation(
 
             var next = service with
             {
-                Overrides = MergeOverrides(service, request with { Image = PinImage(state, service, request.Image) }),
+                Overrides = MergeOverrides(state, service, request),
                 Generation = service.Generation + (request.Force ? 1 : 0),
                 UpdatedAt = context.Now,
             };
@@ -113,13 +113,17 @@ internal sealed class UpdateServiceOperation(
                     CrossStackReferenceFinder.InspectImage(service.Stack, service.Name, request.Image ?? "")
                 );
 
-    /// <summary>Adds the digest to a name in the cluster's registry, because an override has no other place for it.</summary>
-    private static string? PinImage(Snapshot state, Service service, string? image)
+    // A node cannot pin an image of the cluster's registry, because its engine does not learn the digest.
+    private static (string? Image, string? Digest) MergeImage(Snapshot state, Service service, string? image)
     {
-        if (image is null || !ClusterRegistry.Contains(image) || ImageReferenceParser.HasDigest(image))
-            return image;
-        var (file, digest) = (service.FileSpec.Container, state.FindRegistryImage(image)?.Descriptor.Digest);
-        return (file.Image, file.ImageDigest) == (image, digest) ? image : $"{image}@{digest}";
+        if (image is null)
+            return (service.Overrides.Image, service.Overrides.ImageDigest);
+        var file = service.FileSpec.Container;
+        var digest =
+            ClusterRegistry.Contains(image) && !ImageReferenceParser.HasDigest(image)
+                ? state.FindRegistryImage(image)?.Descriptor.Digest
+                : null;
+        return image == file.Image && (digest is null || digest == file.ImageDigest) ? default : (image, digest);
     }
 
     private static string DescribeChanges(Service service, Service next)
@@ -157,10 +161,10 @@ internal sealed class UpdateServiceOperation(
 
     private static bool IsVariableName(string text) => text.Length > 0 && !text.Contains('=') && !text.Contains('\0');
 
-    private static ServiceOverrides MergeOverrides(Service service, ServiceUpdateRequest request)
+    private static ServiceOverrides MergeOverrides(Snapshot state, Service service, ServiceUpdateRequest request)
     {
         var (file, overrides) = (service.FileSpec, service.Overrides);
-        var image = request.Image ?? overrides.Image;
+        var (image, digest) = MergeImage(state, service, request.Image);
         var replicas = request.Replicas ?? overrides.Replicas;
         var (added, removed) = MergeEnvironment(overrides, request);
 
@@ -174,7 +178,8 @@ internal sealed class UpdateServiceOperation(
 
         return new ServiceOverrides
         {
-            Image = image == file.Container.Image ? null : image,
+            Image = image,
+            ImageDigest = digest,
             Replicas = service.GetReplicaOverride(replicas),
             EnvAdd = added,
             EnvRemove = [.. removed],

@@ -1,4 +1,5 @@
 using System.IO.Compression;
+using Gantry.Compose;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.ProjectFiles;
@@ -162,9 +163,13 @@ internal sealed class DeployStackOperation(
                 new StackChangeOutcome.NotFound($"Stack '{name}' not found. List stacks with 'gantry stack ls'."),
                 dryRun
             );
+
         var report = await RunAsync(
             name,
-            new DeployRequest(DecryptBundle(revision), ResolveImage: ImageTagResolutionMode.Always)
+            new DeployRequest(
+                FindUpdatedBundle(executor.State, stack) ?? DecryptBundle(revision),
+                ResolveImage: ImageTagResolutionMode.Always
+            )
             {
                 KeepsFiles = true,
                 Origin = stack.Origin,
@@ -503,6 +508,16 @@ internal sealed class DeployStackOperation(
         && executor.State.FindStack(name) is { } stack
         && executor.State.FindStackRevision(name, stack.Revision) is { } revision
             ? new BaseRevision(revision, DecryptBundle(revision))
+            : null;
+
+    // A generated stack has no file to return to, so its updates and rollbacks last.
+    private static Bundle? FindUpdatedBundle(Snapshot state, Stack stack) =>
+        stack.Origin.IsGenerated
+        && stack.AppliedRevision == stack.Revision
+        && state.GetServices(stack.Name).Any(service => service is not { Overrides.IsEmpty: true, Rollback: null })
+            ? SingleServiceFile
+                .Parse(ComposeFileWriter.Write(DeployedStackReader.Read(state, stack.Name), ComposeOutputFormat.Json))
+                .ToBundle()
             : null;
 
     private static Bundle MergeBundles(Bundle specified, Bundle deployed) =>

@@ -56,6 +56,9 @@ internal static class ImageDigestPinner
             var service = state.FindService(stack.Name, spec.Name);
             var previousSpec = deployedSpecs.GetValueOrDefault(spec.Name) ?? service?.FileSpec;
 
+            // A generated file describes the service as it runs.
+            if (request.Origin.IsGenerated && service is { Overrides.ImageDigest: not null } or { Rollback: not null })
+                previousSpec = service.Spec;
             if (previousSpec?.Container.Image != spec.Container.Image)
                 previousSpec = UploadedImageSelector.FindServiceWithUpload(deployedSpecs.Values, spec.Container.Image)
                     ?? previousSpec;

@@ -337,6 +337,38 @@ public sealed class RegistryTests : IAsyncLifetime
         );
     }
 
+    [Fact]
+    public async Task Updates_of_a_service_without_a_file_outlast_a_redeploy_and_keep_the_tag()
+    {
+        const string Image = $"{ClusterRegistry.Host}/{Web}";
+        await PushAsync("1", "first");
+        var second = await PushAsync("2", "second");
+        await RunAsync($"service create -d --name app {Image}:1");
+        await RunAsync($"service update app -d --image {Image}:2 --env-add MODE=live --replicas 2");
+
+        var spec = await RunAsync("stack redeploy app -d");
+        Assert.Equal(
+            (Digest(second), "live", 2),
+            (spec.Container.ImageDigest, spec.Container.Environment.GetValueOrDefault("MODE"), spec.Replicas)
+        );
+
+        var third = await PushAsync("2", "third");
+        await RunAsync($"service update app -d --image {Image}:2");
+        var fourth = await PushAsync("2", "fourth");
+        Assert.Equal(Digest(third), (await RunAsync("service update app -d --label-add a=b")).Container.ImageDigest);
+        Assert.Equal(Digest(fourth), (await RunAsync("stack redeploy app -d")).Container.ImageDigest);
+
+        async Task<ServiceSpec> RunAsync(string command)
+        {
+            var result = await new CliRun { ["GANTRY_HOST"] = $"unix://{_rig.SocketPath}" }.RunAsync(
+                command.Split(' ')
+            );
+            Assert.True(result.ExitCode == ExitCode.Ok, result.Error);
+            await _rig.WaitUntilFinishedAsync();
+            return _rig.Store.Current.Services.Single().Spec;
+        }
+    }
+
     private static string Digest(string content) =>
         $"sha256:{Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(content)))}";
 
