@@ -82,6 +82,15 @@ internal sealed class PushLeases(StateStore store, BlobStore blobs, TimeProvider
         }
     }
 
+    /// <summary>Whether a blob was uploaded to the repository whose manifest has not arrived yet.</summary>
+    public bool AwaitsManifest(string repository)
+    {
+        lock (_lock)
+            return _leases
+                    .GetValueOrDefault(repository)
+                    ?.Digests.Any(digest => !store.Current.HasBlob(repository, digest)) == true;
+    }
+
     public HashSet<string> ListHeld()
     {
         lock (_lock)

@@ -52,10 +52,13 @@ internal sealed class PushManifestOperation(
             leases.EndUpload(repository);
         }
 
+        // Another push may rely on the same layers.
+        if (!leases.AwaitsManifest(repository))
+            leases.Release(repository, digests.Skip(1));
         // A manifest without a tag stays held, because an index or a deploy is about to refer to it.
         leases.Release(
             repository,
-            digests.Skip(tag is null ? 1 : 0).Concat(manifest.Manifests.Select(child => child.Digest))
+            digests.Take(tag is null ? 0 : 1).Concat(manifest.Manifests.Select(child => child.Digest))
         );
         return manifest;
     }

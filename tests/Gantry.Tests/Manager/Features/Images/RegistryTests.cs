@@ -4,6 +4,7 @@ using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gantry.Cli.Output;
 using Gantry.Manager.Features.Restore;
 using Gantry.Manager.ImageStore;
 using Gantry.Manager.State;
@@ -12,8 +13,10 @@ using Gantry.Model.Ids;
 using Gantry.Model.Images;
 using Gantry.Model.Managers;
 using Gantry.Model.Registries;
+using Gantry.Model.Services;
 using Gantry.Model.Settings;
 using Gantry.Model.Stacks;
+using Gantry.Tests.Cli;
 using Gantry.Tests.Manager.Features.Users;
 using Gantry.Tests.Manager.Transport;
 using Gantry.Tests.Testing;
@@ -367,6 +370,17 @@ public sealed class RegistryTests : IAsyncLifetime
             await _rig.WaitUntilFinishedAsync();
             return _rig.Store.Current.Services.Single().Spec;
         }
+    }
+
+    [Fact]
+    public async Task Removing_an_image_does_not_break_a_second_push_that_shares_its_layer()
+    {
+        await UploadAsync("own");
+        await PushAsync("a", "shared");
+
+        await RemoveAsync($"{ClusterRegistry.Host}/{Web}:a");
+
+        Assert.Equal("201", await CallAsync("PUT", $"/v2/{Web}/manifests/b", Manifest("shared", "own")));
     }
 
     private static string Digest(string content) =>
