@@ -19,9 +19,8 @@ internal static class ServiceRevisionExtensions
             var revisions = tx.State.GetRevisions(service.Id).ToList();
             if (revisions.LastOrDefault(r => r.Hash == hash) is { } known)
             {
+                tx.Put(known with { FileSpec = service.FileSpec, PreviousFileSpec = FindPreviousSpec(known, service) });
                 service = service with { Revision = known.Number };
-                if (!ReferenceEquals(known.FileSpec, service.FileSpec))
-                    tx.Put(known with { FileSpec = service.FileSpec });
             }
             else
             {
@@ -39,5 +38,21 @@ internal static class ServiceRevisionExtensions
             tx.Put(service);
             return service;
         }
+    }
+
+    // A rollback keeps the number of replicas, so scaling is no update that it could undo.
+    private static ServiceSpec? FindPreviousSpec(ServiceRevision known, Service next)
+    {
+        if (known.Number != next.Revision || known.FileSpec is not { } before)
+            return null;
+        var comparable = before with
+        {
+            Container = next.FileSpec.Container,
+            Replicas = next.FileSpec.Replicas,
+            ImageByName = next.FileSpec.ImageByName,
+        };
+        return CanonicalJson.ComputeHash(comparable) == CanonicalJson.ComputeHash(next.FileSpec)
+            ? known.PreviousFileSpec
+            : comparable;
     }
 }

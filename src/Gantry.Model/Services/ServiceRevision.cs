@@ -21,6 +21,9 @@ public sealed record ServiceRevision(
     /// </summary>
     public ServiceSpec? FileSpec { get; init; }
 
+    /// <summary>The spec before the last update, if that replaced no container, such as a new port; otherwise null.</summary>
+    public ServiceSpec? PreviousFileSpec { get; init; }
+
     /// <summary>The image that the first worker found for the tag: a digest or image id. Later pulls use it.</summary>
     public string? PinnedImage { get; init; }
 

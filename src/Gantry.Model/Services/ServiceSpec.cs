@@ -118,4 +118,7 @@ public sealed record ServiceSpec(
         get;
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>Returns the ports that are published on every node, and those in host mode.</summary>
+    public IEnumerable<PublishedPort> GetAllPorts() => Ports.Concat(Container.HostPorts);
 }

@@ -104,4 +104,38 @@ public sealed class ReleaseCommandTests
         Assert.Contains(cause, (await cluster.RunAsync("deployment inspect shop")).Out, StringComparison.Ordinal);
         Assert.Equal(["1 v1", "2 v1", "3 v1"], cluster.ListVersions());
     }
+
+    [Fact]
+    public async Task A_rollback_undoes_only_the_last_update_even_if_that_replaced_no_container()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.RunAsync("service create --name app sim:v1");
+        await cluster.RunAsync("service update app --env-add A=1");
+        var containers = cluster.ListContainerIds();
+        await cluster.RunAsync("service update app --publish-add 8061:80");
+
+        await cluster.RunAsync("service update app --rollback");
+
+        Assert.Equal(containers, cluster.ListContainerIds());
+        Assert.DoesNotContain("8061", (await cluster.RunAsync("service ls")).Out, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_rollback_does_not_take_a_port_from_another_stack()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.RunAsync("service create --name app --publish 8061:80 sim:v1");
+        await cluster.RunAsync("service update app --publish-rm 80 --env-add A=1");
+        await cluster.RunAsync("service create --name other --publish 8061:80 sim:v1");
+
+        Assert.Contains(
+            "'other'",
+            (await cluster.RunAsync("service rollback app", ExitCode.Error)).Error,
+            StringComparison.Ordinal
+        );
+
+        await cluster.RunAsync("service rm other --yes");
+        await cluster.RunAsync("service rollback app");
+        Assert.Single(cluster["one"].GetBackends(8061));
+    }
 }

@@ -32,6 +32,16 @@ internal static class ServiceCommands
             CreateRm(shared)
         );
 
+    /// <param name="verb"><c>restart</c> or <c>rollback</c>.</param>
+    public static Task<int> ReplaceAsync(CommandContext context, string service, string verb, CancellationToken ct) =>
+        new ChangeSubmitter(context).RunAsync(
+            dryRun =>
+                ApiRequest.Post(
+                    ApiPathBuilder.With(ApiPathBuilder.Build("services", service, verb), ("dryRun", dryRun))
+                ),
+            ct
+        );
+
     public static ListCommandDefinition<ServiceItem> DefineList() =>
         new(
             ServiceTableDefinition.Create(),
@@ -131,17 +141,7 @@ internal static class ServiceCommands
                 PerObjectCommandRunner.RunAsync(
                     context,
                     context.Get(services),
-                    service =>
-                        new ChangeSubmitter(context).RunAsync(
-                            dryRun =>
-                                ApiRequest.Post(
-                                    ApiPathBuilder.With(
-                                        ApiPathBuilder.Build("services", service, verb),
-                                        ("dryRun", dryRun)
-                                    )
-                                ),
-                            ct
-                        ),
+                    service => ReplaceAsync(context, service, verb, ct),
                     ct
                 )
             );

@@ -34,6 +34,10 @@ internal static class ServiceUpdateCommand
             Description =
                 "Send this machine's registry login for the image to the cluster. With --image, it is always sent",
         };
+        var rollback = new Option<bool>("--rollback")
+        {
+            Description = "Undo the last update, like 'gantry service rollback'",
+        };
         var deployer = new ServiceFileDeployer(isSharedVolume =>
             [
                 SettingFlags.Create("--args", "COMMAND", "command", "Replace the CMD of the image"),
@@ -44,7 +48,7 @@ internal static class ServiceUpdateCommand
             "update",
             "Change a service. One from a compose file accepts only --image, --replicas, --env-add, --env-rm and --force, and the next deploy resets these"
         )
-            .With(service, image, replicas, envAdd, envRemove, force, withAuth)
+            .With(service, image, replicas, envAdd, envRemove, force, withAuth, rollback)
             .With(deployer.Flags.Options)
             .With(deployer.NoResolveImage, deployer.AllowEmptyVolumes)
             .WithChangeOptions(shared)
@@ -60,6 +64,13 @@ internal static class ServiceUpdateCommand
                 );
                 if (request.Replicas < 0)
                     throw CliException.CreateUsageError($"--replicas {request.Replicas}: must be 0 or more.");
+                if (context.Get(rollback))
+                    return
+                        request == new ServiceUpdateRequest()
+                        && deployer.Flags.FindGiven(context) is null
+                        && !context.Get(withAuth)
+                        ? await ServiceCommands.ReplaceAsync(context, name, "rollback", ct)
+                        : throw CliException.CreateUsageError("--rollback cannot be combined with other changes.");
                 if (deployer.Flags.FindGiven(context) is not { } flag)
                     return await OverrideAsync(context, name, request, context.Get(withAuth), ct);
                 var (file, current) = await ReadFileAsync(context, name, flag, ct);

@@ -132,11 +132,7 @@ internal sealed class TraefikRouterReader(ServiceSpec service, TraefikLabels lab
     private int? FindPort(string? label)
     {
         if (label is null)
-            return
-                IngressRouteMapper.GetPorts(service.Ports.Concat(service.Container.HostPorts), service.Container)
-                    is [var only]
-                ? only
-                : null;
+            return IngressRouteMapper.GetPorts(service.GetAllPorts(), service.Container) is [var only] ? only : null;
         return ushort.TryParse(label, NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port > 0
             ? port
             : null;

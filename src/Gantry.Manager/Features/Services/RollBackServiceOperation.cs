@@ -1,13 +1,16 @@
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
+using Gantry.Manager.State.Tables;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Features.Services;
 
-/// <summary>Returns the containers of a service to the last revision that worked, until the next deploy.</summary>
+/// <summary>Undoes the last update of a service, or returns it to the last revision that worked, until the next deploy.</summary>
 internal sealed class RollBackServiceOperation(ControlOperationExecutor executor)
 {
     public ValueTask<StackChangeReport> RunAsync(
@@ -25,7 +28,7 @@ internal sealed class RollBackServiceOperation(ControlOperationExecutor executor
         Caller caller
     ) => context.ChangeService(id, condition, service =>
         {
-            if (context.Tx.FindLastWorkingRevision(service) is not { } earlier)
+            if (FindTarget(context.Tx, service) is not { } earlier)
                 return new StackChangeOutcome.Rejected(
                     $"Service '{service.FullName}' has no earlier working version to roll back to. To roll back the whole stack: gantry stack rollback {service.Stack} REVISION"
                 );
@@ -39,6 +42,11 @@ internal sealed class RollBackServiceOperation(ControlOperationExecutor executor
                 .Concat(StackHostPrivilegeDetector.InspectCreation(context.Tx.State, service.Name, earlier.Container));
             if (caller.CheckHostAccess(privileges) is { } forbidden)
                 return forbidden;
+            if (Reclaim(context.Tx, service, earlier) is { } holder)
+                return new StackChangeOutcome.Rejected(
+                    $"The earlier version of {service.FullName} needs {holder.Claim}, which stack '{holder.Key.Name}' now uses. Remove it there first."
+                );
+
             context.Tx.RollBack(
                 service,
                 earlier,
@@ -53,6 +61,41 @@ internal sealed class RollBackServiceOperation(ControlOperationExecutor executor
                 $"rolled {service.FullName} back to its version {earlier.Number}"
             );
         });
+
+    private static ServiceRevision? FindTarget(Transaction tx, Service service) =>
+        HasReplacedAllTasks(tx, service)
+        && tx.FindRevision(service.Id, service.Revision) is { PreviousFileSpec: { } previous } current
+            ? current with
+            {
+                FileSpec = previous with { Replicas = service.FileSpec.Replicas },
+            }
+            : tx.FindLastWorkingRevision(service);
+
+    // A rollout lasts a little longer, while it monitors the new tasks.
+    private static bool HasReplacedAllTasks(Transaction tx, Service service) =>
+        !service.IsHalted
+        && (
+            service.Rollout is null
+            || tx.State.GetTasks(service.Id)
+                .All(task => task.Revision == service.Revision ? task.HasWorked : task.IsOver)
+        );
+
+    /// <summary>Claims the ports and routes of the earlier version for the stack again.</summary>
+    /// <returns>The stack that has taken one of them since; null on success.</returns>
+    private static ResourceClaimHolder? Reclaim(Transaction tx, Service service, ServiceRevision earlier)
+    {
+        var stack = tx.State.FindStack(service.Stack)!;
+        List<ExclusiveResourceClaim> released =
+        [
+            .. StackResourceClaimCollector
+                .Collect(new StackSpec(stack.Name, [earlier.FileSpec ?? service.FileSpec], [], []))
+                .Except(stack.Claims),
+        ];
+        var holder = tx.State.FindClaim(StoredObjectKey.FromStack(stack.Name), released);
+        if (holder is null && released.Count > 0)
+            tx.Put(stack with { Claims = [.. stack.Claims, .. released] });
+        return holder;
+    }
 
     // Other services may share the volume, and only its node knows whether it has data.
     private static Mount? FindLeftVolume(ContainerSpec current, ContainerSpec earlier) =>

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
 using Gantry.Compose;
 using Gantry.Manager.Features.Ingress;
+using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Allocate;
 using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.State;
@@ -101,7 +102,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
         }
 
         var own = stack
-            .Services.SelectMany(s => GetPorts(s).Select(p => new PortClaim($"{stack.Name}_{s.Name}", p)))
+            .Services.SelectMany(s => s.GetAllPorts().Select(p => new PortClaim($"{stack.Name}_{s.Name}", p)))
             .ToList();
         if (own.Count == 0)
             yield break;
@@ -156,9 +157,6 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
 
         return null;
     }
-
-    public static IEnumerable<PublishedPort> GetPorts(ServiceSpec service) =>
-        service.Ports.Concat(service.Container.HostPorts);
 
     private static IEnumerable<PortClaim> GetOtherClaims(Snapshot state, string stack) =>
         from service in state.Services

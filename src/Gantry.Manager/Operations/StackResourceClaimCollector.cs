@@ -1,7 +1,7 @@
 using Gantry.Model.Ingress;
 using Gantry.Model.Stacks;
 
-namespace Gantry.Manager.Features.Stacks;
+namespace Gantry.Manager.Operations;
 
 /// <summary>
 /// The ports, networks, subnets, volumes and addresses that a stack claims for itself in the whole cluster. Pure.
@@ -12,7 +12,7 @@ internal static class StackResourceClaimCollector
         [
             .. (
                 from service in stack.Services
-                from port in StackAdmissionChecks.GetPorts(service)
+                from port in service.GetAllPorts()
                 where port.Published != 0
                 select ExclusiveResourceClaim.FromPort(port)
             )
