@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using Gantry.Manager.Operations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
@@ -12,26 +13,29 @@ internal sealed class NodeUpgradeClient(WorkerStreamOpener streams, TimeProvider
     private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Copies a binary to all nodes at once, so that the manager need not store it.</summary>
-    /// <returns>The result of each node.</returns>
+    /// <returns>The result of each node. A lost connection is a problem of that node.</returns>
     public async Task<NodeUpgradeResult[]> SendAsync(IEnumerable<Node> nodes, Stream binary, CancellationToken ct)
     {
-        var workers = new List<Stream>();
+        var copies = nodes
+            .Select(node => (Node: node, Pipe: new Pipe(new PipeOptions(minimumSegmentSize: BlockBytes))))
+            .ToList();
+        var results = Task.WhenAll(copies.Select(copy => SendAsync(copy.Node, copy.Pipe.Reader, ct)));
         try
         {
-            foreach (var node in nodes)
-                workers.Add(await OpenAsync(node, WorkerStreamType.ReceiveBinary, new NodeUpgradeRequest(), ct));
-            var writers = workers.ConvertAll(worker => new ChunkedStreamWriter(worker));
             var block = new byte[BlockBytes];
             while (await binary.ReadAsync(block, ct) is > 0 and var count)
-                await Task.WhenAll(writers.Select(writer => writer.WriteAsync(block, 0, count, ct)));
-            await Task.WhenAll(writers.Select(writer => writer.EndAsync(ct)));
-            return await Task.WhenAll(workers.Select(worker => worker.ReadMessageAsync<NodeUpgradeResult>(ct)));
+                await Task.WhenAll(
+                    copies.Select(copy => copy.Pipe.Writer.WriteAsync(block.AsMemory(0, count), ct).AsTask())
+                );
         }
-        finally
+        catch (Exception ex)
         {
-            foreach (var worker in workers)
-                await worker.DisposeAsync();
+            copies.ForEach(copy => copy.Pipe.Writer.Complete(new IOException(ex.Message, ex)));
+            throw;
         }
+
+        copies.ForEach(copy => copy.Pipe.Writer.Complete());
+        return await results;
     }
 
     /// <returns>Null if the node does not respond.</returns>
@@ -53,6 +57,32 @@ internal sealed class NodeUpgradeClient(WorkerStreamOpener streams, TimeProvider
         {
             ct.ThrowIfCancellationRequested();
             return null;
+        }
+    }
+
+    private async Task<NodeUpgradeResult> SendAsync(Node node, PipeReader binary, CancellationToken ct)
+    {
+        try
+        {
+            await using var worker = await OpenAsync(
+                node,
+                WorkerStreamType.ReceiveBinary,
+                new NodeUpgradeRequest(),
+                ct
+            );
+            var writer = new ChunkedStreamWriter(worker);
+            await binary.CopyToAsync(writer, ct);
+            await writer.EndAsync(ct);
+            return await worker.ReadMessageAsync<NodeUpgradeResult>(ct);
+        }
+        catch (Exception ex) when (ex is WorkerConnectionException or IOException)
+        {
+            return new($"The binary was not copied: {ex.Message} Retry when the node is ready.");
+        }
+        finally
+        {
+            // The pipe now discards the rest: the client reads the results only after it has sent everything.
+            await binary.CompleteAsync();
         }
     }
 
