@@ -4,7 +4,7 @@ namespace Gantry.Manager.Dispatch;
 
 /// <summary>
 /// A stream to a worker that ends with the session in which it was opened: a machine that lost power never closes it,
-/// and its reader would wait for ever.
+/// and its reader or writer would wait for ever. As after a close, writes are then discarded and reads find the end.
 /// </summary>
 internal sealed class WorkerSessionStream(Stream stream, CancellationToken ended) : UnseekableStream
 {
@@ -25,12 +25,13 @@ internal sealed class WorkerSessionStream(Stream stream, CancellationToken ended
         ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
-        stream.WriteAsync(buffer, cancellationToken);
+        new(SendAsync(token => stream.WriteAsync(buffer, token).AsTask(), cancellationToken));
 
     public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>
         WriteAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
 
-    public override Task FlushAsync(CancellationToken cancellationToken) => stream.FlushAsync(cancellationToken);
+    public override Task FlushAsync(CancellationToken cancellationToken) =>
+        SendAsync(stream.FlushAsync, cancellationToken);
 
     public override async ValueTask DisposeAsync()
     {
@@ -43,5 +44,18 @@ internal sealed class WorkerSessionStream(Stream stream, CancellationToken ended
         if (disposing)
             stream.Dispose();
         base.Dispose(disposing);
+    }
+
+    private async Task SendAsync(Func<CancellationToken, Task> send, CancellationToken ct)
+    {
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, ended);
+        try
+        {
+            await send(linkedCts.Token);
+        }
+        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+        {
+            // The caller learns of the end when it reads the answer.
+        }
     }
 }
