@@ -162,7 +162,7 @@ public sealed partial class DryRunTests
             Assert.True(
                 response.StatusCode
                     == (
-                        NeedsHistory(pattern)
+                        NeedsRollout(pattern)
                         || NeedsTrouble(method, pattern)
                         || NeedsManagers(pattern)
                         || NeedsStandaloneService(pattern)
@@ -354,9 +354,8 @@ public sealed partial class DryRunTests
         return rig;
     }
 
-    // There is no earlier version and no update in progress here: release-paused.txt and ReleaseTests have them.
-    private static bool NeedsHistory(string pattern) =>
-        pattern == "/v1/services/{service}/rollback" || pattern.Contains("{deployment}", StringComparison.Ordinal);
+    // There is no update in progress here: release-paused.txt and ReleaseTests have one.
+    private static bool NeedsRollout(string pattern) => pattern.Contains("{deployment}", StringComparison.Ordinal);
 
     // There is only one manager here: MembershipTests has several.
     private static bool NeedsManagers(string pattern) =>
