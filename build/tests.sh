@@ -178,6 +178,8 @@ start_tests() {
 run_tests() {
   # dockerd runs itself again for each container, and spends a third of that start in Go's garbage collector.
   # The tests compile much code that runs once, and mapping each piece of it twice is slow.
-  GOGC=800 DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 build/sandbox.sh "$2" timeout --foreground --signal KILL "${kill_after:-0}" \
+  # By default, .NET optimizes a method after 30 calls, which most methods never pay back here.
+  GOGC=800 DOTNET_TieredPGO=0 DOTNET_EnableWriteXorExecute=0 DOTNET_TC_CallCountThreshold=0x2000 \
+    build/sandbox.sh "$2" timeout --foreground --signal KILL "${kill_after:-0}" \
     dotnet "artifacts/bin/$1/release/$1.dll" "${@:3}"
 }
