@@ -19,6 +19,7 @@ internal sealed partial class ContainerExitWatcher : IDisposable
     private readonly AnonymousPipeClientStream _woken;
     private readonly ConcurrentQueue<(SafeFileHandle Process, Action Ended)> _added = [];
     private readonly Thread _thread;
+    private readonly Lock _lock = new();
     private volatile bool _isOver;
 
     public ContainerExitWatcher()
@@ -38,16 +39,23 @@ internal sealed partial class ContainerExitWatcher : IDisposable
         if (process.IsInvalid)
             return;
         _added.Enqueue((process, onEnded));
-        _wake.WriteByte(0);
+        Wake();
     }
 
     public void Dispose()
     {
         _isOver = true;
-        _wake.WriteByte(0);
+        Wake();
         _thread.Join();
         _wake.Dispose();
         _woken.Dispose();
+    }
+
+    // A pipe stream is not thread-safe, and must not lose its descriptor: the number would be reused for another file.
+    private void Wake()
+    {
+        lock (_lock)
+            _wake.WriteByte(0);
     }
 
     private void Wait()

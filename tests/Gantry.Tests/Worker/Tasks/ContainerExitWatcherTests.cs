@@ -25,5 +25,33 @@ public sealed class ContainerExitWatcherTests
         await otherEnded.Task.WaitAsync(TimeSpan.FromSeconds(20), Ct);
     }
 
+    [Fact]
+    public async Task Containers_that_start_at_the_same_moment_are_all_reported()
+    {
+        for (var round = 0; round < 100; round++)
+        {
+            using var exits = new ContainerExitWatcher();
+            using var process = Process.Start("sleep", "1000");
+            using var barrier = new Barrier(2);
+            TaskCompletionSource[] signals = [NewSignal(), NewSignal()];
+
+            await Task.WhenAll(
+                signals.Select(signal =>
+                    Task.Run(
+                        () =>
+                        {
+                            barrier.SignalAndWait(Ct);
+                            exits.Watch(process.Id, signal.SetResult);
+                        },
+                        Ct
+                    )
+                )
+            );
+            process.Kill();
+
+            await Task.WhenAll(signals.Select(signal => signal.Task)).WaitAsync(TimeSpan.FromSeconds(20), Ct);
+        }
+    }
+
     private static TaskCompletionSource NewSignal() => new(TaskCreationOptions.RunContinuationsAsynchronously);
 }
