@@ -56,6 +56,7 @@ public sealed class TestCountingTests : IDisposable
         Script("bin/dotnet", Dotnet);
         Script("bin/actionlint", "#!/usr/bin/env bash\n[ ! -e plan/actionlint ]\n");
         Script("bin/id", "#!/usr/bin/env bash\necho 0\n");
+        Script("bin/chrt", "#!/usr/bin/env bash\n");
         Script("build/sandbox.sh", "#!/usr/bin/env bash\nexec \"${@:2}\"\n");
         Script("dev", Dev);
         Script(".ci/run", File.ReadAllText(Path.Combine(GetRepository(), ".ci/run")));
@@ -155,6 +156,7 @@ public sealed class TestCountingTests : IDisposable
     [InlineData("./dev test", "build", "0 passed, 1 failed, 0 skipped")]
     [InlineData("./dev test-system", "actionlint", "10 passed, 1 failed, 0 skipped")]
     [InlineData("./dev test-system", "publish", "8 passed, 1 failed, 0 skipped")]
+    [InlineData(".ci/run", "publish", "18 passed, 1 failed, 0 skipped")]
     [InlineData(".ci/run", "csharpier", "20 passed, 1 failed, 0 skipped")]
     [InlineData(".ci/run", "actionlint", "20 passed, 1 failed, 0 skipped")]
     public async Task A_failing_step_counts_as_one_failure(string command, string step, string last)
@@ -263,6 +265,7 @@ public sealed class TestCountingTests : IDisposable
         };
         start.Environment["PATH"] = $"{GetPath("bin")}:{Environment.GetEnvironmentVariable("PATH")}";
         start.Environment["CI"] = ci;
+        start.Environment.Remove("GANTRY_PREPARE_SYSTEM");
         start.Environment["REPOSITORY"] = GetRepository();
         using var run = Process.Start(start) ?? throw new InvalidOperationException("bash does not start.");
         var error = run.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
