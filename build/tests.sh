@@ -60,7 +60,7 @@ test_system() {
   end_run
 }
 
-# test_long [RUN [ARGUMENT...]]: without a name, every run but `earlier`, even if one fails.
+# test_long [RUN [ARGUMENT...]]: without a name, every run, even if one fails.
 test_long() {
   local run failures=()
   case "${1:-}" in
@@ -70,10 +70,6 @@ test_long() {
     stateful) test_stateful "${@:2}" ;;
     vm)      test_vm ;;
     fresh)   exec tests/fresh-machine.sh "${@:2}" ;;
-    earlier)
-      publish_baseline
-      GANTRY_WORKER_BINARY="$GANTRY_BASELINE" test_native --filter-class '*ThreeMachinesTests' "${@:2}"
-      ;;
     '')
       for run in fuzz faults stateful engines vm fresh; do ./dev test-long $run || failures+=("$run"); done
       [ ${#failures[@]} = 0 ] || die "These long runs failed: ${failures[*]}"

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using Gantry.Cli;
 using Gantry.Cli.Output;
 using Gantry.Hosting;
+using Gantry.Worker.Upgrades;
 
 namespace Gantry;
 
@@ -10,6 +11,17 @@ internal static class Program
 {
     private static async Task<int> Main(string[] args)
     {
+        if (args is ["--version", ..] && new BinaryPaths(Environment.ProcessPath ?? "").IsOnTrial)
+        {
+            if (UpgradeProtocolCheck.FindProblem(args.ElementAtOrDefault(1)) is { } problem)
+            {
+                await Console.Error.WriteLineAsync(problem);
+                return 1;
+            }
+
+            args = ["--version"];
+        }
+
         var environment = CliEnvironment.FromProcess();
 
         ProcessLifetime.ReapInheritedChildren();

@@ -30,9 +30,6 @@ internal sealed class AssignmentUpdateBuilder(
     private int _reserved;
     private volatile bool _wantsInventory;
 
-    /// <summary>The version of the link that the worker speaks.</summary>
-    public int Version { get; init; } = WorkerProtocolVersion.Newest;
-
     /// <summary>Completes when the postponed DNS updates may be sent; null when none are postponed.</summary>
     public Task? NamesDue { get; private set; }
 
@@ -93,8 +90,6 @@ internal sealed class AssignmentUpdateBuilder(
         var next = lastSent is null
             ? current.ToFullUpdate(term, _version + 1)
             : current.ToIncrementalUpdate(lastSent, term, _version + 1);
-        if (Version < WorkerProtocolVersion.PartialParts && next is not null)
-            next = AdaptForOlderWorker(next, current, hasMesh: shared.State.Find(node)?.Mesh is not null);
 
         // The order matters: other sessions may check at any time whether this node has applied its assignments.
         if (next is not null)
@@ -102,25 +97,6 @@ internal sealed class AssignmentUpdateBuilder(
         _lastSent = current;
         return next;
     }
-
-    // A worker from before the mesh cannot tell which backends are on other nodes, and would send clients there in
-    // vain.
-    private static Assignments AdaptForOlderWorker(Assignments next, NodeAssignments current, bool hasMesh) =>
-        next with
-        {
-            Networks = next
-                .Networks?.Select(n =>
-                    n with
-                    {
-                        Parts = current.Networks.Single(o => o.Spec.Name == n.Spec.Name).Parts,
-                        GoneParts = null,
-                    }
-                )
-                .ToList(),
-            Routes = hasMesh
-                ? next.Routes
-                : next.Routes?.Select(r => r with { Backends = [.. r.Backends.Where(b => !b.IsRemote)] }).ToList(),
-        };
 
     private bool IsEverywhere(TaskId task) => isEverywhere is null || isEverywhere(_stopping.GetValueOrDefault(task));
 

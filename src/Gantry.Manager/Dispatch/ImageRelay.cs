@@ -1,7 +1,9 @@
 using Gantry.Manager.ImageStore;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Images;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Wire;
 using Microsoft.Extensions.Logging;
 
@@ -22,18 +24,12 @@ internal sealed partial class ImageRelay(StateStore store, BlobStore blobs, Time
     private readonly Dictionary<NodeId, int> _sending = [];
     private readonly BandwidthLimiter _bandwidth = new(() => store.Current.Settings.ImageRateMbits, time);
     private TaskCompletionSource _released = new(TaskCreationOptions.RunContinuationsAsynchronously);
-    private int _opened;
 
     /// <summary>
     /// Answers the <see cref="ImageTransferRequest"/> of a node, and returns when the transfer has ended.
     /// </summary>
     /// <param name="receiver">The stream to the node; it is closed.</param>
-    /// <param name="open">Opens a stream to another worker.</param>
-    public async Task ServeAsync(
-        NodeId node,
-        Stream receiver,
-        Func<NodeId, WorkerStreamRequest, CancellationToken, Task<Stream>> open
-    )
+    public async Task ServeAsync(NodeId node, Stream receiver, NodeClient nodeClient)
     {
         await using var closing = receiver;
         try
@@ -61,7 +57,7 @@ internal sealed partial class ImageRelay(StateStore store, BlobStore blobs, Time
             }
 
             // A node may have anything under a name of the registry. For an ID, it checks what it receives.
-            if (ClusterRegistry.Contains(request.Image) || !await TryRelayAsync(node, request, receiver, open))
+            if (ClusterRegistry.Contains(request.Image) || !await TryRelayAsync(node, request, receiver, nodeClient))
                 await SendFromRegistryAsync(node, request.Image, receiver);
         }
         catch (Exception ex)
@@ -76,7 +72,7 @@ internal sealed partial class ImageRelay(StateStore store, BlobStore blobs, Time
         NodeId node,
         ImageTransferRequest request,
         Stream receiver,
-        Func<NodeId, WorkerStreamRequest, CancellationToken, Task<Stream>> open
+        NodeClient nodeClient
     )
     {
         var failed = request.Failed.Append(node).ToHashSet();
@@ -84,10 +80,9 @@ internal sealed partial class ImageRelay(StateStore store, BlobStore blobs, Time
         {
             try
             {
-                var id = $"image{Interlocked.Increment(ref _opened)}";
-                await using var sender = await open(
+                await using var sender = await nodeClient.OpenAsync(
                     source,
-                    new WorkerStreamRequest(id, WorkerStreamType.SendImage) { Image = request.Image },
+                    new NodeCommand.SendImage(request.Image),
                     CancellationToken.None
                 );
                 var offer = await sender.ReadMessageAsync<ImageOffer>(CancellationToken.None);
@@ -110,7 +105,7 @@ internal sealed partial class ImageRelay(StateStore store, BlobStore blobs, Time
                     return true;
                 }
             }
-            catch (WorkerConnectionException ex)
+            catch (Exception ex) when (ex is NodeOperationException or WorkerConnectionException)
             {
                 LogBroken(source, ex.Message);
             }

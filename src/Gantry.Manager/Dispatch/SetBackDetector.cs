@@ -1,5 +1,4 @@
 using System.Collections.Concurrent;
-using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;

@@ -1,10 +1,10 @@
 using Gantry.Manager.Leadership;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Dispatch;
@@ -14,10 +14,9 @@ namespace Gantry.Manager.Dispatch;
 /// An interrupted move is never resumed, because the workers lose the transfer state when their streams close. Aborting
 /// is safe at any step: until the last transaction, the source remains the volume's home and is only read.
 /// </remarks>
-/// <param name="open">Opens a stream to a worker.</param>
 internal sealed class VolumeMoveLoop(
     StateStore store,
-    Func<NodeId, WorkerStreamRequest, CancellationToken, Task<Stream>> open,
+    NodeClient nodeClient,
     TimeProvider time,
     ILogger<VolumeMoveLoop> log
 ) : LeaderLoop(time, log)
@@ -79,7 +78,7 @@ internal sealed class VolumeMoveLoop(
         else if (!isRunning)
         {
             var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            runs[move.Id] = (new VolumeMoveRun(store, move, open, Time).RunAsync(stop.Token), stop);
+            runs[move.Id] = (new VolumeMoveRun(store, move, nodeClient, Time).RunAsync(stop.Token), stop);
         }
     }
 

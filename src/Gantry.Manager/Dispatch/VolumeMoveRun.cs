@@ -1,3 +1,4 @@
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Faults;
@@ -10,12 +11,7 @@ namespace Gantry.Manager.Dispatch;
 /// <summary>
 /// Carries out one move: copies while the tasks run, waits for them to stop, copies the rest and switches the home.
 /// </summary>
-internal sealed class VolumeMoveRun(
-    StateStore store,
-    VolumeMove move,
-    Func<NodeId, WorkerStreamRequest, CancellationToken, Task<Stream>> open,
-    TimeProvider time
-)
+internal sealed class VolumeMoveRun(StateStore store, VolumeMove move, NodeClient nodeClient, TimeProvider time)
 {
     /// <summary>
     /// A pass that sends less than this is short enough for the services to be stopped during the next one.
@@ -28,7 +24,6 @@ internal sealed class VolumeMoveRun(
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
 
     private readonly List<VolumeCopyRelay> _relays = [];
-    private int _streams;
     private long _copiedBytes;
     private long _reportedAt;
 
@@ -67,8 +62,7 @@ internal sealed class VolumeMoveRun(
         )
             await store.WaitForChangeAsync(seen, ct);
         Failpoint.Hit("move.manager-stopping");
-        while (store.Current is var state && state.FindHolders(move.From, volumes).Any())
-            await store.WaitForChangeAsync(state.Revision, ct);
+        await store.WaitUntilAsync(state => !state.FindHolders(move.From, volumes).Any(), ct);
 
         await EnterAsync(VolumeMovePhase.Finishing, ct);
         await CopyPassAsync(isFinal: true, ct);
@@ -88,17 +82,8 @@ internal sealed class VolumeMoveRun(
 
     private async Task ConnectAsync(List<Volume> volumes, CancellationToken ct)
     {
-        await using var inspection = await OpenAsync(
-            move.From,
-            WorkerStreamType.InspectVolumes,
-            r => r with { Volumes = volumes.ConvertAll(v => v.Name), IsMeasured = true },
-            ct
-        );
-        var sizes = (await inspection.ReadAsync<IReadOnlyList<VolumeDiskUsage>>(ct)).ToDictionary(
-            v => v.Name,
-            v => Math.Max(0, v.Bytes)
-        );
-        var totalBytes = sizes.Values.Sum();
+        var inspection = new NodeCommand.InspectVolumes(volumes.ConvertAll(v => v.Name), IsMeasured: true);
+        var totalBytes = (await nodeClient.CallAsync(move.From, inspection, ct)).Sum(v => Math.Max(0, v.Bytes));
         await store.UpdateAsync(
             tx => VolumeMoveTransitions.Update(tx, move.Id, m => m with { TotalBytes = totalBytes }),
             ct
@@ -108,17 +93,11 @@ internal sealed class VolumeMoveRun(
             var relay = new VolumeCopyRelay();
             _relays.Add(relay);
             await relay.ConnectAsync(
-                () => OpenAsync(move.From, WorkerStreamType.SendVolumeCopy, r => r with { Volume = volume.Name }, ct),
+                () => OpenAsync(move.From, new NodeCommand.SendVolumeCopy(volume.Name), ct),
                 () =>
                     OpenAsync(
                         move.To,
-                        WorkerStreamType.ReceiveVolumeCopy,
-                        r =>
-                            r with
-                            {
-                                VolumeSpec = volume.Spec with { Stack = volume.Stack },
-                                RequiredBytes = totalBytes,
-                            },
+                        new NodeCommand.ReceiveVolumeCopy(volume.Spec with { Stack = volume.Stack }, totalBytes),
                         ct
                     ),
                 ct
@@ -137,15 +116,7 @@ internal sealed class VolumeMoveRun(
                 .OfType<AssignedTask>()
                 .DistinctBy(t => t.Image)
         )
-        {
-            await using var stream = await OpenAsync(
-                move.To,
-                WorkerStreamType.PrepareImage,
-                r => r with { Task = task },
-                ct
-            );
-            await stream.ReadResultAsync(ct);
-        }
+            await nodeClient.CallAsync(move.To, new NodeCommand.PrepareImage(task), ct);
     }
 
     /// <returns>The bytes that were sent.</returns>
@@ -199,14 +170,6 @@ internal sealed class VolumeMoveRun(
         _reportedAt = time.GetTimestamp();
     }
 
-    private async Task<VolumeMoveStream> OpenAsync(
-        NodeId node,
-        WorkerStreamType type,
-        Func<WorkerStreamRequest, WorkerStreamRequest> fill,
-        CancellationToken ct
-    ) =>
-        new(
-            await open(node, fill(new WorkerStreamRequest($"move{move.Id}{++_streams}", type)), ct),
-            store.Current.GetNodeName(node)
-        );
+    private async Task<VolumeMoveStream> OpenAsync(NodeId node, StreamCommand command, CancellationToken ct) =>
+        new(await nodeClient.OpenAsync(node, command, ct), store.Current.GetNodeName(node));
 }

@@ -9,12 +9,10 @@ internal sealed class VolumeMoveStream(Stream stream, string node) : IAsyncDispo
 {
     public Stream Stream => stream;
 
-    public Task<T> ReadAsync<T>(CancellationToken ct) => GuardAsync(() => stream.ReadMessageAsync<T>(ct));
-
     /// <summary>Reads a result, and throws if the worker reports a problem.</summary>
     public async Task<VolumeOperationResult> ReadResultAsync(CancellationToken ct)
     {
-        var result = await ReadAsync<VolumeOperationResult>(ct);
+        var result = await GuardAsync(() => stream.ReadMessageAsync<VolumeOperationResult>(ct));
         return result.Problem is null
             ? result
             : throw new WorkerConnectionException($"Node {node} reports: {result.Problem}");
@@ -29,10 +27,7 @@ internal sealed class VolumeMoveStream(Stream stream, string node) : IAsyncDispo
         }
         catch (Exception ex) when (ex is WorkerConnectionException or IOException or InvalidOperationException)
         {
-            throw new WorkerConnectionException(
-                $"The connection to node {node} was lost, or the node runs an older version of Gantry.",
-                ex
-            );
+            throw new WorkerConnectionException($"The connection to node {node} was lost.", ex);
         }
     }
 

@@ -1,5 +1,4 @@
 using System.Threading.Channels;
-using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Dispatch;
 
@@ -9,7 +8,7 @@ namespace Gantry.Manager.Dispatch;
 internal sealed class WorkerConnection : IDisposable
 {
     private readonly CancellationTokenSource _endedCts = new();
-    private readonly Channel<WorkerStreamRequest> _requests = Channel.CreateBounded<WorkerStreamRequest>(64);
+    private readonly Channel<string> _requests = Channel.CreateBounded<string>(64);
     private readonly Channel<bool> _wake = Channel.CreateBounded<bool>(
         new BoundedChannelOptions(1) { SingleReader = true, FullMode = BoundedChannelFullMode.DropWrite }
     );
@@ -44,13 +43,13 @@ internal sealed class WorkerConnection : IDisposable
     }
 
     /// <summary>Queues a stream request; waits while too many are pending.</summary>
-    public async ValueTask EnqueueRequestAsync(WorkerStreamRequest request, CancellationToken ct)
+    public async ValueTask EnqueueRequestAsync(string streamId, CancellationToken ct)
     {
-        await _requests.Writer.WriteAsync(request, ct);
+        await _requests.Writer.WriteAsync(streamId, ct);
         Wake();
     }
 
-    public WorkerStreamRequest? DequeueRequest() => _requests.Reader.TryRead(out var request) ? request : null;
+    public string? DequeueRequest() => _requests.Reader.TryRead(out var streamId) ? streamId : null;
 
     public void End()
     {

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
@@ -58,8 +59,10 @@ internal sealed class WorkerSessions(
     private readonly DnsUpdateThrottle _throttle = new(time);
     private readonly Lock _sharingLock = new();
     private int _isWaking;
-    private int _examined;
+    private long _lastStreamId;
     private ClusterWideAssignments? _shared;
+
+    public NodeClient NodeClient => new(store, OpenAsync, time);
 
     public async Task<WorkerHelloResponse> RegisterAsync(WorkerHello hello, CancellationToken ct)
     {
@@ -112,12 +115,7 @@ internal sealed class WorkerSessions(
     )
     {
         _setBack.RecordSession(node);
-        using var connection = new WorkerConnection(
-            new AssignmentUpdateBuilder(node, _throttle, time, IsEverywhere)
-            {
-                Version = _registered.GetValueOrDefault(node)?.MaxVersion ?? WorkerProtocolVersion.Oldest,
-            }
-        );
+        using var connection = new WorkerConnection(new AssignmentUpdateBuilder(node, _throttle, time, IsEverywhere));
         _connections.AddOrUpdate(node, connection, (_, before) =>
         {
             before.End();
@@ -131,8 +129,8 @@ internal sealed class WorkerSessions(
         {
             while (!open.IsCancellationRequested)
             {
-                while (connection.DequeueRequest() is { } request)
-                    yield return new ManagerToWorkerMessage(Stream: request);
+                while (connection.DequeueRequest() is { } streamId)
+                    yield return new ManagerToWorkerMessage(StreamId: streamId);
                 if (connection.Feed.BuildNextMessage(GetSharedAssignments(), open.Token) is { } next)
                     yield return next;
                 else
@@ -260,13 +258,13 @@ internal sealed class WorkerSessions(
     public Task<Stream> OpenImageStreamAsync(NodeId node, CancellationToken ct)
     {
         var (worker, manager) = DuplexStream.CreatePair();
-        _ = images.ServeAsync(node, manager, OpenAsync);
+        _ = images.ServeAsync(node, manager, NodeClient);
         return Task.FromResult(worker);
     }
 
     /// <summary>Asks the node's worker to open a stream. It ends with the worker's session.</summary>
     /// <exception cref="WorkerConnectionException">The node has no worker connected, or it does not answer.</exception>
-    public async Task<Stream> OpenAsync(NodeId node, WorkerStreamRequest request, CancellationToken ct)
+    public async Task<Stream> OpenAsync(NodeId node, CancellationToken ct)
     {
         // The next heartbeat ends this session, and would cut the stream off.
         if (HasOutdatedManagers(node))
@@ -283,10 +281,11 @@ internal sealed class WorkerSessions(
             throw new WorkerConnectionException(
                 $"Node {name} is not connected, so its tasks cannot be reached. Run 'gantry node ls' to see how long it has been unreachable."
             );
-        var opened = streams.Expect(node, request.Id);
+        var id = $"{Interlocked.Increment(ref _lastStreamId)}";
+        var opened = streams.Expect(node, id);
         try
         {
-            await connection.EnqueueRequestAsync(request, ct);
+            await connection.EnqueueRequestAsync(id, ct);
             return new WorkerSessionStream(await opened.WaitAsync(StreamOpenTimeout, time, ct), connection.Ended);
         }
         catch (TimeoutException ex)
@@ -298,7 +297,7 @@ internal sealed class WorkerSessions(
         }
         finally
         {
-            streams.Forget(request.Id);
+            streams.Forget(id);
         }
     }
 
@@ -337,11 +336,7 @@ internal sealed class WorkerSessions(
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token, connection.Ended);
         try
         {
-            await using var answer = await OpenAsync(
-                node,
-                new WorkerStreamRequest($"there{Interlocked.Increment(ref _examined)}", WorkerStreamType.Presence),
-                linkedCts.Token
-            );
+            await using var answer = await OpenAsync(node, linkedCts.Token);
             return true;
         }
         catch (Exception ex)

@@ -4,7 +4,6 @@ using Gantry.Manager.Features.Events;
 using Gantry.Manager.Features.Registries;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Leadership;
-using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.State;
@@ -95,17 +94,9 @@ internal static class ManagerServices
                 clock
             ))
             .AddSingleton<IManagerClient>(provider => provider.GetRequiredService<WorkerSessions>())
-            .AddSingleton(provider => new WorkerStreamOpener(
-                provider.GetRequiredService<WorkerSessions>().OpenAsync,
-                options.Ids
-            ))
+            .AddSingleton(provider => provider.GetRequiredService<WorkerSessions>().NodeClient)
             .AddSingleton<LeaderLoop, NodeFailureDetector>()
             .AddSingleton<LeaderLoop, ResourceUsageRecorder>()
             .AddSingleton<LeaderLoop, CaRotationLoop>()
-            .AddSingleton<LeaderLoop>(provider => new VolumeMoveLoop(
-                options.Store,
-                provider.GetRequiredService<WorkerSessions>().OpenAsync,
-                clock,
-                provider.GetRequiredService<ILogger<VolumeMoveLoop>>()
-            ));
+            .AddSingleton<LeaderLoop, VolumeMoveLoop>();
 }

@@ -1,6 +1,8 @@
 using System.Text;
 using System.Text.Json;
+using Gantry.Manager.NodeCalls;
 using Gantry.Model.Api;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 
@@ -13,20 +15,16 @@ internal static class TaskCommandRunner
 
     /// <param name="output">Receives the standard output.</param>
     /// <returns>Why the command failed, for display; null if it succeeded.</returns>
-    /// <exception cref="WorkerConnectionException">The task's node cannot be reached.</exception>
+    /// <exception cref="NodeOperationException">The task's node cannot be reached.</exception>
     public static async Task<string?> RunAsync(
-        WorkerStreamOpener streams,
+        NodeClient nodeClient,
         ServiceTask task,
         IReadOnlyList<string> command,
         Stream output,
         CancellationToken ct
     )
     {
-        await using var worker = await streams.OpenAsync(
-            task.NodeId!.Value,
-            id => new WorkerStreamRequest(id, WorkerStreamType.Exec, task.Id),
-            ct
-        );
+        await using var worker = await nodeClient.OpenAsync(task.NodeId!.Value, new NodeCommand.Exec(task.Id), ct);
         var start = JsonSerializer.SerializeToUtf8Bytes(
             new ExecControlMessage(new ExecRequest(command)),
             ApiJsonContext.Default.ExecControlMessage

@@ -132,6 +132,9 @@ internal sealed class Snapshot
 
     public Node? FindNode(string name) => Tables.NodesByName.Find("", name);
 
+    /// <summary>Returns the name of a node, or its ID if it was removed.</summary>
+    public string GetNodeName(NodeId node) => Find(node)?.Name ?? node.Value.Shown;
+
     public Network? FindNetwork(string name) => Tables.Networks.Find(name);
 
     public IEnumerable<Network> GetNetworks(string stack) => Tables.NetworksByStack.GetGroup(stack);

@@ -208,6 +208,23 @@ internal sealed partial class StateStore : IAsyncDisposable
             await WaitForChangeAsync(state.Revision, ct);
     }
 
+    /// <summary>Like <see cref="WaitUntilAsync"/>, with a timeout.</summary>
+    /// <returns>Whether the state meets the condition.</returns>
+    public async Task<bool> TryWaitUntilAsync(
+        Func<Snapshot, bool> condition,
+        TimeSpan timeout,
+        TimeProvider time,
+        CancellationToken ct
+    )
+    {
+        using var timeoutCts = new CancellationTokenSource(timeout, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
+        await WaitUntilAsync(condition, linkedCts.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+        ct.ThrowIfCancellationRequested();
+        return condition(Current);
+    }
+
     /// <summary>Returns the changes after a revision, without waiting.</summary>
     /// <exception cref="RevisionCompactedException">The revision is too old or foreign.</exception>
     public IReadOnlyList<ChangeSet> GetChangesAfter(ClusterRevision after) =>

@@ -4,6 +4,7 @@ using Gantry.Backup;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
@@ -127,8 +128,12 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
                 "invalid_request",
                 bad.Message
             ),
-            BackupException => ApiProblemFactory.CreateRefused(failure.Message),
-            WorkerConnectionException => ApiProblemFactory.CreateWorkerUnreachable(failure.Message),
+            BackupException or NodeOperationException { IsTransient: false } => ApiProblemFactory.CreateRefused(
+                failure.Message
+            ),
+            WorkerConnectionException or NodeOperationException => ApiProblemFactory.CreateWorkerUnreachable(
+                failure.Message
+            ),
             _ => null,
         };
 

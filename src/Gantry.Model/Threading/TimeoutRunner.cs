@@ -11,17 +11,11 @@ public static class TimeoutRunner
         CancellationToken ct
     )
     {
-        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var working = work(linkedCts.Token);
-
-        // Start the timer only if the operation is still running at its first await. A local server has answered by
-        // then, and initializing the runtime's timers takes longer than a short command's call.
-        await using var timer = working.IsCompleted
-            ? null
-            : time.CreateTimer(_ => linkedCts.Cancel(), null, span, Timeout.InfiniteTimeSpan);
+        using var timeoutCts = new CancellationTokenSource(span, time);
+        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
-            return await working;
+            return await work(linkedCts.Token);
         }
         catch (OperationCanceledException ex) when (!ct.IsCancellationRequested)
         {

@@ -38,7 +38,7 @@ public interface IManagerClient
     /// </summary>
     Task<SecretValue?> GetSecretAsync(NodeId node, SecretKind kind, string name, int version, CancellationToken ct);
 
-    /// <summary>Responds to a <see cref="WorkerStreamRequest"/> by opening a separate two-way byte stream.</summary>
+    /// <summary>Responds to a <see cref="ManagerToWorkerMessage.StreamId"/> by opening a separate two-way byte stream.</summary>
     Task<Stream> OpenStreamAsync(NodeId node, string streamId, CancellationToken ct);
 
     /// <summary>

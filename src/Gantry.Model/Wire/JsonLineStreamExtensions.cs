@@ -7,7 +7,7 @@ namespace Gantry.Model.Wire;
 public static class JsonLineStreamExtensions
 {
     private const int MaxLineLength = 1 << 20;
-    private const int MaxFrameBytes = 32 << 20;
+    private const int MaxFrameBytes = 64 << 20;
 
     extension(Stream stream)
     {

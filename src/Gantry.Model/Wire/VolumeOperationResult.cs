@@ -10,11 +10,6 @@ public sealed record VolumeOperationResult(string? Problem = null)
     /// <summary>The node's name; set by the manager.</summary>
     public string? Node { get; init; }
 
-    /// <summary>
-    /// The containers that use the volume are paused, as requested. Workers of older versions cannot do that.
-    /// </summary>
-    public bool IsPaused { get; init; }
-
     /// <summary>The restored copy is not the current one; set by the manager.</summary>
     public bool IsStale { get; init; }
 

@@ -5,10 +5,7 @@ namespace Gantry.Model.Wire;
 /// </summary>
 public static class WorkerProtocolVersion
 {
-    public const int Oldest = 1;
+    public const int Oldest = 3;
 
-    /// <summary>Workers receive only the added and removed subnets of a network.</summary>
-    public const int PartialParts = 2;
-
-    public const int Newest = PartialParts;
+    public const int Newest = 3;
 }

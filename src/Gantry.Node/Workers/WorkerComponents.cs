@@ -1,10 +1,12 @@
 using System.Net;
+using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Ingress;
 using Gantry.Model.Networks;
 using Gantry.Model.Wire;
 using Gantry.Nodes.Platform;
 using Gantry.Nodes.Settings;
+using Gantry.Worker.Commands;
 using Gantry.Worker.Concurrency;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Docker;
@@ -197,24 +199,22 @@ internal sealed class WorkerComponents : IDisposable
             time,
             logs.CreateLogger<ProvisionedServices>()
         );
-        var streamHandler = new ManagerStreamRequestHandler(
-            managerClient,
-            Identity,
-            _context,
-            Tasks,
-            new NodeNetworkStatusReader(Routes, ports, mesh, dns, Ingress, Tasks),
-            usage,
-            imageCollector,
-            platform.Process.CreateUpgrader(Ingress.IsCurrentAsync),
-            new NodeCommandRunner(
-                settings.Provisioning,
-                provisioned,
-                engine.Json,
-                new ImportCommandHandler(engine, engine.Json, volumes, time)
-            ),
-            time,
-            logs.CreateLogger<ManagerStreamRequestHandler>()
+        var networkStatus = new NodeNetworkStatusReader(Routes, ports, mesh, dns, Ingress, Tasks);
+        var commands = new NodeCommandTable();
+        commands.AddStream<NodeCommand.ReadLogs>(new TaskLogStream(_context, Tasks, time).RunAsync);
+        commands.AddStream<NodeCommand.Exec>(new ExecStream(_context, Tasks).RunAsync);
+        commands.Add<NodeCommand.ReadTaskUsage, IReadOnlyList<TaskResourceUsage>>(
+            (_, _) => Task.FromResult(usage.Read(Identity.Name))
         );
+        commands.Add<NodeCommand.ReadNetworkStatus, NodeNetworkStatus>(
+            (_, call) => networkStatus.ReadAsync(call.Aborted)
+        );
+        new ImageCommands(_context, imageCollector).AddTo(commands);
+        new VolumeCommands(_context, time).AddTo(commands);
+        new ProvisioningCommands(provisioned, engine.Json).AddTo(commands);
+        new ImportCommands(engine, engine.Json, volumes, time).AddTo(commands);
+        platform.Process.CreateUpgrader(Ingress.IsCurrentAsync).AddTo(commands);
+        commands.ThrowIfIncomplete();
         Contact = new ManagerContactTracker(time);
         Session = new WorkerSession(
             managerClient,
@@ -226,7 +226,13 @@ internal sealed class WorkerComponents : IDisposable
             Ingress,
             imageCollector,
             Status,
-            streamHandler,
+            new NodeCommandServer(
+                managerClient,
+                Identity.Id,
+                commands,
+                settings.Provisioning.RefusesOperations,
+                logs.CreateLogger<NodeCommandServer>()
+            ),
             Contact,
             stateFiles,
             time,

@@ -1,4 +1,4 @@
-using Gantry.Model.NodeOperations;
+using Gantry.Model.Wire;
 using Gantry.Worker.Provisioning.HostServices;
 
 namespace Gantry.Worker.Provisioning;

@@ -4,6 +4,7 @@ using System.Text;
 using Gantry.Model.Files;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
+using Gantry.Model.Wire;
 using Gantry.Worker.Provisioning.HostServices;
 
 namespace Gantry.Worker.Provisioning;
@@ -33,7 +34,7 @@ internal sealed class K3sNode(
     private bool HasMesh => Directory.Exists($"/proc/sys/net/ipv4/conf/{meshInterface}");
 
     /// <summary>Returns when the Kubernetes node is ready.</summary>
-    public async Task<NodeCommandResult> InstallAsync(
+    public async Task<ResourceCredentials?> InstallAsync(
         NodeCommand.InstallK3s command,
         Func<string, Task> log,
         CancellationToken ct
@@ -62,10 +63,7 @@ internal sealed class K3sNode(
         }
 
         await WaitUntilReadyAsync(installation, ct);
-        return new NodeCommandResult
-        {
-            Credentials = command.ServerAddress is null ? ReadCredentials(installation) : null,
-        };
+        return command.ServerAddress is null ? ReadCredentials(installation) : null;
     }
 
     /// <returns>How the node differs from what was installed; null if it does not.</returns>
@@ -94,10 +92,10 @@ internal sealed class K3sNode(
         return Directory.Exists(folder) ? folder : null;
     }
 
-    public async Task<NodeCommandResult> RemoveNodeAsync(NodeCommand.RemoveK3sNode command, CancellationToken ct)
+    public async Task<NoResult> RemoveNodeAsync(NodeCommand.RemoveK3sNode command, CancellationToken ct)
     {
         if (Find(command.Cluster) is not { } installation)
-            return NodeCommandResult.Empty;
+            return new NoResult();
 
         var deletion = await HostProgram.TryRunAsync(
             CreateKubectl(
@@ -108,7 +106,7 @@ internal sealed class K3sNode(
             ct
         );
         return deletion.IsOk
-            ? NodeCommandResult.Empty
+            ? new NoResult()
             : throw new NodeOperationException(
                 $"Cannot delete the Kubernetes node: {HostProgram.Shorten(deletion.Errors)}"
             )

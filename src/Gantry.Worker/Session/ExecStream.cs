@@ -22,7 +22,7 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
     // reason.
     private static ReadOnlySpan<byte> RefusalStart => "OCI runtime exec failed"u8;
 
-    public async Task RunAsync(WorkerStreamRequest request, Stream stream, CancellationToken ct)
+    public async Task RunAsync(NodeCommand.Exec command, Stream stream, CancellationToken ct)
     {
         var first = await ExecFrame.ReadFromAsync(stream, ct);
         if (
@@ -40,14 +40,14 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
 
         try
         {
-            await RunAsync(request, execRequest, stream, ct);
+            await RunAsync(command, execRequest, stream, ct);
         }
         catch (EngineException ex) when (ex.IsConflict)
         {
             await SendControlMessageAsync(
                 stream,
                 new ExecControlMessage(
-                    Error: $"The container is stopped or paused. To see why: gantry explain {request.TaskId}"
+                    Error: $"The container is stopped or paused. To see why: gantry explain {command.TaskId}"
                 ),
                 ct
             );
@@ -65,14 +65,9 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
         }
     }
 
-    private async Task RunAsync(
-        WorkerStreamRequest request,
-        ExecRequest execRequest,
-        Stream stream,
-        CancellationToken ct
-    )
+    private async Task RunAsync(NodeCommand.Exec command, ExecRequest execRequest, Stream stream, CancellationToken ct)
     {
-        if (request.TaskId is not { } id || tasks.Find(id) is not { Container.Id: { } container } runner)
+        if (tasks.Find(command.TaskId) is not { Container.Id: { } container } runner)
             await SendControlMessageAsync(
                 stream,
                 new ExecControlMessage(Error: "The task no longer has a container on this node."),

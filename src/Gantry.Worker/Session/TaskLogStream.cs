@@ -13,9 +13,9 @@ namespace Gantry.Worker.Session;
 /// </summary>
 internal sealed class TaskLogStream(TaskRunnerContext context, NodeTaskReconciler tasks, TimeProvider time)
 {
-    public async Task RunAsync(WorkerStreamRequest request, Stream stream, CancellationToken ct)
+    public async Task RunAsync(NodeCommand.ReadLogs command, Stream stream, CancellationToken ct)
     {
-        if (request.TaskId is not { } id || tasks.Find(id) is not { } runner)
+        if (tasks.Find(command.TaskId) is not { } runner)
             return;
 
         var task = runner.Wanted;
@@ -25,7 +25,7 @@ internal sealed class TaskLogStream(TaskRunnerContext context, NodeTaskReconcile
                 : $"{task.Stack}_{task.Service}.{task.Id.Value.Shown}";
         var frames = context.Engine.Containers.ReadLogsAsync(
             runner.Container?.Id ?? task.ContainerName,
-            ToQuery(request.Logs ?? new TaskLogOptions()),
+            ToQuery(command.Options),
             ct
         );
         var batch = new ArrayBufferWriter<byte>();

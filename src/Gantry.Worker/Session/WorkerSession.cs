@@ -25,7 +25,7 @@ internal sealed partial class WorkerSession(
     IngressProcessSupervisor ingress,
     ImageGarbageCollector images,
     NodeStatusCollector statusCollector,
-    ManagerStreamRequestHandler streamHandler,
+    NodeCommandServer commands,
     ManagerContactTracker contact,
     WorkerStateFiles stateFiles,
     TimeProvider time,
@@ -157,8 +157,8 @@ internal sealed partial class WorkerSession(
         await foreach (var message in managerClient.ReceiveAsync(identity.Id, ct))
         {
             _sendsInventory = message.WantsInventory ?? _sendsInventory;
-            if (message.Stream is { } request)
-                streamHandler.Handle(request, ct);
+            if (message.StreamId is { } streamId)
+                _ = commands.ServeAsync(streamId, ct);
             if (message.Assignments is { } assignments)
                 await FollowAsync(assignments, ct);
         }

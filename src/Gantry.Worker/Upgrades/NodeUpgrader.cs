@@ -1,7 +1,9 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
 using Gantry.Model.Files;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Wire;
+using Gantry.Worker.Commands;
 using Gantry.Worker.Networking;
 
 namespace Gantry.Worker.Upgrades;
@@ -28,29 +30,46 @@ internal sealed class NodeUpgrader(
     /// <summary>Whether the binary is part of a container image, and would return with the next container.</summary>
     public bool IsInImage { get; init; } = Environment.GetEnvironmentVariable("GANTRY_HOST_ROOT") is { Length: > 0 };
 
-    public async Task RunAsync(WorkerStreamType kind, NodeUpgradeRequest request, Stream stream, CancellationToken ct)
+    public void AddTo(NodeCommandTable table)
     {
-        NodeUpgradeResult result;
-        var upload = kind == WorkerStreamType.ReceiveBinary ? new ChunkedStreamReader(stream) : null;
+        table.AddStream<NodeCommand.ReceiveBinary>((_, stream, ct) => ReceiveAsync(stream, ct));
+        table.Add<NodeCommand.CheckBinary, string>(
+            (check, call) => ExplainAsync(CheckAsync(check.Checksum, call.Aborted))
+        );
+        table.Add<NodeCommand.RunBinary, bool>((run, call) => ExplainAsync(AdvanceAsync(run, call.Aborted)));
+    }
+
+    private async Task<T> ExplainAsync<T>(Task<T> step)
+    {
         try
         {
-            result =
-                upload is not null ? await ReceiveAsync(upload, ct)
-                : kind == WorkerStreamType.CheckBinary ? await CheckAsync(request.Checksum, ct)
-                : await AdvanceAsync(request, ct);
+            return await step;
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException or NetworkingException)
         {
-            result = new($"Cannot replace {paths.Installed}: {ex.Message}");
+            throw new NodeOperationException($"Cannot replace {paths.Installed}: {ex.Message}", ex);
+        }
+    }
+
+    private async Task ReceiveAsync(Stream stream, CancellationToken ct)
+    {
+        var upload = new ChunkedStreamReader(stream);
+        NodeUpgradeResult result;
+        try
+        {
+            result = await ExplainAsync(StoreAsync(upload, ct));
+        }
+        catch (NodeOperationException ex)
+        {
+            result = new(ex.Message);
         }
 
         // The manager reads the result only after it has sent the whole file to all nodes.
-        if (upload is not null)
-            await upload.CopyToAsync(Stream.Null, ct);
+        await upload.CopyToAsync(Stream.Null, ct);
         await stream.WriteMessageAsync(result, ct);
     }
 
-    private async Task<NodeUpgradeResult> ReceiveAsync(Stream upload, CancellationToken ct)
+    private async Task<NodeUpgradeResult> StoreAsync(Stream upload, CancellationToken ct)
     {
         if (IsInImage)
             return new("It runs from the container image. Replace its container instead.");
@@ -73,59 +92,68 @@ internal sealed class NodeUpgrader(
         }
     }
 
-    private async Task<NodeUpgradeResult> CheckAsync(string? checksum, CancellationToken ct)
+    private async Task<string> CheckAsync(string checksum, CancellationToken ct)
     {
         if (!File.Exists(paths.Trial) || await ComputeChecksumAsync(paths.Trial, ct) != checksum)
-            return new($"{paths.Trial} is missing or has another checksum. Upload the binary again.");
+            throw new NodeOperationException(
+                $"{paths.Trial} is missing or has another checksum. Upload the binary again."
+            );
         File.SetUnixFileMode(paths.Trial, File.GetUnixFileMode(paths.Installed));
-        var run = await SystemCommandResult.TryRunAsync(paths.Trial, ["--version"], "", ct);
+        var run = await SystemCommandResult.TryRunAsync(
+            paths.Trial,
+            ["--version", $"{WorkerProtocolVersion.Newest}"],
+            "",
+            ct
+        );
         if (run is { IsOk: true } && run.Output.Trim().Split(' ') is ["gantry", var version])
-            return new(Version: version);
+            return version;
         File.Delete(paths.Trial);
-        return new(
+        throw new NodeOperationException(
             $"The file is not a Gantry binary that runs on this machine ({RuntimeInformation.RuntimeIdentifier}). {run?.Errors.Split('\n')[0]}".TrimEnd()
         );
     }
 
-    private async Task<NodeUpgradeResult> AdvanceAsync(NodeUpgradeRequest request, CancellationToken ct)
+    private async Task<bool> AdvanceAsync(NodeCommand.RunBinary request, CancellationToken ct)
     {
         // The path may already lead to another file than the one that runs.
         _runningChecksum ??= await ComputeChecksumAsync("/proc/self/exe", ct);
         if (_isStopping)
-            return new();
+            return false;
         if (_runningChecksum != request.Checksum)
-            return paths.IsOnTrial ? new() : await BeginTrialAsync(request, ct);
+        {
+            if (!paths.IsOnTrial)
+                await BeginTrialAsync(request, ct);
+            return false;
+        }
 
         _healthySince = await isHealthy(ct) ? _healthySince ?? time.GetTimestamp() : null;
         if (_healthySince is not { } since || time.GetElapsedTime(since) < MinHealthyTime)
-            return new();
+            return false;
         if (paths.IsOnTrial)
         {
             DurableFile.Move(paths.Trial, paths.Installed);
             _isStopping = true;
             endTrial();
-            return new();
+            return false;
         }
 
         File.Delete(paths.Trial);
         File.Delete(paths.Failure);
-        return new(IsUpgraded: true);
+        return true;
     }
 
-    private async Task<NodeUpgradeResult> BeginTrialAsync(NodeUpgradeRequest request, CancellationToken ct)
+    private async Task BeginTrialAsync(NodeCommand.RunBinary request, CancellationToken ct)
     {
         if (File.Exists(paths.Failure))
-            return new(
+            throw new NodeOperationException(
                 $"{await File.ReadAllTextAsync(paths.Failure, ct)} The node runs its old binary again. See its log for the cause."
             );
-        if (await CheckAsync(request.Checksum, ct) is { Problem: not null } failed)
-            return failed;
+        await CheckAsync(request.Checksum, ct);
 
         // Written first, so that a binary that takes the whole machine down is not tried again.
         DurableFile.Write(paths.Failure, "The node was stopped while it tried the new binary."u8);
         _isStopping = true;
-        beginTrial(request.Timeout.GetValueOrDefault());
-        return new();
+        beginTrial(request.TrialTimeout);
     }
 
     private static async Task<string> ComputeChecksumAsync(string path, CancellationToken ct)

@@ -29,7 +29,7 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
 
     /// <summary>Sends the content of a volume.</summary>
     /// <param name="isPaused">Pauses the containers that use the volume during the transfer.</param>
-    /// <param name="mustBePlain">See <see cref="WorkerStreamRequest.MustBePlain"/>.</param>
+    /// <param name="mustBePlain">See <see cref="NodeCommand.SendVolume.MustBePlain"/>.</param>
     public async Task SendAsync(string volume, bool isPaused, bool mustBePlain, Stream stream, CancellationToken ct)
     {
         ChunkedStreamWriter? blocks = null;
@@ -78,7 +78,7 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
 
         async Task SealAsync(Stream content)
         {
-            await stream.WriteMessageAsync(new VolumeOperationResult { IsPaused = isPaused }, ct);
+            await stream.WriteMessageAsync(new VolumeOperationResult(), ct);
             blocks = new ChunkedStreamWriter(stream);
             await VolumeArchiveChecksum.SealAsync(content, blocks, ct);
         }
@@ -91,7 +91,7 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
     /// <param name="isForced">
     /// Whether to request that tasks using the volume are stopped, instead of refusing the restore.
     /// </param>
-    /// <param name="mustBePlain">See <see cref="WorkerStreamRequest.MustBePlain"/>.</param>
+    /// <param name="mustBePlain">See <see cref="NodeCommand.SendVolume.MustBePlain"/>.</param>
     public async Task ReceiveAsync(
         VolumeSpec spec,
         bool isForced,

@@ -95,7 +95,7 @@ public sealed class Ipv6Tests
         await worker.KillAsync(Ct);
         await worker.Machine.Network.RunAsync(
             Ct,
-            GantryBinary.Worker,
+            GantryBinary.Path,
             "worker",
             "uninstall",
             "--data-dir",

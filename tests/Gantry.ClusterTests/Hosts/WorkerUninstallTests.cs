@@ -67,7 +67,7 @@ public sealed class WorkerUninstallTests
         Task<string> UninstallAsync() =>
             machine.Network.RunAsync(
                 ct,
-                GantryBinary.Worker,
+                GantryBinary.Path,
                 "worker",
                 "uninstall",
                 "--data-dir",

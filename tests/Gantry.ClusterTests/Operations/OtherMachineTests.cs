@@ -54,7 +54,11 @@ public sealed class OtherMachineTests : IAsyncLifetime
         );
         var logs = await RunAsync("logs", _stack);
         Assert.True(Lines(logs, exitCode: 12) >= 2, logs.Output);
-        Assert.StartsWith($"error: Some logs of {there} are missing: Node m2, ", logs.Errors, StringComparison.Ordinal);
+        Assert.StartsWith(
+            $"error: Some logs of {there} are missing: Node m2 is unreachable",
+            logs.Errors,
+            StringComparison.Ordinal
+        );
 
         // Once the task is replaced, the output covers all running tasks again.
         await Eventually.HoldsAsync(

@@ -17,12 +17,6 @@ internal static class GantryBinary
     public static bool IsDebugBuild { get; } =
         File.Exists(System.IO.Path.ChangeExtension(Path, ".dll")) || File.Exists(Path + ".dll");
 
-    /// <summary>
-    /// The binary for worker nodes. Set <c>GANTRY_WORKER_BINARY</c> to an earlier release to test compatibility.
-    /// </summary>
-    public static string Worker { get; } =
-        Environment.GetEnvironmentVariable("GANTRY_WORKER_BINARY") is { Length: > 0 } named ? named : Path;
-
     /// <returns>The path of a working copy in this folder.</returns>
     public static async Task<string> CopyAsync(string folder, CancellationToken ct)
     {

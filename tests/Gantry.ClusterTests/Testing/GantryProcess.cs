@@ -55,13 +55,7 @@ internal sealed class GantryProcess(HostNamespace? host, string? workingDirector
     {
         if (!HasExited)
             throw new InvalidOperationException("It runs already.");
-        IReadOnlyList<string> program =
-        [
-            .. host?.Enter ?? [],
-            .. Tracer,
-            host?.Binary ?? (args[0] == "worker" ? GantryBinary.Worker : GantryBinary.Path),
-            .. args,
-        ];
+        IReadOnlyList<string> program = [.. host?.Enter ?? [], .. Tracer, host?.Binary ?? GantryBinary.Path, .. args];
         var start = new ProcessStartInfo(program[0], program.Skip(1))
         {
             RedirectStandardOutput = true,

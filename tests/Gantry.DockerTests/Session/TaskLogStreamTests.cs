@@ -131,7 +131,7 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
     {
         using var stream = new MemoryStream();
         await new TaskLogStream(_worker.Node, _worker.Tasks, TimeProvider.System).RunAsync(
-            new WorkerStreamRequest("s1", WorkerStreamType.Logs, task.Id) { Logs = options },
+            new NodeCommand.ReadLogs(task.Id, options),
             stream,
             Ct
         );

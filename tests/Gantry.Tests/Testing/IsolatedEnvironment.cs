@@ -34,7 +34,6 @@ internal static class IsolatedEnvironment
         "GANTRY_PACKAGES",
         "GANTRY_SEED",
         "GANTRY_STEPS",
-        "GANTRY_WORKER_BINARY",
     ];
 
     /// <summary>Whether a variable may lead to files, servers or credentials of the user.</summary>

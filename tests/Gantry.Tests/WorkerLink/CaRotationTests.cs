@@ -236,13 +236,9 @@ public sealed class CaRotationTests
         Assert.True(await assignments.MoveNextAsync());
 
         await managerClient.RenewAsync(Ct);
-        var requested = rig.Sessions.OpenAsync(
-            node.Id,
-            new WorkerStreamRequest("aaaaaaaaaaaaaaaa", WorkerStreamType.Usage),
-            Ct
-        );
+        var requested = rig.Sessions.OpenAsync(node.Id, Ct);
         Assert.True(await assignments.MoveNextAsync());
-        await using var worker = await managerClient.OpenStreamAsync(node.Id, assignments.Current.Stream!.Id, Ct);
+        await using var worker = await managerClient.OpenStreamAsync(node.Id, assignments.Current.StreamId!, Ct);
         await using var manager = await requested;
         await managerClient.RenewAsync(Ct);
 

@@ -22,8 +22,9 @@ public sealed class CopiedNodeTests
         var node = await rig.JoinClusterAsync();
         await using var before = rig.Sessions.ReceiveAsync(node.Id, Ct).GetAsyncEnumerator(Ct);
         await before.MoveNextAsync();
-        var opening = rig.Sessions.OpenAsync(node.Id, new WorkerStreamRequest("s1", WorkerStreamType.Logs), Ct);
-        await using var worker = await rig.Sessions.OpenStreamAsync(node.Id, "s1", Ct);
+        var opening = rig.Sessions.OpenAsync(node.Id, Ct);
+        await before.MoveNextAsync();
+        await using var worker = await rig.Sessions.OpenStreamAsync(node.Id, before.Current.StreamId!, Ct);
         await using var stream = await opening;
         var reading = stream.ReadAsync(new byte[1], Ct).AsTask();
 
@@ -140,8 +141,8 @@ public sealed class CopiedNodeTests
             await foreach (var message in managerClient.ReceiveAsync(node.Id, ct))
             {
                 began.TrySetResult();
-                if (answers && message.Stream is { } request)
-                    await (await managerClient.OpenStreamAsync(node.Id, request.Id, ct)).DisposeAsync();
+                if (answers && message.StreamId is { } streamId)
+                    await (await managerClient.OpenStreamAsync(node.Id, streamId, ct)).DisposeAsync();
             }
         }
         catch (Exception ex) when (ex is WorkerConnectionException or OperationCanceledException)

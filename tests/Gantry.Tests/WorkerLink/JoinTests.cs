@@ -252,6 +252,9 @@ public sealed class JoinTests
         Assert.IsType<AuthenticationException>(refused.GetBaseException());
     }
 
-    internal static WorkerHello Hello(NodeCredentials credentials, int minVersion = 1, int maxVersion = 1) =>
-        new(credentials.Id, credentials.Name, "192.0.2.7", minVersion, maxVersion, ReportedNodeProperties.Unknown);
+    internal static WorkerHello Hello(
+        NodeCredentials credentials,
+        int minVersion = WorkerProtocolVersion.Oldest,
+        int maxVersion = WorkerProtocolVersion.Newest
+    ) => new(credentials.Id, credentials.Name, "192.0.2.7", minVersion, maxVersion, ReportedNodeProperties.Unknown);
 }

@@ -335,8 +335,8 @@ public sealed class NodeCertificateTests
     }
 
     [Theory]
-    [InlineData(3, 4)]
-    [InlineData(0, 0)]
+    [InlineData(4, 5)]
+    [InlineData(1, 2)]
     public async Task A_worker_with_a_version_mismatch_gets_install_instructions_and_its_node_shows_the_problem(
         int least,
         int most

@@ -56,7 +56,7 @@ public sealed class RenewalTests
         await managerClient.RegisterAsync(JoinTests.Hello(node), Ct);
         await using var assignments = managerClient.ReceiveAsync(node.Id, Ct).GetAsyncEnumerator(Ct);
         Assert.True(await assignments.MoveNextAsync());
-        var (manager, worker) = await OpenAsync("first");
+        var (manager, worker) = await OpenAsync();
 
         for (var renewed = 0; renewed < 60; renewed++)
         {
@@ -65,17 +65,17 @@ public sealed class RenewalTests
         }
 
         await WorkerNode.WaitUntilAsync(() => Connections(rig) < 45, () => $"{Connections(rig)} connections are open.");
-        await OpenAsync("next");
+        await OpenAsync();
         await worker.WriteAsync("still"u8.ToArray(), Ct);
         var heard = new byte[5];
         await manager.ReadExactlyAsync(heard, Ct);
         Assert.Equal("still"u8.ToArray(), heard);
 
-        async Task<(Stream Manager, Stream Worker)> OpenAsync(string id)
+        async Task<(Stream Manager, Stream Worker)> OpenAsync()
         {
-            var requested = rig.Sessions.OpenAsync(node.Id, new WorkerStreamRequest(id, WorkerStreamType.Usage), Ct);
+            var requested = rig.Sessions.OpenAsync(node.Id, Ct);
             Assert.True(await assignments.MoveNextAsync());
-            var opened = await managerClient.OpenStreamAsync(node.Id, id, Ct);
+            var opened = await managerClient.OpenStreamAsync(node.Id, assignments.Current.StreamId!, Ct);
             return (await requested, opened);
         }
     }

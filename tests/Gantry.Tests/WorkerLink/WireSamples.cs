@@ -4,7 +4,6 @@ using Gantry.Model.Ingress;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
-using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
@@ -71,23 +70,37 @@ internal static class WireSamples
         );
         yield return ("NodeReport", Report(node, task, properties), m => m["facts"]!["mood"] = "good");
         yield return ("CertificateRenewalRequest", new CertificateRenewalRequest("PEM"), Nothing);
-        yield return ("NodeUpgradeResult", new NodeUpgradeResult("the disk is full", "1.1.0", true), Nothing);
-        yield return ("ResolvedImage", new ResolvedImage("sha256:aa", "it is slow"), Nothing);
+        yield return ("NodeUpgradeResult", new NodeUpgradeResult("the disk is full"), Nothing);
+        yield return (
+            "NodeCommand",
+            new NodeCommand.ReadLogs(task, new TaskLogOptions(Follow: true, Time, Time, Tail: 10)),
+            Nothing
+        );
+        yield return ("NodeCommandResponse.Result", NodeCommandResponse.FromResult("sha256:aa"), Nothing);
+        yield return (
+            "NodeCommandResponse.Problem",
+            new NodeCommandResponse
+            {
+                Problem = "it is busy",
+                IsTransient = true,
+                IsRefused = true,
+            },
+            Nothing
+        );
+        yield return ("InitializedSwarm", new InitializedSwarm("m1", new() { JoinToken = "token" }), Nothing);
         yield return ("SecretValue", new SecretValue([1, 2]), Nothing);
         yield return ("TaskStatusReport", Status(node, task, ids.CreateTaskId()), AddStates);
         yield return (
             "WorkerHello",
-            new WorkerHello(node, "n1", "192.0.2.1", 1, 2, properties) { ForeignRanges = ["172.17.0.0/16"] },
+            new WorkerHello(node, "n1", "192.0.2.1", 3, 3, properties) { ForeignRanges = ["172.17.0.0/16"] },
             Nothing
         );
         yield return (
-            "WorkerMessage.Assignments",
+            "ManagerToWorkerMessage.Assignments",
             new ManagerToWorkerMessage(CreateAssignments(task, ids.CreateTaskId(), service)),
             AddWishes
         );
-        yield return ("WorkerMessage.Stream", new ManagerToWorkerMessage(Stream: Asked(task)), m =>
-            m["stream"]!["kind"] = "telepathy"
-        );
+        yield return ("ManagerToWorkerMessage.Stream", new ManagerToWorkerMessage(StreamId: "1"), Nothing);
     }
 
     private static void Nothing(JsonObject message)
@@ -259,15 +272,4 @@ internal static class WireSamples
                 ["10.128.0.2"]
             ),
         ]);
-
-    private static WorkerStreamRequest Asked(TaskId task) =>
-        new("s1", WorkerStreamType.Logs, task)
-        {
-            Logs = new TaskLogOptions(Follow: true, Since: Time, Until: Time, Tail: 10),
-            Login = new RegistryLogin("registry.test", "ada", "secret", "token"),
-            Image = "busybox:1.36",
-            Volume = "shop_data",
-            IsForced = true,
-            IsMeasured = true,
-        };
 }

@@ -1,6 +1,7 @@
 using Gantry.Backup;
 using Gantry.Backup.Storage;
 using Gantry.Manager.Features.Volumes;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
@@ -14,7 +15,7 @@ namespace Gantry.Manager.Features.Backups;
 /// <summary>Makes the backups of <c>x-gantry.backup</c>: in S3 if that is configured, else on the manager.</summary>
 internal sealed class VolumeBackupLoop(
     StateStore store,
-    WorkerStreamOpener streams,
+    NodeClient nodeClient,
     MonotonicClock clock,
     VolumeBackupRelay relay,
     BackupStorageProvider storages,
@@ -54,7 +55,7 @@ internal sealed class VolumeBackupLoop(
             // Standard output is dropped: it may be the dump itself, which must not end up in an event.
             if (
                 policy.Command is { } command
-                && await TaskCommandRunner.RunAsync(streams, volumes.Key, command, Stream.Null, ct) is { } failure
+                && await TaskCommandRunner.RunAsync(nodeClient, volumes.Key, command, Stream.Null, ct) is { } failure
             )
                 throw new BackupException($"The backup command failed in {volumes.Key.Name}: {failure}");
             foreach (var source in volumes)

@@ -1,12 +1,11 @@
 using System.Collections.ObjectModel;
-using System.Text.Json;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Registries;
 using Gantry.Manager.ImageStore;
-using Gantry.Manager.Operations;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Model.Images;
-using Gantry.Model.Nodes;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Wire;
@@ -17,7 +16,7 @@ namespace Gantry.Manager.Features.Images;
 internal sealed class ImageDigestLookup(
     StateStore store,
     DataKeyCipher cipher,
-    WorkerStreamOpener streams,
+    NodeClient nodeClient,
     TimeProvider time
 )
 {
@@ -26,8 +25,6 @@ internal sealed class ImageDigestLookup(
     /// attack.
     /// </summary>
     private const int MaxConcurrency = 4;
-
-    private const int MaxResponseBytes = 16_384;
 
     // Timeout for all images together: a deploy with more images does not wait longer.
     private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(30);
@@ -97,50 +94,35 @@ internal sealed class ImageDigestLookup(
             return store.Current.FindRegistryImage(image) is { } manifest
                 ? new ResolvedImage(manifest.Descriptor.Digest)
                 : new ResolvedImage(Digest: null, "It is not in the cluster's registry.");
-        if (await WorkerStreamOpener.WaitForReachableNodeAsync(store, time, ct) is not { } node)
-            return new ResolvedImage(
-                Digest: null,
-                "No node is ready to query the registry. Run 'gantry node ls' to see why."
-            );
 
         var host = ImageReferenceParser.GetRegistryHost(image);
         var own = logins.FirstOrDefault(l => l.Host == host)
             ?? (stack is null ? null : EncryptedRegistryLoginReader.Find(store.Current, host, stack, cipher));
         var shared = EncryptedRegistryLoginReader.Find(store.Current, host, stack: null, cipher);
-        var answer = await AskAsync(node, image, own ?? shared, ct);
+        var answer = await AskAsync(image, own ?? shared, ct);
         // The stack's login may have been a token of one CI job.
         return answer.Digest is null && own is not null && shared is not null
-            ? await AskAsync(node, image, shared, ct)
+            ? await AskAsync(image, shared, ct)
             : answer;
     }
 
-    private async Task<ResolvedImage> AskAsync(Node node, string image, RegistryLogin? login, CancellationToken ct)
+    private async Task<ResolvedImage> AskAsync(string image, RegistryLogin? login, CancellationToken ct)
     {
         try
         {
-            var response = await streams.ReadAsync(
-                node.Id,
-                id => new WorkerStreamRequest(id, WorkerStreamType.ResolveImage) { Image = image, Login = login },
-                MaxResponseBytes,
-                ct
-            );
-            return response.Length > 0
-                ? JsonWithoutDefaults.Read<ResolvedImage>(response.Span)
-                : CreateNoResponseResult(node);
+            return new ResolvedImage(await nodeClient.CallAnyAsync(new NodeCommand.ResolveImage(image, login), ct));
         }
-        catch (Exception ex) when (ex is WorkerConnectionException or IOException or JsonException)
+        catch (NodeOperationException ex)
         {
-            return new ResolvedImage(Digest: null, $"Node {node.Name} could not query the registry: {ex.Message}");
+            return new ResolvedImage(Digest: null, ex.Reason);
         }
     }
-
-    // An older worker closes streams of a kind that it does not know.
-    private static ResolvedImage CreateNoResponseResult(Node node) =>
-        new(
-            Digest: null,
-            $"Node {node.Name} did not respond. If it runs an older version of Gantry than this server, upgrade it."
-        );
 }
+
+/// <summary>The digest that a registry currently returns for a tag.</summary>
+/// <param name="Digest"><c>sha256:…</c>; null when it could not be resolved.</param>
+/// <param name="Problem">Why it could not be resolved, for display.</param>
+internal sealed record ResolvedImage(string? Digest, string? Problem = null);
 
 /// <summary>The digests and warnings from looking up images in their registries.</summary>
 /// <param name="Digests">

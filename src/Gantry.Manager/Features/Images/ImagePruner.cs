@@ -1,6 +1,6 @@
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
-using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Wire;
@@ -10,25 +10,20 @@ namespace Gantry.Manager.Features.Images;
 /// <summary>Removes the unused images of all nodes and of the cluster's registry. Safe to repeat.</summary>
 internal sealed class ImagePruner(
     StateStore store,
-    WorkerStreamOpener streams,
+    NodeClient nodeClient,
     TimeProvider time,
     RemoveManifestOperation registry
 )
 {
-    private const int MaxResponseBytes = 1 << 20;
-
     /// <summary>Prunes, and records an event for each node that removed an image.</summary>
     public async Task<ImagePruneResponse> PruneAsync(Actor actor, bool isDryRun, CancellationToken ct)
     {
         // Ignore cancellation, so that removals are recorded even if the client disconnects.
-        var results = await NodeQueryResults<IReadOnlyList<PrunedImage>>.ReadAsync(
-            store,
-            streams,
-            id => new WorkerStreamRequest(id, WorkerStreamType.PruneImages) { IsDryRun = isDryRun },
-            MaxResponseBytes,
+        var results = await nodeClient.CallAllAsync(
+            new NodeCommand.PruneImages(isDryRun),
             isDryRun ? ct : CancellationToken.None
         );
-        foreach (var (node, images) in results.All.Where(r => !isDryRun && r.Answer.Count > 0))
+        foreach (var (node, images) in results.Answers.Where(r => !isDryRun && r.Answer.Count > 0))
         {
             var message =
                 $"{actor} removed unused images from node {node.Name}: {string.Join(", ", images.Select(i => i.Name))}.";
@@ -38,7 +33,7 @@ internal sealed class ImagePruner(
 
         return new ImagePruneResponse(
             [
-                .. results.All.SelectMany(r => r.Answer.Select(i => i with { Node = r.Node.Name })),
+                .. results.Answers.SelectMany(r => r.Answer.Select(i => i with { Node = r.Node.Name })),
                 .. await registry.PruneAsync(actor, isDryRun, ct),
             ],
             results.Missing

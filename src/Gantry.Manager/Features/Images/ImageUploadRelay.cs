@@ -1,5 +1,5 @@
 using System.Net.WebSockets;
-using Gantry.Manager.Operations;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
@@ -13,7 +13,7 @@ namespace Gantry.Manager.Features.Images;
 /// <summary>Passes an image from a client to a node or to the cluster's registry. Nodes get it from there when they need it.</summary>
 internal sealed class ImageUploadRelay(
     StateStore store,
-    WorkerStreamOpener streams,
+    NodeClient nodeClient,
     TimeProvider time,
     RegistryAddresses addresses,
     ImageArchiveImporter importer
@@ -61,11 +61,7 @@ internal sealed class ImageUploadRelay(
         var node = http.GetQueryText("node") is { } wanted
             ? store.Current.ResolveNode(wanted)
             : Choose(store.Current, http.GetQueryText("id"));
-        await using var worker = await streams.OpenAsync(
-            node.Id,
-            id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveImage) { Image = name },
-            ct
-        );
+        await using var worker = await nodeClient.OpenAsync(node.Id, new NodeCommand.ReceiveImage(name), ct);
         using var socket = await http.WebSockets.AcceptWebSocketAsync(ImageOffer.Protocol);
         await using var client = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
         await ClientUploadRelay.RelayAsync(
@@ -98,19 +94,11 @@ internal sealed class ImageUploadRelay(
         );
 
     // Other nodes can find the image only after it is listed, and a deploy may follow immediately.
-    private async Task WaitUntilListedAsync(NodeId node, string image, string id, CancellationToken ct)
-    {
-        using var timeoutCts = new CancellationTokenSource(ListingTimeout, time);
-        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
-        while (
-            store.Current is var state
-            && state.FindImageInventory(node)?.Find(image)?.Id != id
-            && !timeoutCts.IsCancellationRequested
-        )
-            await store
-                .WaitForChangeAsync(state.Revision, linkedCts.Token)
-                .ConfigureAwait(
-                    ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext
-                );
-    }
+    private Task<bool> WaitUntilListedAsync(NodeId node, string image, string id, CancellationToken ct) =>
+        store.TryWaitUntilAsync(
+            state => state.FindImageInventory(node)?.Find(image)?.Id == id,
+            ListingTimeout,
+            time,
+            ct
+        );
 }

@@ -8,6 +8,7 @@ using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Model.Api;
 using Gantry.Model.Importing;
 using Gantry.Model.NodeOperations;
+using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Imports;
 

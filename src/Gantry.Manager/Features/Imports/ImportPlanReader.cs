@@ -1,19 +1,19 @@
 using System.Text.Json.Nodes;
 using Gantry.Compose.Importing;
-using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Features.Stacks;
-using Gantry.Manager.Operations;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Importing;
 using Gantry.Model.Json;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
+using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Imports;
 
 /// <summary>Asks the nodes what Swarm or Compose runs, and plans its import. It changes nothing.</summary>
-internal sealed class ImportPlanReader(StateStore store, NodeCommandClient client, StackAdmissionChecks checks)
+internal sealed class ImportPlanReader(StateStore store, NodeClient client, StackAdmissionChecks checks)
 {
     /// <param name="names">The stacks to import; none selects all that are not imported yet.</param>
     /// <exception cref="NodeOperationException">The node does not answer.</exception>
@@ -25,19 +25,19 @@ internal sealed class ImportPlanReader(StateStore store, NodeCommandClient clien
         CancellationToken ct
     )
     {
-        var own = await ReadAsync(source, node, ct);
+        var command = new NodeCommand.ReadInventory(source);
+        var own = Parse(node, await client.CallAsync(node.Id, command, ct));
         if (source == ImportSource.Swarm && !own.Json.IsTrue("Info.Swarm.ControlAvailable"))
             throw ApiProblemFactory.CreateRefused(
                 $"Node {node.Name} is not a manager of a Swarm. Name one that is with --node."
             );
 
-        var others = WorkerStreamOpener
-            .GetReachableNodes(store.Current)
-            .Where(other => source == ImportSource.Swarm && other.Id != node.Id);
+        // The plan reports a node that is needed, but has not answered.
+        var others = client.ReadyNodes.Where(other => source == ImportSource.Swarm && other.Id != node.Id);
         List<EngineInventory> engines =
         [
-            .. (await Task.WhenAll(others.Select(other => TryReadAsync(source, other, ct))))
-                .OfType<EngineInventory>()
+            .. (await client.CallAsync(others, command, ct))
+                .Answers.Select(other => Parse(other.Node, other.Answer))
                 .Append(own)
                 .OrderBy(engine => engine.Node.Name, StringComparer.Ordinal),
         ];
@@ -52,22 +52,5 @@ internal sealed class ImportPlanReader(StateStore store, NodeCommandClient clien
             .ConvertAll(group => new ImportPlanner(state, checks, source, own, engines, group).Plan());
     }
 
-    private async Task<EngineInventory> ReadAsync(ImportSource source, Node node, CancellationToken ct)
-    {
-        var result = await client.SendAsync(node.Id, new NodeCommand.ReadInventory(source), onOutput: null, ct);
-        return new EngineInventory(node, JsonNode.Parse(result.Content) ?? new JsonObject());
-    }
-
-    // The plan reports a node that is needed, but has not answered.
-    private async Task<EngineInventory?> TryReadAsync(ImportSource source, Node node, CancellationToken ct)
-    {
-        try
-        {
-            return await ReadAsync(source, node, ct);
-        }
-        catch (NodeOperationException)
-        {
-            return null;
-        }
-    }
+    private static EngineInventory Parse(Node node, byte[] json) => new(node, JsonNode.Parse(json) ?? new JsonObject());
 }

@@ -1,7 +1,6 @@
 using Gantry.Compose;
 using Gantry.Compose.Importing;
 using Gantry.Manager.Features.Stacks;
-using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;

@@ -9,6 +9,7 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Secrets;
+using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Imports;
 
@@ -58,10 +59,11 @@ internal sealed class ImportPreparer(StoreSecretOperation storeSecret, StackDepl
             byte[] value;
             try
             {
-                value = (
-                    await attempt.SendAsync(copy.Node, new NodeCommand.ReadContainerFile(copy.Container, copy.Path), ct)
-                ).Content
-                    ?? [];
+                value = await attempt.SendAsync(
+                    copy.Node,
+                    new NodeCommand.ReadContainerFile(copy.Container, copy.Path),
+                    ct
+                );
             }
             catch (NodeOperationException ex) when (!ex.IsTransient)
             {

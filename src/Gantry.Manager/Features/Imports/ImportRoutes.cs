@@ -181,24 +181,8 @@ internal sealed class ImportRoutes(StateStore store, ImportPlanReader plans, IdG
         return ApiResponse.FromJson(plan with { Batch = batch }, ProvisioningJsonContext.Default.ImportPlan);
     }
 
-    private async Task<List<PlannedImport>> ReadPlanAsync(ImportRequest request, CancellationToken ct)
-    {
-        try
-        {
-            return await plans.ReadAsync(
-                request.Source,
-                store.Current.ResolveNode(request.Node),
-                request.Stacks ?? [],
-                ct
-            );
-        }
-        catch (NodeOperationException ex)
-        {
-            throw ex.IsTransient
-                ? ApiProblemFactory.CreateWorkerUnreachable(ex.Message)
-                : ApiProblemFactory.CreateRefused(ex.Message);
-        }
-    }
+    private Task<List<PlannedImport>> ReadPlanAsync(ImportRequest request, CancellationToken ct) =>
+        plans.ReadAsync(request.Source, store.Current.ResolveNode(request.Node), request.Stacks ?? [], ct);
 
     private async Task<ApiResponse> UndoAsync(MutatingApiRequest request)
     {

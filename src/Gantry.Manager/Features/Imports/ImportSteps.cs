@@ -2,7 +2,7 @@ using Gantry.Compose.Importing;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Model.Ids;
 using Gantry.Model.Importing;
-using Gantry.Model.NodeOperations;
+using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Imports;
 
@@ -35,7 +35,7 @@ internal static class ImportSteps
         public Task SendToNodesAsync<T>(
             IEnumerable<T> items,
             Func<T, NodeId> getNode,
-            Func<IReadOnlyList<T>, NodeCommand> createCommand,
+            Func<IReadOnlyList<T>, NodeCommand<NoResult>> createCommand,
             CancellationToken ct
         ) =>
             Task.WhenAll(
@@ -57,7 +57,7 @@ internal static class ImportSteps
         /// <summary>Sends a command to each node that has unnamed volumes of the import.</summary>
         public Task SendForUnnamedVolumesAsync(
             StackImport import,
-            Func<IReadOnlyList<UnnamedVolume>, NodeCommand> createCommand,
+            Func<IReadOnlyList<UnnamedVolume>, NodeCommand<NoResult>> createCommand,
             CancellationToken ct
         ) => attempt.SendToNodesAsync(import.UnnamedVolumes, volume => volume.NodeId, createCommand, ct);
 

@@ -1,9 +1,11 @@
 using System.Text.Json;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Monitoring;
@@ -11,7 +13,7 @@ namespace Gantry.Manager.Features.Monitoring;
 /// <summary>The API route for the state of the monitor stack.</summary>
 internal sealed class MonitorRoutes(
     StateStore store,
-    WorkerStreamOpener streams,
+    NodeClient nodeClient,
     ClusterCertificateAuthority authority,
     Func<IReadOnlyList<string>> managers,
     TimeProvider time
@@ -63,12 +65,19 @@ internal sealed class MonitorRoutes(
                 MonitorObservations.Query,
             ];
             return
-                await TaskCommandRunner.RunAsync(streams, prometheus, command, output, linkedCts.Token) is { } failure
+                await TaskCommandRunner.RunAsync(nodeClient, prometheus, command, output, linkedCts.Token)
+                    is { } failure
                 ? MonitorObservations.FromFailure(failure)
                 : MonitorObservations.Parse(buffer.AsSpan(0, (int)output.Position));
         }
         catch (Exception ex)
-            when (ex is WorkerConnectionException or IOException or JsonException or NotSupportedException)
+            when (ex
+                    is NodeOperationException
+                        or WorkerConnectionException
+                        or IOException
+                        or JsonException
+                        or NotSupportedException
+            )
         {
             return MonitorObservations.FromFailure(ex.Message);
         }

@@ -1,28 +1,18 @@
-using Gantry.Manager.Operations;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
-using Gantry.Manager.Transport;
 using Gantry.Model.Api;
-using Gantry.Model.Networks;
 using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Networks;
 
 /// <summary>Collects the network state of all nodes and finds inconsistencies.</summary>
-internal sealed class NodeConnectivityCollector(StateStore store, WorkerStreamOpener streams)
+internal sealed class NodeConnectivityCollector(StateStore store, NodeClient nodeClient)
 {
-    private const int MaxResponseBytes = 1 << 24;
-
     /// <param name="service">The service's full name, or null for all services.</param>
     public async Task<ClusterNetworkStatus> ReadAsync(string? service, CancellationToken ct)
     {
-        var results = await NodeQueryResults<NodeNetworkStatus>.ReadAsync(
-            store,
-            streams,
-            id => new WorkerStreamRequest(id, WorkerStreamType.NetworkStatus),
-            MaxResponseBytes,
-            ct
-        );
-        var known = results.All.Select(a => a.Answer with { Node = a.Node.Name }).ToList();
+        var results = await nodeClient.CallAllAsync(new NodeCommand.ReadNetworkStatus(), ct);
+        var known = results.Answers.Select(a => a.Answer with { Node = a.Node.Name }).ToList();
         return new ClusterNetworkStatus(
             known,
             [

@@ -1,7 +1,9 @@
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
+using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.NodeOperations;
 
@@ -9,7 +11,7 @@ namespace Gantry.Manager.Features.NodeOperations;
 internal sealed class NodeOperationAttempt(
     NodeOperation operation,
     StateStore store,
-    NodeCommandClient client,
+    NodeClient client,
     IdGenerator ids,
     TimeProvider time
 )
@@ -26,15 +28,13 @@ internal sealed class NodeOperationAttempt(
     public Caller Caller => new(operation.CreatedBy ?? "gantry", AccessLevel.Admin);
 
     /// <summary>Runs a command on the operation's node.</summary>
-    /// <inheritdoc cref="NodeCommandClient.SendAsync" path="/exception"/>
-    public Task<NodeCommandResult> SendAsync(NodeCommand command, CancellationToken ct) =>
+    public Task<T> SendAsync<T>(NodeCommand<T> command, CancellationToken ct) =>
         SendAsync(operation.NodeId, command, ct);
 
-    /// <inheritdoc cref="NodeCommandClient.SendAsync" path="/exception"/>
-    public Task<NodeCommandResult> SendAsync(NodeId node, NodeCommand command, CancellationToken ct) =>
+    public Task<T> SendAsync<T>(NodeId node, NodeCommand<T> command, CancellationToken ct) =>
         State.Find(node) is null
             ? throw new NodeOperationException("Its node was removed from the cluster.")
-            : client.SendAsync(node, command, line => LogAsync(line, ct), ct);
+            : client.CallAsync(node, command, line => LogAsync(line, ct), ct);
 
     /// <summary>Adds a line to the operation's output. Lines beyond the limit are dropped.</summary>
     public Task LogAsync(string line, CancellationToken ct) =>

@@ -1,5 +1,6 @@
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Leadership;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
@@ -13,7 +14,7 @@ namespace Gantry.Manager.Features.NodeOperations;
 internal sealed partial class NodeOperationLoop(
     StateStore store,
     IEnumerable<INodeOperationHandler> handlers,
-    NodeCommandClient client,
+    NodeClient client,
     IdGenerator ids,
     TimeProvider time,
     ILogger<NodeOperationLoop> log

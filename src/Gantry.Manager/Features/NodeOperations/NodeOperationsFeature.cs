@@ -12,7 +12,6 @@ internal static class NodeOperationsFeature
     public static IServiceCollection AddNodeOperations(this IServiceCollection services) =>
         services
             .AddOpenApiSchemas(ProvisioningJsonContext.Default)
-            .AddSingleton<NodeCommandClient>()
             .AddSingleton<INodeOperationHandler, RebootHandler>()
             .AddSingleton<LeaderLoop, NodeOperationLoop>()
             .AddSingleton<IApiRoutes, NodeOperationRoutes>();

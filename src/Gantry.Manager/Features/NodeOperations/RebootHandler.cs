@@ -6,6 +6,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
+using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.NodeOperations;
 
@@ -68,8 +69,8 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
         var id = attempt.Operation.NodeId;
         if (!attempt.Operation.Values.ContainsKey(BootIdKey))
         {
-            var boot = await attempt.SendAsync(new NodeCommand.PrepareReboot(), ct);
-            await attempt.UpdateAsync(change => SaveStart(change, attempt.Operation.Id, boot.Id ?? ""), ct);
+            var bootId = await attempt.SendAsync(new NodeCommand.PrepareReboot(), ct);
+            await attempt.UpdateAsync(change => SaveStart(change, attempt.Operation.Id, bootId), ct);
         }
 
         await attempt.UpdateAsync(change => SetAvailability(change, id, NodeAvailability.Drain), ct);

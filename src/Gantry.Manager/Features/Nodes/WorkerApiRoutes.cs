@@ -2,7 +2,6 @@ using System.Buffers;
 using System.Globalization;
 using System.Net.Mime;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -121,14 +120,7 @@ internal sealed class WorkerApiRoutes(
             HttpMethods.Get,
             "files/{kind}/{name}/{version}",
             "Returns a version of a secret or config for a task.",
-            (http, node, ct) => ServeSecretAsync(http, node, expands: true, ct)
-        );
-        MapNodeRoute(
-            routes,
-            HttpMethods.Get,
-            "secrets/{kind}/{name}/{version}",
-            "Returns the value of one version of a secret or config. Only workers of older releases use it; they do not support templates.",
-            (http, node, ct) => ServeSecretAsync(http, node, expands: false, ct)
+            ServeSecretAsync
         );
         MapNodeRoute(
             routes,
@@ -236,7 +228,7 @@ internal sealed class WorkerApiRoutes(
             http.Response.StatusCode = StatusCodes.Status204NoContent;
     }
 
-    private async Task ServeSecretAsync(HttpContext http, NodeId node, bool expands, CancellationToken ct)
+    private async Task ServeSecretAsync(HttpContext http, NodeId node, CancellationToken ct)
     {
         if (
             !Enum.TryParse<SecretKind>(http.GetRouteText("kind"), out var kind)
@@ -244,12 +236,6 @@ internal sealed class WorkerApiRoutes(
         )
             throw ApiProblemFactory.CreateInvalidRequest("The path must contain a valid kind and a version number.");
 
-        if (
-            !expands && SecretConsumerFinder.IsTemplateOn(store.Current, node, kind, http.GetRouteText("name"), version)
-        )
-            throw ApiProblemFactory.CreateConflict(
-                $"The {SecretKindNames.Format(kind)} {http.GetRouteText("name")} is a template, which needs a newer version of Gantry on this node. Upgrade Gantry on the node."
-            );
         if (await managerClient.GetSecretAsync(node, kind, http.GetRouteText("name"), version, ct) is { } value)
             await WriteJsonAsync(http, value, ct);
         else

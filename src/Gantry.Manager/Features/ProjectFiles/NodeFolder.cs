@@ -1,4 +1,3 @@
-using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;

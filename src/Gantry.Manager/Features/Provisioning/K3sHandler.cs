@@ -1,22 +1,24 @@
 using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.NodeCalls;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
+using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Provisioning;
 
 /// <summary>Installs and removes the servers and agents of a K3s cluster.</summary>
-internal sealed class K3sHandler(NodeCommandClient client, ResourceCredentialsCipher credentials) : ResourceHandler
+internal sealed class K3sHandler(NodeClient client, ResourceCredentialsCipher credentials) : ResourceHandler
 {
     public override ResourceKind Kind => ResourceKind.K3s;
 
     public override bool CanRun(NodeOperationType type) =>
         type is NodeOperationType.InstallK3s or NodeOperationType.UninstallK3s or NodeOperationType.RemoveK3sNode;
 
-    public override async Task<string?> FindDriftAsync(
+    public override Task<string?> FindDriftAsync(
         ProvisionedResource resource,
         ResourceMember member,
         CancellationToken ct
-    ) => (await client.SendAsync(member.NodeId, new NodeCommand.CheckK3s(resource.Name), onOutput: null, ct)).Drift;
+    ) => client.CallAsync(member.NodeId, new NodeCommand.CheckK3s(resource.Name), ct);
 
     protected override async Task RunAsync(
         NodeOperationAttempt attempt,
@@ -36,8 +38,8 @@ internal sealed class K3sHandler(NodeCommandClient client, ResourceCredentialsCi
         }
         else
         {
-            var result = await attempt.SendAsync(CreateInstall(attempt, resource, member), ct);
-            var issued = member == resource.FindPrimary() ? result.Credentials : null;
+            var tokens = await attempt.SendAsync(CreateInstall(attempt, resource, member), ct);
+            var issued = member == resource.FindPrimary() ? tokens : null;
             await attempt.UpdateAsync(
                 change => Update(change, resource, stored => credentials.Seal(WithJoined(stored, member), issued)),
                 ct

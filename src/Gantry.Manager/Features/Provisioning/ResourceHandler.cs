@@ -3,6 +3,7 @@ using Gantry.Manager.Operations;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
+using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Provisioning;
 
@@ -79,7 +80,7 @@ internal abstract class ResourceHandler : INodeOperationHandler
     protected static async Task UndoAsync(
         NodeOperationAttempt attempt,
         ResourceMember member,
-        NodeCommand command,
+        NodeCommand<NoResult> command,
         CancellationToken ct
     )
     {

@@ -1,30 +1,29 @@
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Features.Volumes;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
+using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Provisioning;
 
 /// <summary>Creates and removes the NFS export of a shared volume.</summary>
-internal sealed class SharedVolumeHandler(
-    StateStore store,
-    NodeCommandClient client,
-    RemoveVolumeOperation removeVolume
-) : ResourceHandler
+internal sealed class SharedVolumeHandler(StateStore store, NodeClient client, RemoveVolumeOperation removeVolume)
+    : ResourceHandler
 {
     public override ResourceKind Kind => ResourceKind.Volume;
 
     public override bool CanRun(NodeOperationType type) =>
         type is NodeOperationType.CreateExport or NodeOperationType.RemoveExport;
 
-    public override async Task<string?> FindDriftAsync(
+    public override Task<string?> FindDriftAsync(
         ProvisionedResource resource,
         ResourceMember member,
         CancellationToken ct
-    ) => (await client.SendAsync(member.NodeId, new NodeCommand.CheckExport(resource.Name), onOutput: null, ct)).Drift;
+    ) => client.CallAsync(member.NodeId, new NodeCommand.CheckExport(resource.Name), ct);
 
     /// <summary>Removes the volumes through which nodes mount the export. They contain no data.</summary>
     /// <exception cref="ApiProblemException">A service or a container uses the volume.</exception>

@@ -7,6 +7,7 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
+using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Provisioning;
 

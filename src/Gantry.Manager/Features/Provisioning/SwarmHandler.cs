@@ -1,11 +1,13 @@
 using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.NodeCalls;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
+using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Provisioning;
 
 /// <summary>Lets the engines of nodes create, join and leave a Swarm.</summary>
-internal sealed class SwarmHandler(NodeCommandClient client, ResourceCredentialsCipher credentials)
+internal sealed class SwarmHandler(NodeClient client, ResourceCredentialsCipher credentials)
     : ResourceHandler,
         IDisposable
 {
@@ -21,7 +23,7 @@ internal sealed class SwarmHandler(NodeCommandClient client, ResourceCredentials
                 or NodeOperationType.LeaveSwarm
                 or NodeOperationType.RemoveSwarmNode;
 
-    public override async Task<string?> FindDriftAsync(
+    public override Task<string?> FindDriftAsync(
         ProvisionedResource resource,
         ResourceMember member,
         CancellationToken ct
@@ -31,7 +33,7 @@ internal sealed class SwarmHandler(NodeCommandClient client, ResourceCredentials
             GetMembership(resource, member),
             [.. resource.Members.Select(other => other.ExternalId).OfType<string>()]
         );
-        return (await client.SendAsync(member.NodeId, check, onOutput: null, ct)).Drift;
+        return client.CallAsync(member.NodeId, check, ct);
     }
 
     public void Dispose() => _leaveLock.Dispose();
@@ -99,9 +101,9 @@ internal sealed class SwarmHandler(NodeCommandClient client, ResourceCredentials
         await attempt.UpdateAsync(
             change =>
                 Update(change, resource, stored =>
-                    credentials.Seal(WithJoined(stored, member, result.Id), result.Credentials) with
+                    credentials.Seal(WithJoined(stored, member, result.ManagerId), result.Credentials) with
                     {
-                        Swarm = stored.Swarm! with { ManagerId = result.Id },
+                        Swarm = stored.Swarm! with { ManagerId = result.ManagerId },
                     }
                 ),
             ct
@@ -116,21 +118,18 @@ internal sealed class SwarmHandler(NodeCommandClient client, ResourceCredentials
     )
     {
         var token = credentials.Open(resource).JoinToken ?? "";
-        var result = await attempt.SendAsync(
+        var id = await attempt.SendAsync(
             new NodeCommand.JoinSwarm(GetMembership(resource, member), member.Address, token),
             ct
         );
 
         // An engine that joins again gets a new ID, and the manager would list the old one as down for ever.
-        if (member.IsJoined && result.Id != member.ExternalId)
+        if (member.IsJoined && id != member.ExternalId)
             await attempt.SendAsync(
                 resource.FindPrimary()!.NodeId,
-                new NodeCommand.RemoveSwarmNode(resource.Swarm!, member.Address, result.Id),
+                new NodeCommand.RemoveSwarmNode(resource.Swarm!, member.Address, id),
                 ct
             );
-        await attempt.UpdateAsync(
-            change => Update(change, resource, stored => WithJoined(stored, member, result.Id)),
-            ct
-        );
+        await attempt.UpdateAsync(change => Update(change, resource, stored => WithJoined(stored, member, id)), ct);
     }
 }

@@ -1,8 +1,9 @@
-using System.Text;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Registries;
 using Gantry.Model.Stacks;
 using Gantry.Model.Wire;
@@ -13,16 +14,13 @@ namespace Gantry.Manager.Features.Registries;
 internal sealed class StoreRegistryLoginOperation(
     StateStore store,
     DataKeyCipher cipher,
-    WorkerStreamOpener streams,
+    NodeClient nodeClient,
     TimeProvider time
 )
 {
-    private const int MaxResponseBytes = 4_096;
-    private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(30);
-
     /// <param name="labels">Null keeps those of the stored login.</param>
     /// <param name="dryRun">Validates the request and returns what would be stored, without testing the login.</param>
-    /// <exception cref="WorkerConnectionException">No worker is available to test the login.</exception>
+    /// <exception cref="NodeOperationException">No worker is available to test the login.</exception>
     public async ValueTask<ObjectChangeOutcome<StoredRegistryLogin>> RunAsync(
         RegistryLogin login,
         IReadOnlyDictionary<string, string>? labels,
@@ -98,29 +96,14 @@ internal sealed class StoreRegistryLoginOperation(
     /// <returns>Why the login does not work; null when it does.</returns>
     private async Task<string?> TryAsync(RegistryLogin login, CancellationToken ct)
     {
-        if (await WorkerStreamOpener.WaitForReachableNodeAsync(store, time, ct) is not { } node)
-            throw new WorkerConnectionException(
-                "No node is ready, so the login cannot be checked. Run 'gantry node ls' to see why."
-            );
-
-        using var timeoutCts = new CancellationTokenSource(RequestTimeout, time);
-        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
-            var response = await streams.ReadAsync(
-                node.Id,
-                id => new WorkerStreamRequest(id, WorkerStreamType.TryLogin) { Login = login },
-                MaxResponseBytes,
-                linkedCts.Token
-            );
-            var text = Encoding.UTF8.GetString(response.Span).Trim();
-            return text.Length == 0 ? null : text;
+            await nodeClient.CallAnyAsync(new NodeCommand.CheckLogin(login), ct);
+            return null;
         }
-        catch (OperationCanceledException) when (timeoutCts.IsCancellationRequested && !ct.IsCancellationRequested)
+        catch (NodeOperationException ex) when (!ex.IsTransient)
         {
-            throw new WorkerConnectionException(
-                $"Node {node.Name} did not check the login within {RequestTimeout.TotalSeconds:0} s."
-            );
+            return ex.Reason;
         }
     }
 }

@@ -1,6 +1,5 @@
 using Gantry.Manager.State;
 using Gantry.Model.Deployments;
-using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
@@ -81,18 +80,6 @@ internal static class SecretConsumerFinder
 
         return needed;
     }
-
-    /// <summary>Whether a task on the node gets this version as a template, which the node must expand.</summary>
-    public static bool IsTemplateOn(Snapshot state, NodeId node, SecretKind kind, string name, int version) =>
-        state
-            .GetTasksOnNode(node)
-            .Any(t =>
-                !t.HasEnded
-                && state.FindRevision(t.ServiceId, t.Revision) is { } revision
-                && revision
-                    .Container.GetGrants(kind)
-                    .Any(g => g.Source == name && g.Version == version && g.TemplateLabels is not null)
-            );
 
     private static int? FindTaskVersion(Snapshot state, ServiceTask task, SecretKind kind, string name) =>
         state.FindRevision(task.ServiceId, task.Revision) is { } revision

@@ -1,4 +1,5 @@
 using Gantry.Manager.Features.Jobs;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -11,7 +12,7 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Tasks;
 
 /// <summary>Forwards the streams of an exec session between a WebSocket and the worker that runs the command.</summary>
-internal sealed class ExecBridge(StateStore store, WorkerStreamOpener streams, TimeProvider time, JobOperations jobs)
+internal sealed class ExecBridge(StateStore store, NodeClient nodeClient, TimeProvider time, JobOperations jobs)
 {
     public const string Protocol = "gantry.exec.v1";
 
@@ -29,11 +30,7 @@ internal sealed class ExecBridge(StateStore store, WorkerStreamOpener streams, T
         if (!http.WebSockets.WebSocketRequestedProtocols.Contains(Protocol))
             throw ApiProblemFactory.CreateInvalidRequest($"The WebSocket must request sub-protocol {Protocol}.");
 
-        await using var worker = await streams.OpenAsync(
-            task.NodeId!.Value,
-            id => new WorkerStreamRequest(id, WorkerStreamType.Exec, task.Id),
-            ct
-        );
+        await using var worker = await nodeClient.OpenAsync(task.NodeId!.Value, new NodeCommand.Exec(task.Id), ct);
         using var socket = await http.WebSockets.AcceptWebSocketAsync(Protocol);
         using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var line = new ExecStreamPair(socket, worker);

@@ -1,8 +1,10 @@
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning.Explaining;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Http;
@@ -10,7 +12,7 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Tasks;
 
 /// <summary>Adds the last lines of output to explanations, if the worker delivers them in time.</summary>
-internal sealed class ExplanationBuilder(StateStore store, WorkerStreamOpener streams, TimeProvider time)
+internal sealed class ExplanationBuilder(StateStore store, NodeClient nodeClient, TimeProvider time)
 {
     private const int TailLines = 10;
 
@@ -48,7 +50,7 @@ internal sealed class ExplanationBuilder(StateStore store, WorkerStreamOpener st
         try
         {
             await foreach (
-                var line in new TaskLogReader(store, streams).ReadAsync(
+                var line in new TaskLogReader(store, nodeClient).ReadAsync(
                     task,
                     new TaskLogOptions(Tail: TailLines),
                     linkedCts.Token
@@ -57,7 +59,7 @@ internal sealed class ExplanationBuilder(StateStore store, WorkerStreamOpener st
                 lines.Add(line.Text);
         }
         catch (Exception ex)
-            when (ex is WorkerConnectionException or IOException
+            when (ex is NodeOperationException or IOException
                 || (ex is OperationCanceledException && !ct.IsCancellationRequested)
             )
         {

@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 
@@ -214,7 +215,7 @@ internal sealed class TaskLogMerger(
                     yield break;
                 line = lines.Current;
             }
-            catch (Exception ex) when (ex is WorkerConnectionException or IOException)
+            catch (Exception ex) when (ex is NodeOperationException or IOException)
             {
                 problem = ex.Message;
                 line = new LogLine(task.Name, LogLine.OwnStream, time.GetUtcNow(), problem);

@@ -1,23 +1,23 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
-using Gantry.Model.Ids;
-using Gantry.Model.Nodes;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Tasks;
 
 /// <summary>Reads the output of one task; its worker gets it from the engine.</summary>
-internal sealed class TaskLogReader(StateStore store, WorkerStreamOpener streams)
+internal sealed class TaskLogReader(StateStore store, NodeClient nodeClient)
 {
     /// <summary>Whether there is a container whose output can be read.</summary>
     public static bool HasOutput(ServiceTask task) =>
         task is { NodeId: not null, State: >= TaskState.Starting, Observed.IsContainerGone: false };
 
-    /// <exception cref="WorkerConnectionException">The task's worker cannot be reached.</exception>
+    /// <exception cref="NodeOperationException">The task's worker cannot be reached.</exception>
     /// <exception cref="IOException">The connection to the task's worker was interrupted within a line.</exception>
     public async IAsyncEnumerable<LogLine> ReadAsync(
         ServiceTask task,
@@ -28,12 +28,8 @@ internal sealed class TaskLogReader(StateStore store, WorkerStreamOpener streams
         var name = TaskSlotQueries.GetName(store.Current, task);
         if (task.NodeId is not { } node)
             yield break;
-        ThrowIfDown(store.Current, node, name);
-        await using var stream = await streams.OpenAsync(
-            node,
-            id => new WorkerStreamRequest(id, WorkerStreamType.Logs, task.Id) { Logs = options },
-            ct
-        );
+
+        await using var stream = await nodeClient.OpenAsync(node, new NodeCommand.ReadLogs(task.Id, options), ct);
         using var reader = new StreamReader(stream);
         while (await reader.ReadLineAsync(ct) is { } text)
         {
@@ -55,14 +51,5 @@ internal sealed class TaskLogReader(StateStore store, WorkerStreamOpener streams
         {
             throw new IOException("The connection to the worker was interrupted.", ex);
         }
-    }
-
-    // Return a line with the reason instead of waiting for a worker that is known to be unreachable.
-    private static void ThrowIfDown(Snapshot state, NodeId id, string task)
-    {
-        if (state.Find(id) is { State: NodeState.Down or NodeState.Unknown } node)
-            throw new WorkerConnectionException(
-                $"Node {node.Name}, which has the logs of {task}, is unreachable. Run 'gantry node ls' to see how long it has been unreachable."
-            );
     }
 }

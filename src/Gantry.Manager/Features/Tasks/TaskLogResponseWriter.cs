@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -15,7 +16,7 @@ namespace Gantry.Manager.Features.Tasks;
 /// <summary>
 /// Streams logs over HTTP, one JSON document per line, until the client disconnects or the last task ends.
 /// </summary>
-internal sealed class TaskLogResponseWriter(StateStore store, WorkerStreamOpener streams, TimeProvider time)
+internal sealed class TaskLogResponseWriter(StateStore store, NodeClient nodeClient, TimeProvider time)
 {
     private const int MaxLines = 1_000_000;
 
@@ -94,7 +95,7 @@ internal sealed class TaskLogResponseWriter(StateStore store, WorkerStreamOpener
             http.GetQueryTime("until"),
             http.GetQueryNumber("tail", MaxLines)
         );
-        var logs = new TaskLogMerger(store, new TaskLogReader(store, streams), time, getTasks);
+        var logs = new TaskLogMerger(store, new TaskLogReader(store, nodeClient), time, getTasks);
         http.Response.ContentType = "application/x-ndjson";
         http.Response.Headers["X-Accel-Buffering"] = "no";
         if (options.Follow)

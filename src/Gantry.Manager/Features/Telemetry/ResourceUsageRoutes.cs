@@ -1,4 +1,5 @@
 using Gantry.Manager.Features.Tasks;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -10,12 +11,8 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Telemetry;
 
 /// <summary>Resource usage: of each task now, and of services, nodes and the cluster over time.</summary>
-internal sealed class ResourceUsageRoutes(
-    StateStore store,
-    WorkerStreamOpener streams,
-    NodeResourceUsageCache usages,
-    TimeProvider time
-) : IApiRoutes
+internal sealed class ResourceUsageRoutes(StateStore store, NodeClient nodeClient, NodeResourceUsageCache usages)
+    : IApiRoutes
 {
     private static readonly TimeSpan MinWindow = TimeSpan.FromMinutes(1);
 
@@ -109,7 +106,7 @@ internal sealed class ResourceUsageRoutes(
         var filled = there.Where(t => t.IsLive).Select(GetSlot).ToHashSet();
 
         // A lost task whose slot has been refilled does not count as missing.
-        return await new TaskUsageCollector(store, streams, time).ReadAsync(
+        return await new TaskUsageCollector(store, nodeClient).ReadAsync(
             there.FindAll(t => !t.IsLost || !filled.Contains(GetSlot(t))),
             ct
         );

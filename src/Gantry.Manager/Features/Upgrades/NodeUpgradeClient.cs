@@ -1,16 +1,15 @@
 using System.IO.Pipelines;
-using Gantry.Manager.Operations;
+using Gantry.Manager.NodeCalls;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Upgrades;
 
-/// <summary>Sends the steps of an upgrade to workers.</summary>
-internal sealed class NodeUpgradeClient(WorkerStreamOpener streams, TimeProvider time)
+/// <summary>Copies a new binary to workers.</summary>
+internal sealed class NodeUpgradeClient(NodeClient nodeClient)
 {
     private const int BlockBytes = 128 * 1024;
-
-    private static readonly TimeSpan ResponseTimeout = TimeSpan.FromSeconds(30);
 
     /// <summary>Copies a binary to all nodes at once, so that the manager need not store it.</summary>
     /// <returns>The result of each node. A lost connection is a problem of that node.</returns>
@@ -38,44 +37,21 @@ internal sealed class NodeUpgradeClient(WorkerStreamOpener streams, TimeProvider
         return await results;
     }
 
-    /// <returns>Null if the node does not respond.</returns>
-    public async Task<NodeUpgradeResult?> TryCallAsync(
-        Node node,
-        WorkerStreamType kind,
-        NodeUpgradeRequest request,
-        CancellationToken ct
-    )
-    {
-        using var timeoutCts = new CancellationTokenSource(ResponseTimeout, time);
-        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
-        try
-        {
-            await using var worker = await OpenAsync(node, kind, request, linkedCts.Token);
-            return await worker.ReadMessageAsync<NodeUpgradeResult>(linkedCts.Token);
-        }
-        catch (Exception ex) when (ex is WorkerConnectionException or IOException or OperationCanceledException)
-        {
-            ct.ThrowIfCancellationRequested();
-            return null;
-        }
-    }
-
     private async Task<NodeUpgradeResult> SendAsync(Node node, PipeReader binary, CancellationToken ct)
     {
         try
         {
-            await using var worker = await OpenAsync(
-                node,
-                WorkerStreamType.ReceiveBinary,
-                new NodeUpgradeRequest(),
-                ct
-            );
+            await using var worker = await nodeClient.OpenAsync(node.Id, new NodeCommand.ReceiveBinary(), ct);
             var writer = new ChunkedStreamWriter(worker);
             await binary.CopyToAsync(writer, ct);
             await writer.EndAsync(ct);
             return await worker.ReadMessageAsync<NodeUpgradeResult>(ct);
         }
-        catch (Exception ex) when (ex is WorkerConnectionException or IOException)
+        catch (NodeOperationException ex) when (!ex.IsTransient)
+        {
+            return new(ex.Reason);
+        }
+        catch (Exception ex) when (ex is NodeOperationException or WorkerConnectionException or IOException)
         {
             return new($"The binary was not copied: {ex.Message} Retry when the node is ready.");
         }
@@ -85,11 +61,4 @@ internal sealed class NodeUpgradeClient(WorkerStreamOpener streams, TimeProvider
             await binary.CompleteAsync();
         }
     }
-
-    private Task<Stream> OpenAsync(
-        Node node,
-        WorkerStreamType kind,
-        NodeUpgradeRequest request,
-        CancellationToken ct
-    ) => streams.OpenAsync(node.Id, id => new WorkerStreamRequest(id, kind) { Upgrade = request }, ct);
 }

@@ -1,3 +1,4 @@
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
@@ -28,9 +29,16 @@ internal static class UpgradeChecks
             ? $"An upgrade to {running.Version} is running. Follow it with 'gantry cluster upgrade'."
         : Join(GetUpgradableNodes(state).Select(node => (node, CheckNode(node))));
 
-    /// <param name="results">One for each node; null if it did not respond.</param>
-    public static string? CheckResults(IEnumerable<Node> nodes, IEnumerable<NodeUpgradeResult?> results) =>
-        Join(nodes.Zip(results, (node, result) => (node, CheckResult(node, result))));
+    /// <param name="results">One for each node.</param>
+    public static string? CheckUploads(IEnumerable<Node> nodes, IEnumerable<NodeUpgradeResult> results) =>
+        Join(nodes.Zip(results, (node, result) => (node, result.Problem)));
+
+    /// <param name="versions">The version of the new binary, as each node has read it.</param>
+    public static string? CheckVersions(NodeResults<string> versions) =>
+        Join([
+            .. versions.Failures.Select(failure => (failure.Node, failure.Error.Reason)),
+            .. versions.Answers.Select(version => (version.Node, CheckVersion(version.Node, version.Answer))),
+        ]);
 
     private static string? CheckManager(Node node, ManagerItem manager, string version) =>
         !manager.IsReachable ? "Its manager is unreachable. See 'gantry cluster status'."
@@ -42,11 +50,10 @@ internal static class UpgradeChecks
         : node.Version is null ? "Its version of Gantry is too old for this command. Upgrade it by hand once."
         : null;
 
-    private static string? CheckResult(Node node, NodeUpgradeResult? result) =>
-        result is null ? "It does not respond. Check it with 'gantry node ls'."
-        : result.Version is { } version && ReleaseVersion.IsNewer(node.Version ?? "", version)
+    private static string? CheckVersion(Node node, string version) =>
+        ReleaseVersion.IsNewer(node.Version ?? "", version)
             ? $"It runs {node.Version}, and cannot be downgraded to {version}. Use a newer binary."
-        : result.Problem;
+            : null;
 
     private static string? Join(IEnumerable<(Node Node, string? Problem)> findings)
     {

@@ -1,5 +1,7 @@
 using Gantry.Manager.Features.Managers;
 using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.NodeCalls;
+using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Upgrades;
@@ -8,7 +10,7 @@ using Gantry.Model.Wire;
 namespace Gantry.Manager.Features.Upgrades;
 
 /// <summary>The operation in which one node tries the new binary, and installs it.</summary>
-internal sealed class UpgradeNodeHandler(NodeUpgradeClient client, ManagerHealthTracker managers, TimeProvider time)
+internal sealed class UpgradeNodeHandler(NodeClient client, ManagerHealthTracker managers, TimeProvider time)
     : INodeOperationHandler
 {
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(250);
@@ -24,7 +26,7 @@ internal sealed class UpgradeNodeHandler(NodeUpgradeClient client, ManagerHealth
     {
         var upgrade = UpgradeTransitions.FindRunning(attempt.State)
             ?? throw new NodeOperationException("The upgrade has ended.");
-        var request = new NodeUpgradeRequest(upgrade.Checksum, upgrade.NodeTimeout);
+        var command = new NodeCommand.RunBinary(upgrade.Checksum, upgrade.NodeTimeout);
         await attempt.LogAsync($"Waiting until the node is healthy with version {upgrade.Version}.", ct);
         while (true)
         {
@@ -32,16 +34,24 @@ internal sealed class UpgradeNodeHandler(NodeUpgradeClient client, ManagerHealth
             if (
                 attempt.State.Find(attempt.Operation.NodeId) is { State: NodeState.Ready } node
                 && (!node.IsManager || managers.IsReachable(node.Id))
-                && await client.TryCallAsync(node, WorkerStreamType.RunBinary, request, ct) is { } result
+                && await TryAdvanceAsync(node.Id, command, ct)
             )
-            {
-                if (result.Problem is { } problem)
-                    throw new NodeOperationException(problem);
-                if (result.IsUpgraded)
-                    return;
-            }
+                return;
 
             await Task.Delay(PollInterval, time, ct);
+        }
+    }
+
+    private async Task<bool> TryAdvanceAsync(NodeId node, NodeCommand.RunBinary command, CancellationToken ct)
+    {
+        try
+        {
+            return await client.CallAsync(node, command, ct);
+        }
+        catch (NodeOperationException ex)
+        {
+            // The node restarts twice during its upgrade.
+            return ex.IsTransient ? false : throw new NodeOperationException(ex.Reason, ex);
         }
     }
 }

@@ -1,5 +1,6 @@
 using System.Net.WebSockets;
 using Gantry.Manager.Features.Managers;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -16,6 +17,7 @@ internal sealed class UpgradeRoutes(
     StateStore store,
     TimeProvider time,
     NodeUpgradeClient client,
+    NodeClient nodeClient,
     ManagerHealthTracker managers
 ) : IApiRoutes
 {
@@ -76,7 +78,7 @@ internal sealed class UpgradeRoutes(
         using var socket = await http.WebSockets.AcceptWebSocketAsync(NodeUpgradeResult.Protocol);
         await using var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
         var results = await client.SendAsync(nodes, new ChunkedStreamReader(stream), ct);
-        await stream.WriteMessageAsync(new NodeUpgradeResult(UpgradeChecks.CheckResults(nodes, results)), ct);
+        await stream.WriteMessageAsync(new NodeUpgradeResult(UpgradeChecks.CheckUploads(nodes, results)), ct);
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
     }
 
@@ -89,21 +91,12 @@ internal sealed class UpgradeRoutes(
                 $"The node timeout must be between {MinTimeoutSeconds} and {MaxTimeoutSeconds} seconds."
             );
         var nodes = GetNodesOrRefuse();
-        var results = await Task.WhenAll(
-            nodes.Select(node =>
-                client.TryCallAsync(
-                    node,
-                    WorkerStreamType.CheckBinary,
-                    new NodeUpgradeRequest(checksum),
-                    request.Aborted
-                )
-            )
-        );
+        var results = await nodeClient.CallAsync(nodes, new NodeCommand.CheckBinary(checksum), request.Aborted);
         await managers.ConfirmFollowersAsync(request.Aborted);
-        var (state, version) = (store.Current, results.FirstOrDefault()?.Version ?? "");
+        var (state, version) = (store.Current, results.Answers.FirstOrDefault().Answer ?? "");
         if (
             (
-                UpgradeChecks.CheckResults(nodes, results)
+                UpgradeChecks.CheckVersions(results)
                 ?? UpgradeChecks.CheckManagers(state, managers.ListManagers(state), version)
             ) is
             { } problem

@@ -1,20 +1,22 @@
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Volumes;
 
 /// <summary>Removes a volume with its data from nodes. Safe to repeat.</summary>
-internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener streams, TimeProvider time)
+internal sealed class RemoveVolumeOperation(StateStore store, NodeClient nodeClient, TimeProvider time)
 {
     /// <param name="isEverywhere">Whether these are all nodes that have the volume.</param>
     /// <param name="dryRun">Only checks whether services use the volume.</param>
     /// <returns>The names of the nodes from which the volume was, or would be, removed.</returns>
-    /// <exception cref="WorkerConnectionException">
+    /// <exception cref="NodeOperationException">
     /// A node cannot be reached. The volume has already been removed from the preceding nodes.
     /// </exception>
     public async Task<ObjectChangeOutcome<IReadOnlyList<string>>> RunAsync(
@@ -31,22 +33,19 @@ internal sealed class RemoveVolumeOperation(StateStore store, WorkerStreamOpener
             return new ObjectChangeOutcome<IReadOnlyList<string>>.Rejected(used);
         foreach (var node in dryRun ? [] : nodes)
         {
-            await using (
-                var worker = await streams.OpenAsync(
-                    node.Id,
-                    id => new WorkerStreamRequest(id, WorkerStreamType.RemoveVolume)
-                    {
-                        Volume = volume,
-                        IsForced = isOperator && nodes.Count == 1,
-                    },
-                    ct
-                )
-            )
+            try
             {
-                if ((await worker.ReadMessageAsync<VolumeOperationResult>(ct)).Problem is { } problem)
-                    return new ObjectChangeOutcome<IReadOnlyList<string>>.Rejected(
-                        $"Node {node.Name} did not remove volume {volume}: {problem}"
-                    );
+                await nodeClient.CallAsync(
+                    node.Id,
+                    new NodeCommand.RemoveVolume(volume, AllowsForeign: isOperator && nodes.Count == 1),
+                    ct
+                );
+            }
+            catch (NodeOperationException ex) when (!ex.IsTransient)
+            {
+                return new ObjectChangeOutcome<IReadOnlyList<string>>.Rejected(
+                    $"Node {node.Name} did not remove volume {volume}: {ex.Reason}"
+                );
             }
 
             await store.UpdateAsync(tx => Forget(tx, volume, node.Id, actor, time.GetUtcNow()), CancellationToken.None);

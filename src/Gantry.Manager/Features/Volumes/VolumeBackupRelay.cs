@@ -1,8 +1,10 @@
 using System.Net.WebSockets;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Http;
@@ -12,7 +14,7 @@ namespace Gantry.Manager.Features.Volumes;
 /// <summary>Passes the content of a volume between a client and the node that holds it.</summary>
 internal sealed class VolumeBackupRelay(
     StateStore store,
-    WorkerStreamOpener streams,
+    NodeClient nodeClient,
     TimeProvider time,
     VolumeCopyInspector volumeCopies
 )
@@ -41,9 +43,9 @@ internal sealed class VolumeBackupRelay(
     }
 
     /// <summary>Asks a node for the content of a volume. Read the result with a <see cref="ChunkedStreamReader"/>.</summary>
-    /// <param name="mustBePlain">See <see cref="WorkerStreamRequest.MustBePlain"/>.</param>
+    /// <param name="mustBePlain">See <see cref="NodeCommand.SendVolume.MustBePlain"/>.</param>
     /// <exception cref="ApiProblemException">The node refuses.</exception>
-    /// <exception cref="WorkerConnectionException">The node cannot be reached.</exception>
+    /// <exception cref="NodeOperationException">The node cannot be reached.</exception>
     public async Task<Stream> OpenArchiveAsync(
         Node node,
         string volume,
@@ -52,25 +54,13 @@ internal sealed class VolumeBackupRelay(
         CancellationToken ct
     )
     {
-        var worker = await streams.OpenAsync(
-            node.Id,
-            id => new WorkerStreamRequest(id, WorkerStreamType.SendVolume)
-            {
-                Volume = volume,
-                IsPaused = isPaused,
-                MustBePlain = mustBePlain,
-            },
-            ct
-        );
+        var worker = await nodeClient.OpenAsync(node.Id, new NodeCommand.SendVolume(volume, isPaused, mustBePlain), ct);
         try
         {
             var result = await worker.ReadMessageAsync<VolumeOperationResult>(ct);
             if (result.Problem is { } problem)
                 throw ApiProblemFactory.CreateRefused($"Node {node.Name} cannot read volume {volume}: {problem}");
-            if (isPaused && !result.IsPaused)
-                throw ApiProblemFactory.CreateRefused(
-                    $"Node {node.Name} runs an older version of Gantry, which cannot pause containers. Upgrade Gantry on the node, or do not use --pause."
-                );
+
             return worker;
         }
         catch
@@ -102,15 +92,9 @@ internal sealed class VolumeBackupRelay(
         if (VolumeLocator.FindRestoreObstacle(store.Current, volume, node, isForced) is { } used)
             throw ApiProblemFactory.CreateRefused(used);
         var spec = VolumeLocator.GetSpecToRestore(store.Current, volume, node);
-        await using var worker = await streams.OpenAsync(
+        await using var worker = await nodeClient.OpenAsync(
             node.Id,
-            id => new WorkerStreamRequest(id, WorkerStreamType.ReceiveVolume)
-            {
-                Volume = volume,
-                VolumeSpec = spec,
-                IsForced = isForced,
-                MustBePlain = MustBePlain(http, volume),
-            },
+            new NodeCommand.ReceiveVolume(spec, isForced, MustBePlain(http, volume)),
             ct
         );
         using var socket = await http.WebSockets.AcceptWebSocketAsync(VolumeOperationResult.Protocol);

@@ -1,9 +1,10 @@
 using System.Globalization;
-using Gantry.Manager.Operations;
+using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
@@ -17,7 +18,7 @@ namespace Gantry.Manager.Features.Volumes;
 /// <summary>
 /// Asks the nodes for their copies of some volumes, for decisions that must not rest on a report from seconds ago.
 /// </summary>
-internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener streams, TimeProvider time)
+internal sealed class VolumeCopyInspector(StateStore store, NodeClient nodeClient, TimeProvider time)
 {
     private static readonly TimeSpan ReportTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan MeasureTimeout = TimeSpan.FromSeconds(20);
@@ -154,17 +155,8 @@ internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener s
         }
     }
 
-    private async Task WaitAsync(Func<Snapshot, bool> condition, CancellationToken ct)
-    {
-        var started = time.GetTimestamp();
-        while (
-            store.Current is var state
-            && !condition(state)
-            && ReportTimeout - time.GetElapsedTime(started) is var remaining
-            && remaining > TimeSpan.Zero
-        )
-            await store.TryWaitForChangeAsync(state.Revision, remaining, time, ct);
-    }
+    private Task<bool> WaitAsync(Func<Snapshot, bool> condition, CancellationToken ct) =>
+        store.TryWaitUntilAsync(condition, ReportTimeout, time, ct);
 
     private IEnumerable<(string Template, string Name, bool IsPerNode)> FindHomeless(StackSpec stack) =>
         from service in stack.Services
@@ -194,11 +186,7 @@ internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener s
     ) =>
         [
             .. (
-                await Task.WhenAll(
-                    WorkerStreamOpener
-                        .GetReachableNodes(store.Current)
-                        .Select(node => InspectAsync(node, names, isMeasured, ct))
-                )
+                await Task.WhenAll(nodeClient.ReadyNodes.Select(node => InspectAsync(node, names, isMeasured, ct)))
             ).SelectMany(found => found),
         ];
 
@@ -213,26 +201,19 @@ internal sealed class VolumeCopyInspector(StateStore store, WorkerStreamOpener s
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
         try
         {
-            await using var stream = await streams.OpenAsync(
+            var found = await nodeClient.CallAsync(
                 node.Id,
-                id => new WorkerStreamRequest(id, WorkerStreamType.InspectVolumes)
-                {
-                    Volumes = names,
-                    IsMeasured = isMeasured,
-                },
+                new NodeCommand.InspectVolumes(names, isMeasured),
                 linkedCts.Token
             );
-            var found = await stream.ReadMessageAsync<IReadOnlyList<VolumeDiskUsage>>(linkedCts.Token);
-            while (
-                store.Current is var state && state.Find(node.Id) is { } stored && !HasReported(stored, names, found)
-            )
-                await store.WaitForChangeAsync(state.Revision, linkedCts.Token);
+            await store.WaitUntilAsync(
+                state => state.Find(node.Id) is not { } stored || HasReported(stored, names, found),
+                linkedCts.Token
+            );
             return found.Select(usage => usage with { Node = node.Name });
         }
         catch (Exception ex)
-            when (ex is WorkerConnectionException or IOException or OperationCanceledException
-                && !ct.IsCancellationRequested
-            )
+            when (ex is NodeOperationException or OperationCanceledException && !ct.IsCancellationRequested)
         {
             return [];
         }

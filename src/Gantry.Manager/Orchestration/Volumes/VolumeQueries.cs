@@ -124,8 +124,5 @@ internal static class VolumeQueries
                         .Where(copy => copy.IsNewerThan(volume))
                         .Select(copy => copy.Node.Id),
                 ];
-
-        /// <summary>Returns the node's name, or its ID if it was removed.</summary>
-        public string GetNodeName(NodeId node) => state.Find(node)?.Name ?? node.Value.Shown;
     }
 }

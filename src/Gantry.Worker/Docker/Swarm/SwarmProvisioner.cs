@@ -2,6 +2,7 @@ using System.Text.Json.Nodes;
 using Gantry.Model.Json;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
+using Gantry.Model.Wire;
 
 namespace Gantry.Worker.Docker.Swarm;
 
@@ -15,7 +16,7 @@ internal sealed class SwarmProvisioner(IEngineJsonApi engine)
     private const string GatewayNetwork = "docker_gwbridge";
 
     /// <param name="beforeStart">Called only if the engine is in no Swarm yet.</param>
-    public async Task<NodeCommandResult> InitAsync(
+    public async Task<InitializedSwarm> InitAsync(
         NodeCommand.InitSwarm command,
         Action beforeStart,
         CancellationToken ct
@@ -37,23 +38,18 @@ internal sealed class SwarmProvisioner(IEngineJsonApi engine)
 
         RequireManager(status, command.Membership);
         var swarm = await engine.FindAsync("inspect the Swarm", EngineApiPath.FromSegments("swarm"), ct);
-        return new NodeCommandResult
-        {
-            Id = status.GetText("NodeID"),
-            Credentials = new ResourceCredentials { JoinToken = swarm.GetText("JoinTokens.Worker") },
-        };
+        return new InitializedSwarm(
+            status.GetText("NodeID"),
+            new ResourceCredentials { JoinToken = swarm.GetText("JoinTokens.Worker") }
+        );
     }
 
     /// <inheritdoc cref="InitAsync"/>
-    public async Task<NodeCommandResult> JoinAsync(
-        NodeCommand.JoinSwarm command,
-        Action beforeStart,
-        CancellationToken ct
-    )
+    public async Task<string?> JoinAsync(NodeCommand.JoinSwarm command, Action beforeStart, CancellationToken ct)
     {
         var status = await engine.GetSwarmStatusAsync(ct);
         if (IsActive(status) && HasManager(status, command.Membership))
-            return new NodeCommandResult { Id = status.GetText("NodeID") };
+            return status.GetText("NodeID");
 
         // An attempt that timed out leaves the engine pending, and a Swarm that was created again leaves it behind.
         if (IsMember(status, command.Membership))
@@ -67,7 +63,7 @@ internal sealed class SwarmProvisioner(IEngineJsonApi engine)
         request["RemoteAddrs"] = new JsonArray(JsonValue.Create(GetManagerEndpoint(command.Membership)));
         request["JoinToken"] = command.Token;
         await engine.PostAsync("join the Swarm", EngineApiPath.FromSegments("swarm", "join"), request, ct);
-        return new NodeCommandResult { Id = (await engine.GetSwarmStatusAsync(ct)).GetText("NodeID") };
+        return (await engine.GetSwarmStatusAsync(ct)).GetText("NodeID");
     }
 
     /// <returns>How the engine differs from what was set up; null if it does not.</returns>

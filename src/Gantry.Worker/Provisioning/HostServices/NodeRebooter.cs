@@ -9,7 +9,7 @@ internal static class NodeRebooter
     public static string ReadBootId() => File.ReadAllText("/proc/sys/kernel/random/boot_id").Trim();
 
     /// <exception cref="NodeOperationException">Nothing would start the worker after a reboot.</exception>
-    public static async Task<NodeCommandResult> PrepareAsync(CancellationToken ct)
+    public static async Task<string> PrepareAsync(CancellationToken ct)
     {
         if (!HostProgram.HasSystemd)
             throw new NodeOperationException(
@@ -21,7 +21,7 @@ internal static class NodeRebooter
             ct
         );
         return units.Output.Trim().Length > 0
-            ? new NodeCommandResult { Id = ReadBootId() }
+            ? ReadBootId()
             : throw new NodeOperationException(
                 "Gantry would not start after a reboot. Enable its unit with 'systemctl enable' on the node."
             );

@@ -35,7 +35,7 @@ public sealed class LabelFilterTests : IAsyncLifetime
         _rig = await ApiRig.StartAsync();
 
         // A worker that accepts a registry login answers with nothing.
-        _rig.Worker = _ => new MemoryStream();
+        _rig.Worker = ScriptedWorker.AcceptLogins;
         var certificate = TestCertificate.Create("a.test");
         _folder.Write("cert.pem", certificate.Chain);
         _folder.Write("key.pem", certificate.Key);

@@ -131,7 +131,14 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
         await new NodeRecordUpdater(_store, _time).AdmitOwnAsync(_node, "n1", "192.0.2.1", Ct);
         _interval = (
             await _managerClient.RegisterAsync(
-                new WorkerHello(_node, "n1", "192.0.2.1", 1, 1, ReportedNodeProperties.Unknown),
+                new WorkerHello(
+                    _node,
+                    "n1",
+                    "192.0.2.1",
+                    WorkerProtocolVersion.Oldest,
+                    WorkerProtocolVersion.Newest,
+                    ReportedNodeProperties.Unknown
+                ),
                 Ct
             )
         ).HeartbeatEvery;

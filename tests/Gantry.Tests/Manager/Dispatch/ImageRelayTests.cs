@@ -7,6 +7,7 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
+using Gantry.Tests.Manager.Transport;
 using Gantry.Tests.Testing;
 using Gantry.Tests.Worker;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -155,7 +156,11 @@ public sealed class ImageRelayTests : IAsyncLifetime
             await sender.WriteAsync(new byte[ImageBytes], Ct);
             await receiver.WriteMessageAsync(new ImageTransferRequest(Image), Ct);
 
-            var serving = relay.ServeAsync(node.Id, toReceiver, (_, _, _) => Task.FromResult(fromSender));
+            var serving = relay.ServeAsync(
+                node.Id,
+                toReceiver,
+                ScriptedWorker.CreateClient(Store, (_, _) => fromSender, TimeProvider.System)
+            );
             await receiver.ReadMessageAsync<ImageOffer>(Ct);
             await receiver.ReadExactlyAsync(new byte[ImageBytes], Ct);
             await receiver.DisposeAsync();
@@ -209,12 +214,16 @@ public sealed class ImageRelayTests : IAsyncLifetime
     private async Task<ImageOffer> RequestAsync(ImageRelay relay, Node node, params NodeId[] failed)
     {
         var (worker, manager) = DuplexStream.CreatePair();
-        _ = relay.ServeAsync(node.Id, manager, OpenAsync);
+        _ = relay.ServeAsync(
+            node.Id,
+            manager,
+            ScriptedWorker.CreateClient(Store, (sender, _) => Open(sender), TimeProvider.System)
+        );
         await worker.WriteMessageAsync(new ImageTransferRequest(Image) { Failed = failed }, Ct);
         return await worker.ReadMessageAsync<ImageOffer>(Ct);
     }
 
-    private Task<Stream> OpenAsync(NodeId sender, WorkerStreamRequest request, CancellationToken ct)
+    private Stream Open(NodeId sender)
     {
         lock (_senders)
             _senders.Add(sender);
@@ -222,7 +231,7 @@ public sealed class ImageRelayTests : IAsyncLifetime
             throw new WorkerConnectionException("The node is away.");
         var (worker, manager) = DuplexStream.CreatePair();
         _ = SendAsync();
-        return Task.FromResult(manager);
+        return manager;
 
         async Task SendAsync()
         {

@@ -178,24 +178,6 @@ public sealed class NodeAssignmentsTests
     }
 
     [Fact]
-    public void A_worker_of_the_previous_release_is_sent_all_subnets_of_a_changed_network()
-    {
-        var time = new ManualTime();
-        var updateBuilder = new AssignmentUpdateBuilder(_here.Id, new DnsUpdateThrottle(time), time)
-        {
-            Version = WorkerProtocolVersion.Oldest,
-        };
-        updateBuilder.BuildNext(Spread("10.128.0.128/25", "10.128.64.128/25"), Ct);
-
-        var back = updateBuilder
-            .BuildNext(Spread("10.128.0.128/25", "10.128.128.128/25"), Ct)
-            ?.Networks?.Single(n => n.Spec.Name == Back);
-
-        Assert.Equal(["10.128.0.128/25", "10.128.128.128/25"], back?.Parts ?? []);
-        Assert.Null(back?.GoneParts);
-    }
-
-    [Fact]
     public void A_node_that_reconnects_during_a_DNS_update_receives_its_tasks_first()
     {
         var time = new ManualTime();

@@ -179,17 +179,14 @@ public sealed class SimultaneousOperationTests : IDisposable
             TimeProvider.System,
             EncryptionKeyStore.FromDataDirectory(_folder.FullName)
         );
-        var streams = new WorkerStreamOpener(
-            (_, _, _) => throw new WorkerConnectionException("No worker is connected."),
-            ids
-        );
+
         var authority = ClusterCertificateAuthority.Open(keys, time.GetUtcNow());
         return new ServiceCollection()
             .AddFeatures()
             .AddSingleton(store)
             .AddSingleton(ids)
             .AddSingleton(time)
-            .AddSingleton(streams)
+            .AddSingleton(ScriptedWorker.CreateClient(store, (_, _) => Stream.Null, time))
             .AddSingleton(new BlobStore(Path.GetTempPath(), time))
             .AddSingleton(authority)
             .AddSingleton(new DataKeyCipher(new byte[32]))

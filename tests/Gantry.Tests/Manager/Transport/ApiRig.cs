@@ -63,9 +63,9 @@ internal sealed class ApiRig : IAsyncDisposable
     /// <summary>Which node the caller is; null: none.</summary>
     public NodeId? Node { get; set; }
 
-    /// <summary>Returns a worker's response to a stream request. The default throws.</summary>
-    public Func<WorkerStreamRequest, Stream> Worker { get; set; } =
-        request => throw new WorkerConnectionException($"No worker for {request.Kind}.");
+    /// <summary>Answers commands, see <see cref="ScriptedWorker"/>. The default throws.</summary>
+    public Func<NodeCommand, object> Worker { get; set; } =
+        _ => throw new WorkerConnectionException("No worker is connected.");
 
     public static IReadOnlyList<string> Managers => ["https://192.0.2.1:4000"];
 
@@ -246,7 +246,7 @@ internal sealed class ApiRig : IAsyncDisposable
         builder
             .Services.AddManager(options)
             .AddHostedService(provider => provider.GetRequiredService<TaskStatusInbox>())
-            .AddSingleton(new WorkerStreamOpener((_, request, _) => Task.FromResult(Worker(request)), ids))
+            .AddSingleton(ScriptedWorker.CreateClient(Store, (_, command) => Worker(command), TimeProvider.System))
             .AddSingleton(_ => new TelemetryExporter("1.2.3", "n1", otlpEndpoint: null, TimeProvider.System));
         App = builder.Build();
         var authenticator = App.Services.GetRequiredService<RequestAuthenticator>();

@@ -10,7 +10,6 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Provisioning;
 using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
-using Gantry.Tests.Manager.Features.NodeOperations;
 using Gantry.Tests.Testing;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -259,16 +258,10 @@ public sealed partial class DryRunTests
     internal static async Task<ApiRig> PrepareRigAsync()
     {
         var rig = await ApiRig.StartAsync();
-        rig.Worker = request =>
-            request.Kind == WorkerStreamType.RunCommand
-                ? new AnsweringCommandStream(_ => new() { Result = new() { Content = "{}"u8.ToArray() } })
-                : new MemoryStream(
-                    request.Kind == WorkerStreamType.ResolveImage
-                        ? JsonWithoutDefaults.WriteBytes(
-                            new ResolvedImage($"sha256:{new string('1', 64)}", Problem: null)
-                        )
-                        : []
-                );
+        rig.Worker = command =>
+            command is NodeCommand.ReadInventory
+                ? "{}"u8.ToArray()
+                : ScriptedWorker.ResolveImages(command, $"sha256:{new string('1', 64)}");
         await rig.DeployShopAsync();
         (
             await rig.DeployAsync(

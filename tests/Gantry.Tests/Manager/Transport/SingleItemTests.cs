@@ -13,7 +13,7 @@ public sealed class SingleItemTests
     public async Task Volumes_networks_and_registries_are_found_by_name()
     {
         await using var rig = await ApiRig.StartAsync();
-        rig.Worker = _ => new MemoryStream();
+        rig.Worker = ScriptedWorker.AcceptLogins;
         (
             await rig.DeployAsync("shop", "services: {web: {image: web:1, volumes: [data:/data]}}\nvolumes: {data: {}}")
         ).Dispose();
@@ -155,7 +155,7 @@ public sealed class SingleItemTests
     public async Task A_registry_etag_guards_its_login()
     {
         await using var rig = await ApiRig.StartAsync();
-        rig.Worker = _ => new MemoryStream();
+        rig.Worker = ScriptedWorker.AcceptLogins;
         (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", Login)).Dispose();
         var etag = await rig.GetETagAsync("/v1/registries/r.example");
 
@@ -201,7 +201,7 @@ public sealed class SingleItemTests
     public async Task The_response_to_removing_a_login_omits_the_password()
     {
         await using var rig = await ApiRig.StartAsync();
-        rig.Worker = _ => new MemoryStream();
+        rig.Worker = ScriptedWorker.AcceptLogins;
         (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", Login)).Dispose();
 
         using var response = await rig.SendAsync(HttpMethod.Delete, "/v1/registries/r.example");

@@ -19,7 +19,8 @@ public sealed class StreamTests
     {
         await using var rig = await CreateDeployedRigAsync();
         var first = rig.Store.Current.Tasks.Single(t => t.Slot == 1).Id;
-        rig.Worker = request => Lines(request.TaskId == first ? [("a", 1), ("c", 3)] : [("b", 2), ("d", 4)]);
+        rig.Worker = request =>
+            Lines(((NodeCommand.ReadLogs)request).TaskId == first ? [("a", 1), ("c", 3)] : [("b", 2), ("d", 4)]);
 
         using var response = await rig.SendAsync(HttpMethod.Get, "/v1/services/web/logs");
 
@@ -38,7 +39,9 @@ public sealed class StreamTests
         await using var rig = await CreateDeployedRigAsync();
         var first = rig.Store.Current.Tasks.Single(t => t.Slot == 1).Id;
         rig.Worker = request =>
-            request.TaskId == first ? Lines([("a", 1)]) : throw new WorkerConnectionException("away");
+            ((NodeCommand.ReadLogs)request).TaskId == first
+                ? Lines([("a", 1)])
+                : throw new WorkerConnectionException("away");
 
         var text = await rig.Http.GetStringAsync("/v1/services/web/logs", Ct);
 
@@ -70,7 +73,8 @@ public sealed class StreamTests
     public async Task Following_logs_picks_up_new_tasks()
     {
         await using var rig = await CreateDeployedRigAsync();
-        rig.Worker = request => request.Logs!.Follow ? Lines([($"live of {request.TaskId}", 9)]) : Lines([]);
+        rig.Worker = request =>
+            request is NodeCommand.ReadLogs(var task, { Follow: true }) ? Lines([($"live of {task}", 9)]) : Lines([]);
         using var response = await rig.SendAsync(HttpMethod.Get, "/v1/services/web/logs?follow=true");
         using var reader = new StreamReader(await response.Content.ReadAsStreamAsync(Ct));
         await reader.ReadLineAsync(Ct);
@@ -92,7 +96,7 @@ public sealed class StreamTests
         var requested = new ConcurrentQueue<TaskLogOptions>();
         rig.Worker = request =>
         {
-            requested.Enqueue(request.Logs!);
+            requested.Enqueue(((NodeCommand.ReadLogs)request).Options);
             return requested.Count switch
             {
                 1 => Lines([("a", 1), ("b", 2)]),
@@ -166,7 +170,7 @@ public sealed class StreamTests
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":1}""")).Dispose();
         var task = rig.Store.Current.Tasks.Single(t => t.Slot == 2).Id;
         await rig.WhenAsync(state => state.Find(task)!.HasEnded);
-        var requested = new List<WorkerStreamRequest>();
+        var requested = new List<NodeCommand>();
         rig.Worker = request =>
         {
             requested.Add(request);
@@ -180,8 +184,10 @@ public sealed class StreamTests
 
         var request = Assert.Single(requested);
         var from = new DateTimeOffset(2030, 1, 1, 0, 0, 0, TimeSpan.Zero);
-        Assert.Equal((WorkerStreamType.Logs, task), (request.Kind, request.TaskId));
-        Assert.Equal(new TaskLogOptions(Follow: false, from, from.AddHours(1), 5), request.Logs);
+        Assert.Equal(
+            new NodeCommand.ReadLogs(task, new TaskLogOptions(Follow: false, from, from.AddHours(1), 5)),
+            request
+        );
         Assert.Contains("last words", text, StringComparison.Ordinal);
     }
 
@@ -205,8 +211,7 @@ public sealed class StreamTests
     {
         await using var rig = await CreateDeployedRigAsync();
         var dora = await UserTests.CreateTokenAsync(rig, "dora", "deployer");
-        rig.Worker = request =>
-            request.Kind == WorkerStreamType.Exec ? DuplexStream.CreatePair().Item1 : Lines([("a", 1)]);
+        rig.Worker = request => request is NodeCommand.Exec ? DuplexStream.CreatePair().Item1 : Lines([("a", 1)]);
         using var logs = await rig.SendAsync(
             HttpMethod.Get,
             "/v1/stacks/shop/logs?follow=true",

@@ -1,5 +1,3 @@
-using System.Text;
-using System.Text.Json;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
@@ -93,22 +91,13 @@ public sealed class TaskUsageSamplerTests : IAsyncDisposable
     }
 
     [Fact]
-    public async Task The_stream_has_one_line_per_running_task_and_none_for_ended_tasks()
+    public async Task Only_running_tasks_have_a_usage()
     {
         var (runner, gone) = (await RunAsync(), await RunAsync());
         using var sampler = Sampler(runner, gone);
         Use(runner, cpuMicros: 1, memory: 1000);
-        using var stream = new MemoryStream();
 
-        await new TaskUsageStream(sampler, "n1").RunAsync(stream, Ct);
-
-        var line = Assert.Single(
-            Encoding.UTF8.GetString(stream.ToArray()).Split('\n', StringSplitOptions.RemoveEmptyEntries)
-        );
-        Assert.Equal(
-            runner.Id.ToString(),
-            JsonSerializer.Deserialize(line, ApiJsonContext.Default.TaskResourceUsage)?.Task
-        );
+        Assert.Equal(runner.Id.ToString(), Assert.Single(sampler.Read("n1")).Task);
     }
 
     public async ValueTask DisposeAsync()

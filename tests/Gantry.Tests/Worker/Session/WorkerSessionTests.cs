@@ -6,19 +6,16 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 using Gantry.Nodes.Platform;
+using Gantry.Worker.Commands;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Docker;
-using Gantry.Worker.Docker.Imports;
-using Gantry.Worker.Docker.Usage;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Ingress;
 using Gantry.Worker.Memory;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;
-using Gantry.Worker.Provisioning;
 using Gantry.Worker.Session;
 using Gantry.Worker.Tasks;
-using Gantry.Worker.Upgrades;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Worker.Session;
@@ -39,9 +36,9 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     private readonly ServiceDiscoveryReconciler _discovery;
     private readonly MeshReconciler _mesh;
     private readonly ImageGarbageCollector _images;
-    private readonly TaskUsageSampler _usage;
+
     private readonly IngressProcessSupervisor _ingress;
-    private readonly ProvisionedServices _provisioned;
+
     private readonly ManagerContactTracker _contact;
     private readonly WorkerSession _session;
     private readonly WorkerStateFiles _stateFiles = new(
@@ -94,7 +91,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
             _worker.Time,
             NullLogger<ImageGarbageCollector>.Instance
         );
-        _usage = new TaskUsageSampler(() => _worker.Tasks.Current, new ContainerUsageReader("/proc"), _worker.Time);
+
         _ingress = new IngressProcessSupervisor(
             new IngressListenerSettings(null, null),
             new IngressRuntimeFolder("/none"),
@@ -103,14 +100,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
             _worker.Time,
             NullLogger<IngressProcessSupervisor>.Instance
         );
-        var provisioning = new ProvisioningSettings("/none");
-        _provisioned = new ProvisionedServices(
-            provisioning,
-            "gantrytest",
-            () => null,
-            _worker.Time,
-            NullLogger<ProvisionedServices>.Instance
-        );
+
         _session = new WorkerSession(
             _link,
             identity,
@@ -129,23 +119,12 @@ public sealed class WorkerSessionTests : IAsyncDisposable
                 () => [],
                 _worker.Time
             ),
-            new ManagerStreamRequestHandler(
+            new NodeCommandServer(
                 _link,
-                identity,
-                _worker.Node,
-                _worker.Tasks,
-                new NodeNetworkStatusReader(_discovery, ports, _mesh, _dns, _ingress, _worker.Tasks),
-                _usage,
-                _images,
-                new NodeUpgrader(new BinaryPaths("/none"), _ingress.IsCurrentAsync, _ => { }, () => { }, _worker.Time),
-                new NodeCommandRunner(
-                    provisioning,
-                    _provisioned,
-                    _worker.Engine.Json,
-                    new ImportCommandHandler(_worker.Engine, _worker.Engine.Json, _worker.Node.Volumes, _worker.Time)
-                ),
-                _worker.Time,
-                NullLogger<ManagerStreamRequestHandler>.Instance
+                identity.Id,
+                new NodeCommandTable(),
+                refusesOperations: false,
+                NullLogger<NodeCommandServer>.Instance
             ),
             _contact,
             _stateFiles,
@@ -430,7 +409,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
     {
         await _session.StopAsync(CancellationToken.None);
         _session.Dispose();
-        _usage.Dispose();
+
         _images.Dispose();
         _watch.Dispose();
         _ingress.Dispose();
@@ -438,7 +417,6 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         _mesh.Dispose();
         _dns.Dispose();
 
-        _provisioned.Dispose();
         _stateFiles.Dispose();
         await _worker.DisposeAsync();
     }

@@ -1,4 +1,6 @@
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Wire;
+using Gantry.Worker.Commands;
 using Gantry.Worker.Upgrades;
 
 namespace Gantry.Tests.Worker.Upgrades;
@@ -16,7 +18,7 @@ public sealed class NodeUpgraderTests : IDisposable
     [InlineData("gantry.trial", false, "earlier upgrade")]
     public async Task A_binary_that_cannot_be_installed_is_not_stored(string running, bool isInImage, string reason)
     {
-        var result = await CallAsync(WorkerStreamType.ReceiveBinary, running, isInImage);
+        var result = await UploadAsync(CreateCommands(running, isInImage));
 
         Assert.Contains(reason, result.Problem, StringComparison.Ordinal);
         Assert.Empty(Directory.GetFiles(_folder));
@@ -25,18 +27,21 @@ public sealed class NodeUpgraderTests : IDisposable
     [Fact]
     public async Task A_binary_with_another_checksum_is_not_run()
     {
-        Assert.Null((await CallAsync(WorkerStreamType.ReceiveBinary)).Problem);
+        var commands = CreateCommands();
+        Assert.Null((await UploadAsync(commands)).Problem);
 
-        Assert.Contains("checksum", (await CallAsync(WorkerStreamType.RunBinary)).Problem, StringComparison.Ordinal);
+        var refusal = await Assert.ThrowsAsync<NodeOperationException>(() =>
+            commands.RunAsync(
+                new NodeCommand.RunBinary("00", TimeSpan.Zero),
+                new NodeCall(Stream.Null, TestContext.Current.CancellationToken)
+            )
+        );
+
+        Assert.Contains("checksum", refusal.Message, StringComparison.Ordinal);
     }
 
-    private async Task<NodeUpgradeResult> CallAsync(
-        WorkerStreamType kind,
-        string running = "gantry",
-        bool isInImage = false
-    )
+    private NodeCommandTable CreateCommands(string running = "gantry", bool isInImage = false)
     {
-        var ct = TestContext.Current.CancellationToken;
         var upgrader = new NodeUpgrader(
             new BinaryPaths($"{_folder}/{running}"),
             _ => Task.FromResult(true),
@@ -47,9 +52,17 @@ public sealed class NodeUpgraderTests : IDisposable
         {
             IsInImage = isInImage,
         };
+        var commands = new NodeCommandTable();
+        upgrader.AddTo(commands);
+        return commands;
+    }
+
+    private static async Task<NodeUpgradeResult> UploadAsync(NodeCommandTable commands)
+    {
+        var ct = TestContext.Current.CancellationToken;
         var (worker, manager) = DuplexStream.CreatePair();
         await new ChunkedStreamWriter(manager).EndAsync(ct);
-        await upgrader.RunAsync(kind, new NodeUpgradeRequest("00"), worker, ct);
+        await commands.RunAsync(new NodeCommand.ReceiveBinary(), new NodeCall(worker, ct));
         return await manager.ReadMessageAsync<NodeUpgradeResult>(ct);
     }
 }

@@ -3,9 +3,9 @@ using System.Threading.Channels;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.Operations;
-using Gantry.Model.Ids;
 using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Operations;
+using Gantry.Tests.Manager.Transport;
 using Gantry.Tests.Testing;
 using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
@@ -15,7 +15,7 @@ namespace Gantry.Tests.Manager.Features.Images;
 public sealed class ImageDigestLookupTests
 {
     private readonly ManualTime _time = new();
-    private readonly Channel<WorkerStreamRequest> _requested = Channel.CreateUnbounded<WorkerStreamRequest>();
+    private readonly Channel<NodeCommand.ResolveImage> _requested = Channel.CreateUnbounded<NodeCommand.ResolveImage>();
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
@@ -82,13 +82,14 @@ public sealed class ImageDigestLookupTests
         new(
             rig.Store,
             new DataKeyCipher(new byte[32]),
-            new WorkerStreamOpener(
-                async (_, request, ct) =>
+            ScriptedWorker.CreateClient(
+                rig.Store,
+                (_, command) =>
                 {
-                    await _requested.Writer.WriteAsync(request, ct);
+                    _requested.Writer.TryWrite((NodeCommand.ResolveImage)command);
                     return new Pipe().Reader.AsStream();
                 },
-                IdGenerator.CreateSeeded(5)
+                _time
             ),
             _time
         );

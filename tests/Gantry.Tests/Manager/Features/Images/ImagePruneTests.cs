@@ -16,11 +16,11 @@ public sealed class ImagePruneTests
     )
     {
         await using var rig = await ApiRig.StartAsync();
-        WorkerStreamRequest? sent = null;
+        NodeCommand? sent = null;
         rig.Worker = request =>
         {
             sent = request;
-            return new MemoryStream(JsonWithoutDefaults.WriteBytes<IReadOnlyList<PrunedImage>>([new("web:1", 7)]));
+            return new PrunedImage[] { new("web:1", 7) };
         };
 
         using var response = await rig.SendAsync(
@@ -30,7 +30,7 @@ public sealed class ImagePruneTests
 
         var pruned = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ImagePruneResponse);
         Assert.Equal([new PrunedImage("web:1", 7) { Node = "n1" }], pruned.Items);
-        Assert.Equal((WorkerStreamType.PruneImages, isDryRun), (sent?.Kind, sent?.IsDryRun));
+        Assert.Equal(new NodeCommand.PruneImages(isDryRun), sent);
         var all = await rig.Store.ReadEventsAsync(new(default, 100), TestContext.Current.CancellationToken);
         Assert.Equal(events, all.Count(e => e.Event.Type == EventType.ImagePruned));
     }

@@ -15,12 +15,12 @@ public sealed class ResolveImageTests
     private const string Compose = "services: {web: {image: 'r.example/web:1'}, job: {image: 'web:1'}}";
     private const string One = "sha256:1111111111111111111111";
 
-    private readonly ConcurrentBag<WorkerStreamRequest> _requested = [];
+    private readonly ConcurrentBag<NodeCommand.ResolveImage> _requested = [];
 
     [Fact]
     public async Task Each_tag_is_resolved_once_with_the_request_login_or_else_the_cluster_login()
     {
-        await using var rig = await StartAsync(new ResolvedImage(One));
+        await using var rig = await StartAsync(One);
         foreach (var host in (string[])["docker.io", "r.example"])
             (await rig.SendAsync(HttpMethod.Put, $"/v1/registries/{host}", """{"username":"stored","password":"p"}"""))
                 .EnsureSuccessStatusCode()
@@ -43,18 +43,15 @@ public sealed class ResolveImageTests
 
         await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse);
         Assert.Equal(
-            [
-                (WorkerStreamType.ResolveImage, "r.example/web:1", "sent"),
-                (WorkerStreamType.ResolveImage, "web:1", "stored"),
-            ],
-            _requested.Select(r => (r.Kind, r.Image, r.Login?.Username)).OrderBy(r => r.Image)
+            [("r.example/web:1", "sent"), ("web:1", "stored")],
+            _requested.Select(r => (r.Image, r.Login?.Username)).OrderBy(r => r.Image)
         );
     }
 
     [Fact]
     public async Task The_plan_matches_the_deploy()
     {
-        await using var rig = await StartAsync(new ResolvedImage(One));
+        await using var rig = await StartAsync(One);
         (await PutAsync(rig, ApiRig.Compose(Compose))).Dispose();
         await WhenDoneAsync(rig);
 
@@ -83,7 +80,7 @@ public sealed class ResolveImageTests
     [Fact]
     public async Task A_failed_lookup_warns_with_the_image_and_reason_and_the_deploy_continues()
     {
-        await using var rig = await StartAsync(new ResolvedImage(null, "Connection refused."));
+        await using var rig = await StartAsync(new NodeCommandResponse { Problem = "Connection refused." });
 
         using var response = await PutAsync(rig, Always);
 
@@ -101,7 +98,7 @@ public sealed class ResolveImageTests
     [Fact]
     public async Task A_failed_lookup_refuses_a_strict_deploy()
     {
-        await using var rig = await StartAsync(new ResolvedImage(null, "Connection refused."));
+        await using var rig = await StartAsync(new NodeCommandResponse { Problem = "Connection refused." });
 
         using var response = await PutAsync(rig, Always with { Strict = true });
 
@@ -115,34 +112,18 @@ public sealed class ResolveImageTests
     }
 
     [Theory]
-    [InlineData("", "n1 .*upgrade")]
-    [InlineData(null, "n1 .*No worker for ResolveImage")]
-    public async Task A_worker_that_cannot_resolve_images_causes_a_warning(string? said, string values)
-    {
-        var warning = await WarningAsync(said);
-
-        Assert.Matches(values, warning);
-        Wording.Check(warning);
-    }
-
-    [Fact]
-    public async Task A_truncated_lookup_response_causes_a_warning()
-    {
-        var warning = await WarningAsync("{\"dig");
-
-        // The text after the colon comes from the JSON reader and varies by .NET version.
-        var ours = warning.Split(": ")[0];
-        Assert.Contains(" n1 ", ours, StringComparison.Ordinal);
-        Assert.NotEqual(ours, warning);
-        Wording.Check(ours);
-    }
+    [InlineData("", "n1 is unreachable")]
+    [InlineData("000000057B", "n1 is unreachable")]
+    [InlineData("000000017B", "n1 sent an invalid response")]
+    public async Task A_missing_truncated_or_invalid_response_causes_a_warning(string hex, string warning) =>
+        Assert.Contains(warning, await WarningAsync(hex), StringComparison.Ordinal);
 
     [Theory]
     [InlineData(ImageTagResolutionMode.Changed)]
     [InlineData(ImageTagResolutionMode.Never)]
     public async Task No_lookup_is_made_unless_resolution_is_requested(ImageTagResolutionMode resolve)
     {
-        await using var rig = await StartAsync(new ResolvedImage(One));
+        await using var rig = await StartAsync(One);
 
         using var response = await PutAsync(rig, Always with { ResolveImage = resolve });
 
@@ -153,16 +134,14 @@ public sealed class ResolveImageTests
     [Fact]
     public async Task Only_images_with_pull_policy_always_are_resolved_on_every_deploy()
     {
-        await using var rig = await StartAsync(new ResolvedImage(One));
+        await using var rig = await StartAsync(One);
         var request = ApiRig.Compose("services: {web: {image: 'web:1', pull_policy: always}, job: {image: 'web:1'}}");
         (await PutAsync(rig, request)).Dispose();
         await WhenDoneAsync(rig);
         using var again = await PutAsync(rig, request);
         Assert.True((await ApiRig.ReadAsync(again, ApiJsonContext.Default.StackChangeResponse)).Plan.IsEmpty);
 
-        rig.Worker = _ => new MemoryStream(
-            JsonWithoutDefaults.WriteBytes(new ResolvedImage("sha256:2222222222222222222222"))
-        );
+        rig.Worker = command => ScriptedWorker.ResolveImages(command, "sha256:2222222222222222222222");
         using var never = await PutAsync(
             rig,
             request with
@@ -191,7 +170,7 @@ public sealed class ResolveImageTests
     [Fact]
     public async Task Running_an_image_by_name_is_shown_in_the_service_and_the_plan()
     {
-        await using var rig = await StartAsync(new ResolvedImage(One));
+        await using var rig = await StartAsync(One);
         await rig.DeployShopAsync();
         await rig.Store.UpdateAsync(
             tx =>
@@ -249,24 +228,23 @@ public sealed class ResolveImageTests
             ResolveImage = ImageTagResolutionMode.Always,
         };
 
-    private async Task<ApiRig> StartAsync(ResolvedImage answer)
+    private async Task<ApiRig> StartAsync(object answer)
     {
         var rig = await ApiRig.StartAsync();
         rig.Worker = request =>
         {
-            _requested.Add(request);
-            return new MemoryStream(
-                request.Kind == WorkerStreamType.ResolveImage ? JsonWithoutDefaults.WriteBytes(answer) : []
-            );
+            if (request is NodeCommand.ResolveImage resolve)
+                _requested.Add(resolve);
+            return ScriptedWorker.ResolveImages(request, answer);
         };
         return rig;
     }
 
-    private static async Task<string> WarningAsync(string? message)
+    private static async Task<string> WarningAsync(string hex)
     {
         await using var rig = await ApiRig.StartAsync();
-        if (message is not null)
-            rig.Worker = _ => new MemoryStream(System.Text.Encoding.UTF8.GetBytes(message));
+
+        rig.Worker = _ => new MemoryStream(Convert.FromHexString(hex));
 
         using var response = await PutAsync(rig, Always);
         return (await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse)).Warnings[0];

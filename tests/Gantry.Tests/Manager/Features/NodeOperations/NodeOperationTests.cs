@@ -5,6 +5,7 @@ using Gantry.Manager.Operations;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
+using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -16,12 +17,12 @@ public sealed class NodeOperationTests
     private const string Volume = "/v1/shared-volumes/media";
     private const string OnN1 = """{"nodes":["n1"]}""";
 
-    private static readonly NodeCommandMessage Done = new() { Result = NodeCommandResult.Empty };
+    private static readonly NodeCommandResponse Done = new();
 
     [Fact]
     public async Task A_temporary_error_is_retried_and_a_lasting_one_waits_for_the_user()
     {
-        var answers = new Queue<NodeCommandMessage>([
+        var answers = new Queue<NodeCommandResponse>([
             new() { Problem = "Busy.", IsTransient = true },
             new() { Problem = "A package is missing." },
             Done,
@@ -103,14 +104,14 @@ public sealed class NodeOperationTests
         await using var rig = await StartAsync(_ => Done);
         await rig.DeployShopAsync();
         var node = rig.Store.Current.FindNode("n1")!.Id;
-        rig.Worker = _ => new AnsweringCommandStream(command =>
+        rig.Worker = command =>
         {
             if (command is not NodeCommand.Reboot)
-                return new() { Result = new() { Id = "boot" } };
+                return "boot";
 
             tasksAtReboot.Add(rig.Store.Current.CountReservingTasks(node));
             return tasksAtReboot.Count == 1 ? throw new IOException("The machine reboots.") : Done;
-        });
+        };
 
         var before = rig.Store.Current.Revision;
         await SendAsync(rig, HttpMethod.Post, "/v1/nodes/n1/reboot", "{}");
@@ -142,10 +143,10 @@ public sealed class NodeOperationTests
         Assert.False(removal.IsSuccessStatusCode);
     }
 
-    private static async Task<ApiRig> StartAsync(Func<NodeCommand, NodeCommandMessage> answer)
+    private static async Task<ApiRig> StartAsync(Func<NodeCommand, NodeCommandResponse> answer)
     {
         var rig = await ApiRig.StartAsync();
-        rig.Worker = _ => new AnsweringCommandStream(answer);
+        rig.Worker = command => command is IOperationCommand ? answer(command) : Stream.Null;
         rig.StartLoop(rig.App.Services.GetServices<LeaderLoop>().OfType<NodeOperationLoop>().Single());
         return rig;
     }

@@ -1,5 +1,6 @@
 using System.Net;
 using Gantry.Manager.Operations;
+using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Manager.Features.Stacks;
@@ -88,7 +89,7 @@ public sealed class PrivilegedNeighbourTests
         bool? mustBePlain = null;
         rig.Worker = request =>
         {
-            mustBePlain = request.MustBePlain;
+            mustBePlain = ((NodeCommand.SendVolume)request).MustBePlain;
             return new MemoryStream();
         };
 

@@ -6,7 +6,6 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Manager.Features.Stacks;
@@ -141,7 +140,7 @@ public sealed class StackFilesTests
     {
         await using var rig = await WithSentImageAsync();
         var digest = $"sha256:{new string('2', 64)}";
-        rig.Worker = _ => new MemoryStream(JsonWithoutDefaults.WriteBytes(new ResolvedImage(digest, Problem: null)));
+        rig.Worker = command => ScriptedWorker.ResolveImages(command, digest);
 
         (await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/redeploy")).EnsureSuccessStatusCode().Dispose();
         (await PutAsync(rig, ApiRig.Compose("services: {web: {image: web:1}}") with { KeepsFiles = true }))

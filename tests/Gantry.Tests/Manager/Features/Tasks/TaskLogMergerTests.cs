@@ -8,6 +8,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
+using Gantry.Tests.Manager.Transport;
 using Gantry.Tests.Testing;
 using Microsoft.Extensions.Logging.Abstractions;
 using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
@@ -43,8 +44,8 @@ public sealed class TaskLogMergerTests
             Ct
         );
         var answers = new Queue<string>(["a", "a", .. Enumerable.Repeat("", 20), "b"]);
-        var streams = new WorkerStreamOpener((_, _, _) => Task.FromResult(Answer(answers)), samples.Ids);
-        var logs = new TaskLogMerger(store, new TaskLogReader(store, streams), _time, state => [.. state.Tasks]);
+        var client = ScriptedWorker.CreateClient(store, (_, _) => Answer(answers), TimeProvider.System);
+        var logs = new TaskLogMerger(store, new TaskLogReader(store, client), _time, state => [.. state.Tasks]);
         var lines = logs.ReadAsync(new TaskLogOptions(Follow: true), Ct).GetAsyncEnumerator(Ct);
 
         var (first, problem, next) = (await NextAsync(lines), await NextAsync(lines), await NextAsync(lines));

@@ -1,13 +1,11 @@
-using System.Text;
-using System.Text.Json;
 using Gantry.Manager.Features.Telemetry;
 using Gantry.Manager.Operations;
 using Gantry.Model.Api;
-using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Operations;
+using Gantry.Tests.Manager.Transport;
 using Gantry.Tests.Testing;
 using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
@@ -55,21 +53,22 @@ public sealed class TaskUsageCollectorTests
             Ct
         );
         var requested = new List<string>();
-        var streams = new WorkerStreamOpener(
-            async (id, _, ct) =>
+        var client = ScriptedWorker.CreateClient(
+            rig.Store,
+            (id, _) =>
             {
                 var node = nodes.Single(n => n.Id == id);
                 requested.Add(node.Name);
                 if (node.Name == "n2")
-                    await Task.Delay(Timeout.InfiniteTimeSpan, _time, ct);
+                    return DuplexStream.CreatePair().One;
                 return node.Name == "n1"
                     ? GetUsage(tasks[0])
                     : throw new WorkerConnectionException("Node n4 has no worker connected.");
             },
-            IdGenerator.CreateSeeded(5)
+            _time
         );
 
-        var reading = new TaskUsageCollector(rig.Store, streams, _time).ReadAsync(tasks, Ct);
+        var reading = new TaskUsageCollector(rig.Store, client).ReadAsync(tasks, Ct);
         Assert.Equal(["n1", "n2", "n4"], requested);
         _time.Advance(TimeSpan.FromSeconds(3));
 
@@ -89,21 +88,10 @@ public sealed class TaskUsageCollectorTests
     {
         await using var rig = await ChangeRig.OpenAsync();
         await rig.Store.UpdateAsync(tx => tx.Put(_samples.Node("n1") with { State = NodeState.Down }), Ct);
-        var streams = new WorkerStreamOpener(
-            (_, _, _) => throw new WorkerConnectionException("away"),
-            IdGenerator.CreateSeeded(5)
-        );
+        var client = ScriptedWorker.CreateClient(rig.Store, (_, _) => Stream.Null, _time);
 
-        Assert.Null((await new TaskUsageCollector(rig.Store, streams, _time).ReadAsync([], Ct)).Missing);
+        Assert.Null((await new TaskUsageCollector(rig.Store, client).ReadAsync([], Ct)).Missing);
     }
 
-    private static MemoryStream GetUsage(ServiceTask task) =>
-        new(
-            Encoding.UTF8.GetBytes(
-                JsonSerializer.Serialize(
-                    new TaskResourceUsage(task.Id.ToString(), "", 0.5, 1 << 20, 0, 2),
-                    ApiJsonContext.Default.TaskResourceUsage
-                )
-            )
-        );
+    private static TaskResourceUsage[] GetUsage(ServiceTask task) => [new(task.Id.ToString(), "", 0.5, 1 << 20, 0, 2)];
 }

@@ -10,7 +10,6 @@ using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Upgrades;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
 using Gantry.Tests.Testing;
 
@@ -134,7 +133,7 @@ public sealed class UpgradeTests
         string query = ""
     )
     {
-        rig.Worker = _ => new MemoryStream(JsonWithoutDefaults.WriteBytes(new NodeUpgradeResult(Version: "1.9.0")));
+        rig.Worker = _ => "1.9.0";
         await rig.Store.UpdateAsync(
             tx => tx.Put(tx.State.FindNode("n1")! with { State = state, Version = version }),
             TestContext.Current.CancellationToken

@@ -228,7 +228,7 @@ public sealed class UserTests
     public async Task Write_access_to_one_stack_cannot_take_resources_from_other_stacks()
     {
         await using var rig = await ApiRig.StartAsync();
-        rig.Worker = _ => new MemoryStream();
+        rig.Worker = ScriptedWorker.AcceptLogins;
         (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", """{"username":"ann","password":"x"}"""))
             .EnsureSuccessStatusCode()
             .Dispose();

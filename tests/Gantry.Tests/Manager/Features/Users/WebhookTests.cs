@@ -6,7 +6,6 @@ using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Users;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Manager.Features.Users;
@@ -127,11 +126,7 @@ public sealed class WebhookTests
     private async Task<ApiRig> StartAsync()
     {
         var rig = await ApiRig.StartAsync();
-        rig.Worker = request => new MemoryStream(
-            request.Kind == WorkerStreamType.ResolveImage
-                ? JsonWithoutDefaults.WriteBytes(new ResolvedImage(_newest, Problem: null))
-                : []
-        );
+        rig.Worker = command => ScriptedWorker.ResolveImages(command, _newest);
         (
             await rig.SendAsync(
                 HttpMethod.Put,

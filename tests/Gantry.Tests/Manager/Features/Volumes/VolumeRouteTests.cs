@@ -82,12 +82,10 @@ public sealed class VolumeRouteTests
             Ct
         );
         var problem = "Containers still use the volume: db (exited).";
-        rig.Worker = request => new MemoryStream([
-            .. JsonWithoutDefaults.WriteBytes(
-                new VolumeOperationResult(request.Kind == WorkerStreamType.RemoveVolume ? problem : "no")
-            ),
-            (byte)'\n',
-        ]);
+        rig.Worker = command => new NodeCommandResponse
+        {
+            Problem = command is NodeCommand.RemoveVolume ? problem : "no",
+        };
 
         using var rejected = await rig.SendAsync(HttpMethod.Delete, "/v1/volumes/old_data");
         problem = null;

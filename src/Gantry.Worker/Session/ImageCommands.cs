@@ -1,0 +1,67 @@
+using Gantry.Model.Api;
+using Gantry.Model.NodeOperations;
+using Gantry.Model.Stacks;
+using Gantry.Model.Wire;
+using Gantry.Worker.Commands;
+using Gantry.Worker.Docker;
+using Gantry.Worker.Tasks;
+using static Gantry.Model.Wire.NodeCommand;
+
+namespace Gantry.Worker.Session;
+
+/// <summary>The manager's commands about images and registries.</summary>
+internal sealed class ImageCommands(TaskRunnerContext context, ImageGarbageCollector collector)
+{
+    /// <summary>A proxy in front of a registry may respond with a whole page.</summary>
+    private const int MaxReasonLength = 500;
+
+    public void AddTo(NodeCommandTable table)
+    {
+        table.Add<CheckLogin>((check, call) => CheckLoginAsync(check.Login, call.Aborted));
+        table.Add<ResolveImage, string>((resolve, call) => ResolveAsync(resolve, call.Aborted));
+        table.Add<PrepareImage>((prepare, call) => PrepareAsync(prepare.Task, call.Aborted));
+        table.Add<PruneImages, IReadOnlyList<PrunedImage>>(
+            (prune, call) => collector.PruneAsync(prune.IsDryRun, call.Aborted)
+        );
+        table.AddStream<SendImage>((send, stream, ct) => context.Images.Transfers.SendAsync(send.Image, stream, ct));
+        table.AddStream<ReceiveImage>((receive, stream, ct) => context.Images.ReceiveAsync(receive.Name, stream, ct));
+    }
+
+    private async Task PrepareAsync(AssignedTask task, CancellationToken ct) =>
+        await context.Images.EnsureAsync(
+            task.Image,
+            task.Container,
+            progress: _ => { },
+            ct,
+            task.ImageContent,
+            task.Stack
+        );
+
+    private async Task CheckLoginAsync(RegistryLogin login, CancellationToken ct)
+    {
+        try
+        {
+            await context.Engine.CheckLoginAsync(EngineRegistryAuth.FromLogin(login), ct);
+        }
+        catch (EngineException ex)
+        {
+            throw ToFailure(ex);
+        }
+    }
+
+    private async Task<string> ResolveAsync(ResolveImage command, CancellationToken ct)
+    {
+        try
+        {
+            var auth = command.Login is { } login ? EngineRegistryAuth.FromLogin(login) : null;
+            return (await context.Engine.Images.InspectInRegistryAsync(command.Image, auth, ct)).Descriptor.Digest;
+        }
+        catch (EngineException ex)
+        {
+            throw ToFailure(ex);
+        }
+    }
+
+    private static NodeOperationException ToFailure(EngineException ex) =>
+        new(ex.Message.Length <= MaxReasonLength ? ex.Message : ex.Message[..MaxReasonLength] + "…", ex);
+}
