@@ -1,5 +1,6 @@
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
+using Gantry.Model.Threading;
 
 namespace Gantry.Manager.State;
 
@@ -12,9 +13,7 @@ internal static class NodeLossTracker
     /// <summary>Losses further apart than this are treated as unrelated.</summary>
     private static readonly TimeSpan LossWindow = TimeSpan.FromMinutes(5);
 
-    private static readonly TimeSpan FirstProbation = TimeSpan.FromSeconds(10);
-    private const int MaxDoublings = 5;
-    private static readonly TimeSpan MaxProbation = FirstProbation * (1 << MaxDoublings);
+    private static readonly Backoff Probation = new(TimeSpan.FromSeconds(10), TimeSpan.FromSeconds(320));
 
     /// <returns>The task's node, if it is not reporting on the task; null when the task has ended.</returns>
     public static Node? FindUnreachableNode(Snapshot state, ServiceTask task) =>
@@ -41,7 +40,7 @@ internal static class NodeLossTracker
         var losses = GetRecentLosses(node, now);
         if (losses.Count < 2)
             return node;
-        var settles = now + (FirstProbation * (1 << Math.Min(losses.Count - 2, MaxDoublings)));
+        var settles = now + Probation.GetDelay(losses.Count - 2);
         return node with
         {
             SettledAt = settles,
@@ -55,7 +54,7 @@ internal static class NodeLossTracker
     /// stored before the clock was set back, and is ignored.
     /// </summary>
     public static bool HasSettled(Node node, DateTimeOffset now) =>
-        node.SettledAt <= now || node.SettledAt > now + MaxProbation;
+        node.SettledAt <= now || node.SettledAt > now + Probation.Max;
 
     private static List<DateTimeOffset> GetRecentLosses(Node node, DateTimeOffset now) =>
         [.. node.Losses.Where(l => now - l < LossWindow && l <= now)];

@@ -1,3 +1,5 @@
+using Gantry.Model.Threading;
+
 namespace Gantry.Model.Services;
 
 /// <summary>How a slot is refilled after its task ended.</summary>
@@ -21,8 +23,7 @@ public sealed record RestartPolicy(
     /// <summary>A task that ran this long is restarted without back-off the first time.</summary>
     private static readonly TimeSpan ImmediateRestartUptime = TimeSpan.FromSeconds(10);
 
-    private static readonly TimeSpan InitialBackoff = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxBackoff = TimeSpan.FromSeconds(60);
+    private static readonly Backoff RestartBackoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(60));
 
     // 1, 2, 4, 8, 16 and 32 s; from then on the longest.
     private const int BackoffSteps = 6;
@@ -31,12 +32,7 @@ public sealed record RestartPolicy(
     /// <param name="restartCount">The number of consecutive restarts, including this one.</param>
     public TimeSpan GetDelay(int restartCount)
     {
-        var backOff = restartCount switch
-        {
-            < 1 => TimeSpan.Zero,
-            > BackoffSteps => MaxBackoff,
-            _ => InitialBackoff * (1 << (restartCount - 1)),
-        };
+        var backOff = restartCount < 1 ? TimeSpan.Zero : RestartBackoff.GetDelay(restartCount - 1);
         return backOff > Delay ? backOff : Delay;
     }
 

@@ -1,6 +1,7 @@
 using Gantry.Model.Faults;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
+using Gantry.Model.Threading;
 using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
@@ -22,8 +23,7 @@ internal sealed partial class TaskRunner(
     ILogger log
 )
 {
-    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(10);
+    private static readonly Backoff RetryBackoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10));
 
     private readonly WakeSignal _wake = new();
     private readonly TaskPreparer _preparer = new(context, log);
@@ -132,17 +132,17 @@ internal sealed partial class TaskRunner(
 
     private async Task RunLoopAsync(CancellationToken ct)
     {
-        var retry = InitialRetryDelay;
+        var retries = 0;
         while (!ct.IsCancellationRequested && !IsFinished)
         {
             try
             {
                 while (await AdvanceAsync(lease: null, ct))
-                    retry = InitialRetryDelay;
+                    retries = 0;
                 if (!IsFinished)
                     await (
                         _client.IsHolding || (_probes.IsDeferringFailure && _observed.State == TaskState.Running)
-                            ? _wake.ConsumeAsync(InitialRetryDelay, time, ct)
+                            ? _wake.ConsumeAsync(RetryBackoff.Initial, time, ct)
                             : _wake.ConsumeAsync(ct)
                     );
             }
@@ -161,8 +161,7 @@ internal sealed partial class TaskRunner(
                 LogFailed(_desired.ContainerName, ex);
                 _isStale = true;
                 ReportProblem(ex.Message);
-                await _wake.ConsumeAsync(retry, time, ct);
-                retry = retry * 2 < MaxRetryDelay ? retry * 2 : MaxRetryDelay;
+                await _wake.ConsumeAsync(RetryBackoff.GetDelay(retries++), time, ct);
             }
         }
     }

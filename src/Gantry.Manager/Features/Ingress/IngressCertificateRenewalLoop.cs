@@ -7,6 +7,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Certificates;
 using Gantry.Model.Events;
 using Gantry.Model.Ingress;
+using Gantry.Model.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Ingress;
@@ -34,8 +35,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
     /// <summary>The time allowed for a new challenge to reach every ingress, including those on busy nodes.</summary>
     private static readonly TimeSpan PropagationDelay = TimeSpan.FromSeconds(2);
 
-    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromHours(6);
+    private static readonly Backoff RetryBackoff = new(TimeSpan.FromMinutes(1), TimeSpan.FromHours(6));
 
     protected override async Task WatchAsync(CancellationToken leadership)
     {
@@ -242,8 +242,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
 
     private StoredIngressCertificate WithFailure(StoredIngressCertificate existing, string reason, TimeSpan retryAfter)
     {
-        var backoff = InitialRetryDelay * Math.Pow(2, Math.Min(existing.Failures, 10));
-        backoff = backoff > MaxRetryDelay ? MaxRetryDelay : backoff;
+        var backoff = RetryBackoff.GetDelay(existing.Failures);
         return existing with
         {
             Problem = reason,

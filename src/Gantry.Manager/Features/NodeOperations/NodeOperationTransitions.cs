@@ -3,6 +3,7 @@ using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.NodeOperations;
+using Gantry.Model.Threading;
 
 namespace Gantry.Manager.Features.NodeOperations;
 
@@ -12,7 +13,7 @@ internal static class NodeOperationTransitions
     private const int MaxAttempts = 5;
     private const int MaxKept = 200;
 
-    private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromSeconds(1);
+    private static readonly Backoff RetryBackoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(1));
 
     /// <summary>Records the end of an attempt, unless the operation has ended meanwhile.</summary>
     /// <param name="failure">Null if the attempt succeeded.</param>
@@ -43,7 +44,7 @@ internal static class NodeOperationTransitions
                 operation with
                 {
                     State = NodeOperationState.Pending,
-                    RetryAt = now + (FirstRetryDelay * (1 << (operation.Failures - 1))),
+                    RetryAt = now + RetryBackoff.GetDelay(operation.Failures - 1),
                 }
             );
         else

@@ -4,6 +4,7 @@ using Gantry.Manager.Leadership;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Notifications;
+using Gantry.Model.Threading;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Notifications;
@@ -21,8 +22,7 @@ internal sealed class DeliveryLoop(
 ) : LeaderLoop(time, log)
 {
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMinutes(1);
-    private static readonly TimeSpan FirstRetryDelay = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromMinutes(5);
+    private static readonly Backoff RetryBackoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(5));
     private static readonly TimeSpan BusyInterval = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan IdleInterval = TimeSpan.FromSeconds(15);
 
@@ -117,9 +117,7 @@ internal sealed class DeliveryLoop(
             return;
         }
 
-        var delay = TimeSpan.FromSeconds(
-            Math.Min(MaxRetryDelay.TotalSeconds, FirstRetryDelay.TotalSeconds * Math.Pow(2, channel.Failures))
-        );
+        var delay = RetryBackoff.GetDelay(channel.Failures);
         tx.Put(channel with { Problem = problem, Failures = channel.Failures + 1, RetryAt = now + delay });
         if (channel.Failures == 0)
             tx.AddEvent(

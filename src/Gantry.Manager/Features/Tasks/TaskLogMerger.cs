@@ -5,6 +5,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Tasks;
+using Gantry.Model.Threading;
 using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Tasks;
@@ -21,8 +22,7 @@ internal sealed class TaskLogMerger(
     Func<Snapshot, IReadOnlyList<ServiceTask>?> getTasks
 )
 {
-    private static readonly TimeSpan InitialRetryDelay = TimeSpan.FromMilliseconds(250);
-    private static readonly TimeSpan MaxRetryDelay = TimeSpan.FromSeconds(10);
+    private static readonly Backoff RetryBackoff = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(10));
 
     /// <summary>
     /// Only interruptions longer than this are reported. A worker restarts within this time without losing output.
@@ -152,15 +152,14 @@ internal sealed class TaskLogMerger(
     )
     {
         // Get the task's state before reading. If it had already ended, the read returns all of its output.
-        var delay = InitialRetryDelay;
+        var retries = 0;
         while (store.Current.Find(task.Id) is { } existing && TaskLogReader.HasOutput(existing))
         {
             if (await ReadOnAsync(existing, position, options, lines, ct))
-                delay = InitialRetryDelay;
+                retries = 0;
             if (existing.HasEnded || time.GetUtcNow() >= options.Until)
                 return;
-            await Task.Delay(delay, time, ct);
-            delay = delay * 2 < MaxRetryDelay ? delay * 2 : MaxRetryDelay;
+            await Task.Delay(RetryBackoff.GetDelay(retries++), time, ct);
         }
     }
 

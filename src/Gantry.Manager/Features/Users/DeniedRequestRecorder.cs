@@ -2,6 +2,7 @@ using System.Globalization;
 using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
+using Gantry.Model.Threading;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Users;
@@ -18,9 +19,7 @@ internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
     /// The time between the first event and the next. It doubles after each event, which gives about a dozen events on
     /// the first day.
     /// </summary>
-    private static readonly TimeSpan InitialInterval = TimeSpan.FromMinutes(1);
-
-    private static readonly TimeSpan MaxInterval = TimeSpan.FromDays(1);
+    private static readonly Backoff Intervals = new(TimeSpan.FromMinutes(1), TimeSpan.FromDays(1));
 
     /// <summary>Attempts since the last event, by user and route, and who made the last one.</summary>
     private readonly Dictionary<(string User, string Route), (int Count, Actor Last)> _repeated = [];
@@ -83,8 +82,9 @@ internal sealed class DeniedRequestRecorder(StateStore store, TimeProvider time)
     /// <summary>Runs until a whole interval passes without an attempt.</summary>
     private async Task CountAsync((string User, string Route) key)
     {
-        for (var pause = InitialInterval; ; pause = pause * 2 < MaxInterval ? pause * 2 : MaxInterval)
+        for (var round = 0; ; round++)
         {
+            var pause = Intervals.GetDelay(round);
             await Task.Delay(pause, time);
             (int Count, Actor Last) repeated;
             lock (_repeated)
