@@ -1,7 +1,9 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using System.Text;
 using System.Text.Json;
 using Gantry.Cli.Output;
+using Gantry.Model.Threading;
 
 namespace Gantry.Cli.Client;
 
@@ -19,18 +21,31 @@ internal sealed class DockerCredentialStoreReader(string name, CliEnvironment en
     {
         if (!name.All(c => char.IsAsciiLetterOrDigit(c) || c is '-' or '_' or '.'))
             return (null, $"'{name}' is not a valid name for a credential helper.");
-        var start = new ProcessStartInfo($"docker-credential-{name}", ["get"])
-        {
-            RedirectStandardInput = true,
-            RedirectStandardOutput = true,
-            RedirectStandardError = true,
-        };
+        var start = new ProcessStartInfo($"docker-credential-{name}", ["get"]);
         if (environment.Variable("PATH") is { } path && Find(path, start.FileName) is { } program)
             start.FileName = program;
         try
         {
-            using var process = Process.Start(start) ?? throw new Win32Exception("it did not start");
-            return await QueryHelperAsync(process, server, ct);
+            using var input = new MemoryStream(Encoding.UTF8.GetBytes($"{server}\n"));
+            var result = await ChildProcess.RunAsync(start, input, HelperTimeout, environment.Time, ct);
+            if (result.IsOk)
+                return (
+                    JsonSerializer.Deserialize(result.Output, DockerConfigJsonContext.Default.DockerCredential),
+                    null
+                );
+
+            // The helpers' protocol has no exit code for "no such login", only this text on standard output.
+            return result.Output.Contains("credentials not found", StringComparison.OrdinalIgnoreCase)
+                ? (null, null)
+                : (null, $"docker-credential-{name} failed: {(result.Output + result.Errors).Trim()}");
+        }
+        catch (JsonException ex)
+        {
+            return (null, $"docker-credential-{name} did not return JSON: {ex.Message}");
+        }
+        catch (TimeoutException)
+        {
+            return (null, $"docker-credential-{name} did not respond within {HelperTimeout.TotalSeconds:0} s.");
         }
         catch (Exception ex) when (ex is Win32Exception or IOException)
         {
@@ -42,52 +57,6 @@ internal sealed class DockerCredentialStoreReader(string name, CliEnvironment en
         path.Split(Path.PathSeparator, StringSplitOptions.RemoveEmptyEntries)
             .Select(folder => Path.Combine(folder, OperatingSystem.IsWindows() ? $"{program}.exe" : program))
             .FirstOrDefault(File.Exists);
-
-    private static async Task WriteRequestAsync(StreamWriter input, string server, CancellationToken ct)
-    {
-        try
-        {
-            await input.WriteLineAsync(server.AsMemory(), ct);
-            input.Close();
-        }
-        catch (IOException)
-        {
-            // The helper exited without reading its input: its output and exit code tell why.
-        }
-    }
-
-    private async Task<(DockerCredential?, string?)> QueryHelperAsync(
-        Process process,
-        string server,
-        CancellationToken ct
-    )
-    {
-        using var timeoutCts = new CancellationTokenSource(HelperTimeout, environment.Time);
-        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
-        try
-        {
-            await WriteRequestAsync(process.StandardInput, server, linkedCts.Token);
-            var said = process.StandardError.ReadToEndAsync(linkedCts.Token);
-            var output = await process.StandardOutput.ReadToEndAsync(linkedCts.Token);
-            await process.WaitForExitAsync(linkedCts.Token);
-            if (process.ExitCode == 0)
-                return (JsonSerializer.Deserialize(output, DockerConfigJsonContext.Default.DockerCredential), null);
-
-            // The helpers' protocol has no exit code for "no such login", only this text on standard output.
-            return output.Contains("credentials not found", StringComparison.OrdinalIgnoreCase)
-                ? (null, null)
-                : (null, $"docker-credential-{name} failed: {(output + await said).Trim()}");
-        }
-        catch (JsonException ex)
-        {
-            return (null, $"docker-credential-{name} did not return JSON: {ex.Message}");
-        }
-        catch (OperationCanceledException) when (!ct.IsCancellationRequested)
-        {
-            process.Kill(entireProcessTree: true);
-            return (null, $"docker-credential-{name} did not respond within {HelperTimeout.TotalSeconds:0} s.");
-        }
-    }
 }
 
 /// <summary>Response of a credential helper.</summary>

@@ -1,4 +1,5 @@
 using Gantry.Cli.Output;
+using Gantry.Model.Threading;
 
 namespace Gantry.Cli.Remote;
 
@@ -31,7 +32,7 @@ internal sealed class RemoteShell(SshTarget target, SshSettings settings)
         ProcessResult result;
         try
         {
-            result = await ProcessResult.RunAsync(
+            result = await SshProgram.RunAsync(
                 "ssh",
                 [.. settings.BuildArguments(target), script.BuildCommandLine(arguments, throughSudo)],
                 input,

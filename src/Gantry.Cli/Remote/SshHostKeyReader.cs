@@ -19,7 +19,7 @@ internal static class SshHostKeyReader
     )
     {
         // Resolves the host's name and port with the user's ssh configuration.
-        var config = await ProcessResult.RunAsync(
+        var config = await SshProgram.RunAsync(
             "ssh",
             ["-G", .. settings.BuildArguments(target)],
             null,
@@ -30,7 +30,7 @@ internal static class SshHostKeyReader
             FindConfigValue(config.Output, "hostname") ?? target.Host,
             FindConfigValue(config.Output, "port") ?? (target.Port ?? 22).ToString(CultureInfo.InvariantCulture)
         );
-        var scan = await ProcessResult.RunAsync("ssh-keyscan", ["-T", "10", "-p", port, host], null, ScanTimeout, ct);
+        var scan = await SshProgram.RunAsync("ssh-keyscan", ["-T", "10", "-p", port, host], null, ScanTimeout, ct);
         return
         [
             .. scan

@@ -139,7 +139,7 @@ internal sealed partial class IptablesForwardRule(string comment, string tool = 
 
     private async Task<(string Chain, IReadOnlyList<string> Rules)?> TryListAsync(string chain, CancellationToken ct)
     {
-        var result = await SystemCommandResult.TryRunAsync(tool, ["-w", "5", "-S", chain], "", ct);
+        var result = await SystemTool.TryRunAsync(tool, ["-w", "5", "-S", chain], "", ct);
         if (result is not { IsOk: true })
             return null;
         var rules = result.Output.Split('\n').Where(line => line.StartsWith("-A ", StringComparison.Ordinal));
@@ -148,7 +148,7 @@ internal sealed partial class IptablesForwardRule(string comment, string tool = 
 
     private async Task RunAsync(IReadOnlyList<string> arguments, CancellationToken ct)
     {
-        var result = await SystemCommandResult.TryRunAsync(tool, ["-w", "5", .. arguments], "", ct);
+        var result = await SystemTool.TryRunAsync(tool, ["-w", "5", .. arguments], "", ct);
         if (result is not { IsOk: true })
         {
             throw new NetworkingException(

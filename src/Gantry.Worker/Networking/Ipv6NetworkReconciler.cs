@@ -58,7 +58,7 @@ internal sealed class Ipv6NetworkReconciler(string table)
         {
             await ApplyAsync(new Neighbourhood([], [], [], []), ct);
             await _forward.RemoveAsync(ct);
-            await NftablesCommandResult.ChangeAsync($"add table ip6 {table}\ndelete table ip6 {table}\n", ct);
+            await Nftables.ChangeAsync($"add table ip6 {table}\ndelete table ip6 {table}\n", ct);
         }
 
         (_script, _listing, _applied, _isRemoved) = (null, null, null, true);
@@ -73,7 +73,7 @@ internal sealed class Ipv6NetworkReconciler(string table)
         // The listing is needed only for the next comparison, which writes the table again if there is none.
         var isRepair = isSame && _listing is not null;
         _script = null;
-        await NftablesCommandResult.ChangeAsync(script, ct);
+        await Nftables.ChangeAsync(script, ct);
         (_script, _listing) = (script, isCompared ? await ListAsync(ct) : null);
         return isRepair;
     }
@@ -140,7 +140,7 @@ internal sealed class Ipv6NetworkReconciler(string table)
             .Split('\n', StringSplitOptions.RemoveEmptyEntries)
             .Select(line => line.Split(' ', StringSplitOptions.RemoveEmptyEntries));
 
-    private Task<string?> ListAsync(CancellationToken ct) => NftablesCommandResult.ListAsync($"ip6 {table}", ct);
+    private Task<string?> ListAsync(CancellationToken ct) => Nftables.ListAsync($"ip6 {table}", ct);
 
     /// <summary>How packets find their next hop, each entry in the syntax of the command <c>ip</c>.</summary>
     private sealed record Neighbourhood(

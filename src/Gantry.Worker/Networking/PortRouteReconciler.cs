@@ -127,7 +127,7 @@ internal sealed partial class PortRouteReconciler : IPortRules
             }
 
             // Adds the table before deleting it, because another process may have removed it since it was listed.
-            await NftablesCommandResult.ChangeAsync($"add table ip {_table}\ndelete table ip {_table}\n", ct);
+            await Nftables.ChangeAsync($"add table ip {_table}\ndelete table ip {_table}\n", ct);
         }
 
         await _forward.RemoveAsync(ct);
@@ -225,7 +225,7 @@ internal sealed partial class PortRouteReconciler : IPortRules
         foreach (var bridge in guarded.Except(bridges))
             await LocalBridges.SetRouteLocalnetAsync(bridge, on: false, ct);
 
-        await NftablesCommandResult.ChangeAsync(script, ct);
+        await Nftables.ChangeAsync(script, ct);
         (_script, _bridges) = (script, bridges);
     }
 
@@ -288,7 +288,7 @@ internal sealed partial class PortRouteReconciler : IPortRules
     /// <summary>Lists the kernel's table as JSON.</summary>
     /// <returns>Null if the table does not exist.</returns>
     /// <exception cref="NetworkingException">nftables is not installed.</exception>
-    public Task<string?> ListAsync(CancellationToken ct) => NftablesCommandResult.ListAsync($"ip {_table}", ct);
+    public Task<string?> ListAsync(CancellationToken ct) => Nftables.ListAsync($"ip {_table}", ct);
 
     [GeneratedRegex("^[a-z0-9_]{1,20}$")]
     private static partial Regex SuffixRegex();

@@ -166,7 +166,7 @@ internal sealed partial class TaskSecretFiles(
             await file.WriteAsync(value, ct);
         if (
             (mount.Uid ?? mount.Gid) is not null
-            && await SystemCommandResult.TryRunAsync("chown", [$"{mount.Uid ?? "0"}:{mount.Gid ?? "0"}", path], "", ct)
+            && await SystemTool.TryRunAsync("chown", [$"{mount.Uid ?? "0"}:{mount.Gid ?? "0"}", path], "", ct)
                 is not { IsOk: true }
         )
             throw EngineException.CreateRefused(

@@ -18,7 +18,7 @@ internal static class KernelProbe
             release,
             KernelCheck.Features.ToDictionary(f => f, f => Has(f, config, modules)),
             await ReadOrNullAsync("/proc/sys/net/ipv4/ip_forward", ct) is "1",
-            NftablesCommandResult.IsInstalled,
+            Nftables.IsInstalled,
             HasTool("iptables"),
             HasTool("wg")
         );

@@ -89,17 +89,12 @@ internal sealed class MeshInterface(string name, WireGuardKey? key) : IMeshInter
     private async Task RemoveLinkAsync(CancellationToken ct)
     {
         if (Exists(name))
-            await SystemCommandResult.TryRunAsync(Ip, ["link", "delete", name], "", ct);
+            await SystemTool.TryRunAsync(Ip, ["link", "delete", name], "", ct);
     }
 
     private async Task RemoveLoopbackAddressAsync(CancellationToken ct)
     {
-        await SystemCommandResult.TryRunAsync(
-            Ip,
-            ["-4", "address", "flush", "dev", Loopback, "label", LoopbackLabel],
-            "",
-            ct
-        );
+        await SystemTool.TryRunAsync(Ip, ["-4", "address", "flush", "dev", Loopback, "label", LoopbackLabel], "", ct);
         _mayHaveLoopbackAddress = false;
     }
 
@@ -117,7 +112,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key) : IMeshInter
 
         // WireGuard would find a node that moved by its next packet, which may be a keepalive in 25 s.
         var moved = config.FindMovedPeers(_encrypted ?? config);
-        var dump = await SystemCommandResult.TryRunAsync(WireGuardKey.Executable, ["show", name, "dump"], "", ct)
+        var dump = await SystemTool.TryRunAsync(WireGuardKey.Executable, ["show", name, "dump"], "", ct)
             is { IsOk: true } shown
             ? shown.Output
             : "";
@@ -136,7 +131,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key) : IMeshInter
 
     private async Task SyncAsync(string configuration, CancellationToken ct)
     {
-        var set = await SystemCommandResult.TryRunAsync(
+        var set = await SystemTool.TryRunAsync(
             WireGuardKey.Executable,
             ["syncconf", name, "/dev/stdin"],
             configuration,
@@ -151,12 +146,9 @@ internal sealed class MeshInterface(string name, WireGuardKey? key) : IMeshInter
     // Kernels since 5.6 have WireGuard; on others the user-space program does the same, only slower.
     private async Task CreateAsync(CancellationToken ct)
     {
-        if (
-            await SystemCommandResult.TryRunAsync(Ip, ["link", "add", name, "type", "wireguard"], "", ct) is
-            { IsOk: true }
-        )
+        if (await SystemTool.TryRunAsync(Ip, ["link", "add", name, "type", "wireguard"], "", ct) is { IsOk: true })
             return;
-        var started = await SystemCommandResult.TryRunAsync("wireguard-go", [name], "", ct)
+        var started = await SystemTool.TryRunAsync("wireguard-go", [name], "", ct)
             ?? throw CreateNotInstalledError(
                 "this kernel does not support WireGuard, and wireguard-go is not installed"
             );
@@ -307,7 +299,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key) : IMeshInter
     /// <exception cref="NetworkingException">The tool is missing or failed.</exception>
     public static async Task<string> RunAsync(IReadOnlyList<string> arguments, CancellationToken ct, string input = "")
     {
-        var result = await SystemCommandResult.TryRunAsync(Ip, arguments, input, ct)
+        var result = await SystemTool.TryRunAsync(Ip, arguments, input, ct)
             ?? throw new NetworkingException(
                 "Command 'ip' not found, so other nodes cannot be reached. Install the iproute2 package."
             );

@@ -13,12 +13,7 @@ internal static class MeshPeerReader
     public static async Task<IReadOnlyList<MeshPeer>> ReadAsync(AppliedMeshConfig appliedMesh, CancellationToken ct)
     {
         var dump = appliedMesh.Plan.IsEncrypted
-            ? await SystemCommandResult.TryRunAsync(
-                WireGuardKey.Executable,
-                ["show", appliedMesh.Interface, "dump"],
-                "",
-                ct
-            )
+            ? await SystemTool.TryRunAsync(WireGuardKey.Executable, ["show", appliedMesh.Interface, "dump"], "", ct)
             : null;
         var known = (dump?.Output ?? "")
             .Split('\n')

@@ -25,13 +25,13 @@ internal sealed record WireGuardKey(string Private, WireGuardIdentity Identity)
         // A power cut during the first start of an earlier release may have left the file empty.
         if (!File.Exists(path) || new FileInfo(path).Length == 0)
         {
-            if (await SystemCommandResult.TryRunAsync(Executable, ["genkey"], "", ct) is not { IsOk: true } created)
+            if (await SystemTool.TryRunAsync(Executable, ["genkey"], "", ct) is not { IsOk: true } created)
                 return null;
             DurableFile.Write(path, Encoding.ASCII.GetBytes(created.Output));
         }
 
         var secret = (await File.ReadAllTextAsync(path, ct)).Trim();
-        return await SystemCommandResult.TryRunAsync(Executable, ["pubkey"], secret, ct) switch
+        return await SystemTool.TryRunAsync(Executable, ["pubkey"], secret, ct) switch
         {
             null => null,
             { IsOk: true, Output: var known } => new WireGuardKey(secret, new WireGuardIdentity(known.Trim(), port)),

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Gantry.Model.NodeOperations;
+using Gantry.Model.Threading;
 using Gantry.Worker.Networking;
 
 namespace Gantry.Worker.Provisioning.HostServices;
@@ -32,12 +33,12 @@ internal static class HostProgram
     }
 
     /// <exception cref="NodeOperationException">The program is not installed.</exception>
-    public static async Task<SystemCommandResult> TryRunAsync(
+    public static async Task<ProcessResult> TryRunAsync(
         ProcessStartInfo start,
         CancellationToken ct,
         string input = ""
     ) =>
-        await SystemCommandResult.TryRunAsync(start, input, Timeout, ct)
+        await SystemTool.TryRunAsync(start, input, Timeout, ct)
         ?? throw new NodeOperationException($"Cannot run '{start.FileName}'. Install it on the node.");
 
     /// <returns>Its standard output.</returns>

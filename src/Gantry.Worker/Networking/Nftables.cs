@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
+using Gantry.Model.Threading;
 
 namespace Gantry.Worker.Networking;
 
@@ -7,9 +8,7 @@ namespace Gantry.Worker.Networking;
 /// Runs nftables commands in this process, through the library behind the command <c>nft</c>: a call takes 2 ms of
 /// processor time where starting the command took 8, and a deployment makes a hundred.
 /// </summary>
-/// <param name="Output">What a list command prints, as JSON without counters.</param>
-/// <param name="Errors">The error output of <c>nft</c>.</param>
-internal sealed partial record NftablesCommandResult(bool IsOk, string Output, string Errors)
+internal static partial class Nftables
 {
     private const string Library = "libnftables.so.1";
     private const string HostCommand = "/usr/sbin/nft";
@@ -20,7 +19,7 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
     // A single thread makes all calls, because libnftables does not guarantee thread safety and the C library keeps
     // memory for each calling thread. It is not a pool thread, because the kernel blocks a change until no packet uses
     // the old rules.
-    private static readonly BlockingCollection<Task<NftablesCommandResult>> Calls = Begin();
+    private static readonly BlockingCollection<Task<ProcessResult>> Calls = Begin();
 
     /// <summary>
     /// Where the container image sees the files of its host, if that has the command <c>nft</c>. It is used instead of
@@ -40,11 +39,11 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
     /// last is <c>-</c>.
     /// </param>
     /// <exception cref="NetworkingException">The library is not installed.</exception>
-    private static async Task<NftablesCommandResult> RunAsync(string commands, string[] arguments, CancellationToken ct)
+    private static async Task<ProcessResult> RunAsync(string commands, string[] arguments, CancellationToken ct)
     {
         if (
             HostRoot is not null
-            && await SystemCommandResult.TryRunAsync(
+            && await SystemTool.TryRunAsync(
                 "chroot",
                 [HostRoot, HostCommand, .. arguments],
                 arguments is [.., "-"] ? commands : "",
@@ -52,11 +51,8 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
             )
                 is { } result
         )
-            return new NftablesCommandResult(result.IsOk, result.Output, result.Errors);
-        var call = new Task<NftablesCommandResult>(
-            () => Run(commands),
-            TaskCreationOptions.RunContinuationsAsynchronously
-        );
+            return result;
+        var call = new Task<ProcessResult>(() => Run(commands), TaskCreationOptions.RunContinuationsAsynchronously);
         Calls.Add(call, ct);
         return await call;
     }
@@ -76,9 +72,9 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
             throw new NetworkingException($"The kernel rejected the firewall rules: {result.Errors.Trim()}");
     }
 
-    private static BlockingCollection<Task<NftablesCommandResult>> Begin()
+    private static BlockingCollection<Task<ProcessResult>> Begin()
     {
-        var calls = new BlockingCollection<Task<NftablesCommandResult>>();
+        var calls = new BlockingCollection<Task<ProcessResult>>();
         new Thread(() =>
         {
             foreach (var call in calls.GetConsumingEnumerable())
@@ -91,15 +87,15 @@ internal sealed partial record NftablesCommandResult(bool IsOk, string Output, s
         return calls;
     }
 
-    private static NftablesCommandResult Run(string commands)
+    private static ProcessResult Run(string commands)
     {
         var context = Open();
         try
         {
             SetOutputFlags(context, StatelessJson);
             var isOk = BufferOutput(context) == 0 && BufferErrors(context) == 0 && RunCommands(context, commands) == 0;
-            return new NftablesCommandResult(
-                isOk,
+            return new ProcessResult(
+                isOk ? 0 : 1,
                 ReadString(GetOutputBuffer(context)),
                 ReadString(GetErrorBuffer(context))
             );
