@@ -39,7 +39,7 @@ public static class ComposeFileWriter
     internal static string Write(JsonObject tree, ComposeOutputFormat format)
     {
         var sorted = SortKeys(tree);
-        return format is ComposeOutputFormat.Json ? FormatJson(sorted) : YamlEmitter.Write(sorted);
+        return format is ComposeOutputFormat.Json ? FormatJson(sorted) : YamlWriter.Write(sorted);
     }
 
     private static string FormatJson(JsonObject tree)

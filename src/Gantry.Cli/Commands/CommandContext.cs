@@ -4,6 +4,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Compose.Writing;
 
 namespace Gantry.Cli.Commands;
 
@@ -190,7 +191,7 @@ internal sealed class CommandContext(ParseResult parseResult, SharedArguments sh
                 Printer.WriteLine(JsonFormatter.Format(document, type(), isIndented: false));
                 break;
             case OutputFormat.Yaml:
-                Printer.WriteLine(JsonToYamlConverter.Convert(document, type()));
+                Printer.WriteLine(YamlWriter.Format(document, type()));
                 break;
             case OutputFormat.Names:
                 Printer.WriteLine(name);

@@ -1,4 +1,5 @@
 using Gantry.Cli.Output;
+using Gantry.Compose.Writing;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands;
@@ -30,7 +31,7 @@ internal static class PollingListPrinter
             if (interval is not null && context.Printer.IsTerminal && context.GetOutputFormat() is OutputFormat.Table)
                 context.Printer.WriteRaw(HomeAndClear);
             else if (!isFirst && context.GetOutputFormat() is OutputFormat.Yaml)
-                context.Printer.WriteLine(JsonToYamlConverter.Separator);
+                context.Printer.WriteLine(YamlWriter.Separator);
             listPrinter.Print(list);
             var code = finish(list);
             if (interval is not { } wait)

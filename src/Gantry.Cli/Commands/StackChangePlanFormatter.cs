@@ -1,6 +1,7 @@
 using System.Collections.ObjectModel;
 using System.Text.Json;
 using Gantry.Cli.Output;
+using Gantry.Compose.Writing;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands;
@@ -25,9 +26,7 @@ internal static class StackChangePlanFormatter
                 );
                 break;
             case OutputFormat.Yaml:
-                context.Printer.WriteLine(
-                    JsonToYamlConverter.Convert(response, ApiJsonContext.Default.StackChangeResponse)
-                );
+                context.Printer.WriteLine(YamlWriter.Format(response, ApiJsonContext.Default.StackChangeResponse));
                 break;
             case OutputFormat.Names or OutputFormat.Ids:
                 foreach (var service in response.Plan.Services.Where(s => s.Kind != PlannedChangeType.None))

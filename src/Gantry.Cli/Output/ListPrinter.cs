@@ -1,4 +1,6 @@
 using System.Text.Json;
+using System.Text.Json.Nodes;
+using Gantry.Compose.Writing;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Output;
@@ -44,7 +46,7 @@ internal sealed class ListPrinter<T>(
         if (format is OutputFormat.Json)
             printer.WriteLine(JsonFormatter.Format(item, definition.Json));
         else if (format is OutputFormat.Yaml)
-            printer.WriteLine(JsonToYamlConverter.Convert(item, definition.Json));
+            printer.WriteLine(YamlWriter.Format(item, definition.Json));
         else
             Print(new ListResponse<T>([item], ""));
     }
@@ -60,7 +62,7 @@ internal sealed class ListPrinter<T>(
         if (format is OutputFormat.Table table)
             PrintLines(BuildTable([item], table.IsWide).FormatRowLines());
         else if (format is OutputFormat.Yaml)
-            PrintLines([JsonToYamlConverter.Separator, JsonToYamlConverter.Convert(item, definition.Json)]);
+            PrintLines([YamlWriter.Separator, YamlWriter.Format(item, definition.Json)]);
         else
             PrintLines(FormatLines([item]));
     }
@@ -75,7 +77,7 @@ internal sealed class ListPrinter<T>(
         if (format is OutputFormat.Table)
             printer.WriteLine($"{definition.Name(item)} was removed.");
         else if (format is OutputFormat.Yaml)
-            PrintLines([JsonToYamlConverter.Separator, $"removed: {definition.Name(item)}"]);
+            PrintLines([YamlWriter.Separator, $"removed: {definition.Name(item)}"]);
     }
 
     public bool IsVisible(T item) => filter.Matches(item);
@@ -97,8 +99,9 @@ internal sealed class ListPrinter<T>(
 
     private void PrintYaml(List<T> items, ListResponse<T> list)
     {
-        using var json = JsonDocument.Parse(JsonFormatter.FormatList(items, list, definition.Json));
-        printer.WriteLine(JsonToYamlConverter.Convert(json.RootElement));
+        printer.WriteLine(
+            YamlWriter.Write(JsonNode.Parse(JsonFormatter.FormatList(items, list, definition.Json))).TrimEnd()
+        );
     }
 
     private TextTable BuildTable(List<T> items, bool isWide)

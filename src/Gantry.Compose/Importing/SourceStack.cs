@@ -96,9 +96,9 @@ public sealed class SourceStack(string name)
                 root.GetOrAddMap(section)[key] = declaration;
         }
 
-        List<BundleFile> files = [new("compose.yaml", YamlEmitter.Write(root))];
+        List<BundleFile> files = [new("compose.yaml", YamlWriter.Write(root))];
         if (renamed.Count > 0)
-            files.Add(new BundleFile("compose.override.yaml", OverrideHeader + YamlEmitter.Write(renamed)));
+            files.Add(new BundleFile("compose.override.yaml", OverrideHeader + YamlWriter.Write(renamed)));
         return new Bundle(
             files,
             [.. Configs.Select(config => BundleFile.FromBytes(GetConfigPath(config.Key), config.Value))],

@@ -9,7 +9,7 @@ namespace Gantry.Compose.Writing;
 /// </summary>
 internal static partial class YamlQuotingRules
 {
-    public static bool Is(string text) =>
+    public static bool IsPlain(string text) =>
         BeginningRegex().IsMatch(text)
         && text[^1] is not (' ' or ':')
         && text.All(c => c is >= ' ' and <= '~')

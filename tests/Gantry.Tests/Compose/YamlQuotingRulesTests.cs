@@ -76,5 +76,5 @@ public sealed class YamlQuotingRulesTests
     public void Ambiguous_text_is_quoted(string text) =>
         Assert.StartsWith("key: \"", Written(text), StringComparison.Ordinal);
 
-    private static string Written(string text) => YamlEmitter.Write(new JsonObject { ["key"] = text });
+    private static string Written(string text) => YamlWriter.Write(new JsonObject { ["key"] = text });
 }
