@@ -33,7 +33,7 @@ internal static class StoreLoader
     private static List<StoredObject> ReadObjects(DatabaseFile file, DatabaseConnection database, ClusterRevision last)
     {
         var objects = new List<StoredObject>();
-        using var rows = SchemaUpgrader.PrepareObjects(database);
+        using var rows = database.Prepare("SELECT kind, place || '/' || key, modified, checksum, value FROM objects");
         while (rows.Step())
         {
             var (kind, modified) = (rows.GetInt64(0), rows.GetInt64(2));

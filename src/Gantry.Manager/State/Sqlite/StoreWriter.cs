@@ -51,7 +51,7 @@ internal sealed class StoreWriter : IDisposable
                 database.Execute("PRAGMA wal_autocheckpoint=0");
                 database.Execute("PRAGMA busy_timeout=5000");
                 database.Execute("PRAGMA cache_size=-32768");
-                SchemaUpgrader.Apply(database);
+
                 return new StoreWriter(file, database, objects);
             }
             catch

@@ -30,7 +30,6 @@ public sealed class StoreFixtureTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Theory]
-    [InlineData("v1")]
     [InlineData("v2")]
     public async Task A_store_of_an_earlier_release_reads_as_it_did_then(string version)
     {
@@ -48,7 +47,6 @@ public sealed class StoreFixtureTests : IDisposable
     }
 
     [Theory]
-    [InlineData("v1")]
     [InlineData("v2")]
     public async Task A_store_from_an_earlier_release_is_unmodified_until_the_first_write(string version)
     {
@@ -72,7 +70,7 @@ public sealed class StoreFixtureTests : IDisposable
         await using var again = await OpenAsync(_folder.File("gantry.db"));
         Assert.All(again.Current.Tasks, t => Assert.Equal(DesiredTaskState.Remove, t.Desired));
         using var database = DatabaseConnection.Open(_folder.File("gantry.db"));
-        Assert.Equal(Schema.Version, SchemaUpgrader.ReadVersion(database));
+        Assert.Equal(Schema.Version, database.ReadNumber("PRAGMA user_version"));
         Assert.Equal(Schema.Tables, database.ReadTexts("SELECT sql FROM sqlite_schema ORDER BY name"));
     }
 
