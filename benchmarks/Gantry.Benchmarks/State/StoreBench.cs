@@ -182,7 +182,7 @@ internal sealed class StoreBench(TimeProvider time)
     {
         SqliteLibraryLoader.EnsureLoaded();
         File.Create(path).Dispose();
-        using var database = DatabaseConnection.Open(path);
+        using var database = SqliteDatabase.Open(path);
         Schema.Create(database);
         database.Execute("PRAGMA cache_size=-32768");
         using var put = database.Prepare(
@@ -197,7 +197,7 @@ internal sealed class StoreBench(TimeProvider time)
         {
             database.Execute("BEGIN");
             foreach (var (place, key, value) in batch)
-                put.Bind(1, place).Bind(2, key).Bind(3, value).Run();
+                put.Run(place, key, value);
             database.Execute("COMMIT");
         }
 
@@ -207,7 +207,7 @@ internal sealed class StoreBench(TimeProvider time)
         {
             database.Execute("BEGIN");
             foreach (var (place, key, value) in Rows(tasks))
-                put.Bind(1, place).Bind(2, key).Bind(3, value).Run();
+                put.Run(place, key, value);
             database.Execute("COMMIT");
         }
 

@@ -217,8 +217,8 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
     private string Records()
     {
         SqliteLibraryLoader.EnsureLoaded();
-        using var database = DatabaseConnection.Open(Path.Combine(host.Server.DataDirectory, "state.db"));
-        using var rows = database.Prepare("SELECT kind, count(*) FROM objects GROUP BY kind ORDER BY kind");
+        using var database = SqliteDatabase.Open(Path.Combine(host.Server.DataDirectory, "state.db"));
+        var rows = database.Query("SELECT kind, count(*) FROM objects GROUP BY kind ORDER BY kind");
         var counts = new List<string>();
 
         // An idempotency key must outlive the removal that it records. IdempotencyStoreTests checks that it expires.
@@ -228,10 +228,10 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
             StoredObjectKind.EventSeal,
             ObjectTypeRegistry.GetDescriptor<IdempotencyRecord>().Kind,
         ];
-        while (rows.Step())
+        foreach (var row in rows)
         {
-            if ((StoredObjectKind)rows.GetInt64(0) is var kind && !history.Contains(kind))
-                counts.Add($"{rows.GetInt64(1)} {kind}");
+            if ((StoredObjectKind)row.GetInt64(0) is var kind && !history.Contains(kind))
+                counts.Add($"{row.GetInt64(1)} {kind}");
         }
 
         return string.Join('\n', counts);

@@ -28,10 +28,10 @@ public sealed class ChangedEventsTests(LocalEngine engine)
         await server.TerminateAsync(Ct);
 
         SqliteLibraryLoader.EnsureLoaded();
-        using (var database = DatabaseConnection.Open(Path.Combine(server.DataDirectory, "state.db")))
+        using (var database = SqliteDatabase.Open(Path.Combine(server.DataDirectory, "state.db")))
         {
-            database.Execute("DELETE FROM events WHERE value LIKE '%created user eve%'");
-            Assert.Equal(1, database.Changes);
+            var deleted = database.Execute("DELETE FROM events WHERE value LIKE '%created user eve%'");
+            Assert.Equal(1, deleted);
         }
 
         await server.StartAgainAsync(Ct);

@@ -1,5 +1,7 @@
 using System.Buffers.Binary;
 using System.Text;
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
 
 namespace Gantry.Manager.State.Sqlite;
 
@@ -8,6 +10,7 @@ namespace Gantry.Manager.State.Sqlite;
 /// </summary>
 internal sealed class DatabaseFile : IDisposable
 {
+    private const int NoCheckpointOnClose = 1006;
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite;
 
     // https://www.sqlite.org/fileformat2.html: "SQLite format 3", a zero, ..., 18 and 19: format versions, 2 is WAL.
@@ -84,7 +87,7 @@ internal sealed class DatabaseFile : IDisposable
                 UnixCreateMode = OwnerOnly,
             }
         ).Dispose();
-        using (var database = DatabaseConnection.Open(unfinished))
+        using (var database = SqliteDatabase.Open(unfinished))
             Schema.Create(database);
         File.Move(unfinished, Path);
     }
@@ -93,13 +96,24 @@ internal sealed class DatabaseFile : IDisposable
     /// <exception cref="StoreOpenException">
     /// The file is not a Gantry store, is of a newer version, or is damaged.
     /// </exception>
-    public DatabaseConnection OpenToLook()
+    public SqliteConnection OpenReadOnly()
     {
         CheckHeader();
-        var database =
-            LogBytes == 0 ? DatabaseConnection.OpenImmutable(Path) : DatabaseConnection.OpenReadOnlyWithLog(Path);
+        var hasLog = LogBytes > 0;
+
+        // SQLite takes no lock on an immutable database, and creates no file beside it.
+        var database = hasLog
+            ? SqliteDatabase.Open(Path)
+            : SqliteDatabase.Open($"file:{Uri.EscapeDataString(Path)}?immutable=1", SqliteOpenMode.ReadOnly);
         try
         {
+            if (hasLog)
+            {
+                // Otherwise closing writes the log into the file. Exclusive mode keeps the log's index in memory.
+                raw.sqlite3_db_config(database.Handle, NoCheckpointOnClose, 1, out _);
+                database.Execute("PRAGMA locking_mode=EXCLUSIVE");
+            }
+
             CheckSchema(database);
             if (database.ReadTexts("PRAGMA quick_check(1)") is not ["ok"] and var problems)
                 throw CreateCorruptionError(string.Join("; ", problems));
@@ -114,7 +128,7 @@ internal sealed class DatabaseFile : IDisposable
 
     public StoreOpenException CreateCorruptionError(string description, Exception? inner = null) =>
         new(
-            $"The database '{Path}' is damaged: {description}. Nothing was changed. Restore a backup, or move the file away to start with an empty database. Running containers are not affected.",
+            $"The database '{Path}' is damaged: {description.TrimEnd('.')}. Nothing was changed. Restore a backup, or move the file away to start with an empty database. Running containers are not affected.",
             inner
         );
 
@@ -144,7 +158,7 @@ internal sealed class DatabaseFile : IDisposable
             throw CreateCorruptionError("its header was not written by Gantry");
     }
 
-    private void CheckSchema(DatabaseConnection database)
+    private void CheckSchema(SqliteConnection database)
     {
         if (database.ReadNumber("PRAGMA application_id") != Schema.ApplicationId)
             throw new StoreOpenException(

@@ -1,3 +1,5 @@
+using Microsoft.Data.Sqlite;
+
 namespace Gantry.Manager.State.Sqlite;
 
 /// <summary>Rows of the event table, as <c>revision, at, count, checksum, value</c>.</summary>
@@ -5,19 +7,23 @@ internal static class EventBatchRowMapper
 {
     public const string Columns = "revision, at, count, checksum, value";
 
-    public static bool IsSound(Statement row) =>
+    /// <summary>The parameters that <see cref="Insert"/> sets.</summary>
+    public const string Values = "?1, ?2, ?3, ?4, CAST(?5 AS TEXT)";
+
+    public static bool IsSound(SqliteDataReader row) =>
         RowChecksum.Compute(row.GetInt64(0), row.GetInt64(1), BitConverter.GetBytes(row.GetInt64(2)), row.GetBytes(4))
         == row.GetInt64(3);
 
-    public static void Bind(Statement insert, EventBatchRow row)
+    public static void Insert(SqliteCommand insert, EventBatchRow row)
     {
         var newest = row.At.ToUnixTimeMilliseconds();
         long count = row.Count;
-        insert
-            .Bind(1, row.Revision)
-            .Bind(2, newest)
-            .Bind(3, count)
-            .Bind(4, RowChecksum.Compute(row.Revision, newest, BitConverter.GetBytes(count), row.Value))
-            .Bind(5, row.Value);
+        insert.Run(
+            row.Revision,
+            newest,
+            count,
+            RowChecksum.Compute(row.Revision, newest, BitConverter.GetBytes(count), row.Value),
+            row.Value
+        );
     }
 }

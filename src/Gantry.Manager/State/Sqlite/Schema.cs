@@ -1,4 +1,5 @@
 using Gantry.Model.Tasks;
+using Microsoft.Data.Sqlite;
 
 namespace Gantry.Manager.State.Sqlite;
 
@@ -28,7 +29,7 @@ internal static class Schema
     /// <summary>The tables, in the order in which SQLite lists them.</summary>
     public static readonly IReadOnlyList<string> Tables = [Events, Meta, Objects];
 
-    public static void Create(DatabaseConnection database)
+    public static void Create(SqliteConnection database)
     {
         database.Execute("PRAGMA journal_mode=WAL");
         database.Execute("PRAGMA synchronous=FULL");

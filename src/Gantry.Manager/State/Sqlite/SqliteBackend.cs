@@ -1,4 +1,6 @@
 using Gantry.Model.Events;
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
 
 namespace Gantry.Manager.State.Sqlite;
 
@@ -99,13 +101,13 @@ internal sealed class SqliteBackend(string path) : IStateBackend
         try
         {
             file.CreateIfMissing();
-            using var database = file.OpenToLook();
+            using var database = file.OpenReadOnly();
             var state = StoreLoader.ReadAll(file, database);
             _objects = state.Objects.Count;
             _file = file;
             return state;
         }
-        catch (SqliteException ex) when (ex.IsBusy)
+        catch (SqliteException ex) when (ex.SqliteErrorCode is raw.SQLITE_BUSY or raw.SQLITE_LOCKED)
         {
             throw new StoreOpenException(
                 $"The database '{path}' is in use by another process. Stop that process, then start the server again.",

@@ -1,5 +1,6 @@
 using Gantry.Model.Events;
 using Gantry.Model.Wire;
+using Microsoft.Data.Sqlite;
 
 namespace Gantry.Manager.State.Sqlite;
 
@@ -8,16 +9,16 @@ namespace Gantry.Manager.State.Sqlite;
 /// </summary>
 internal sealed class SqliteBackgroundConnection(DatabaseFile file) : IDisposable
 {
-    private DatabaseConnection? _database;
+    private SqliteConnection? _database;
 
-    private DatabaseConnection Connection => _database ??= DatabaseConnection.Open(file.Path);
+    private SqliteConnection Connection => _database ??= SqliteDatabase.Open(file.Path);
 
     /// <returns>False when the checkpoint failed; the rest is written later.</returns>
     public bool Checkpoint()
     {
         try
         {
-            Connection.CheckpointPassively();
+            Connection.Execute("PRAGMA wal_checkpoint(PASSIVE)");
             return true;
         }
         catch (SqliteException)
@@ -32,23 +33,21 @@ internal sealed class SqliteBackgroundConnection(DatabaseFile file) : IDisposabl
 
     public IReadOnlyList<EventBatchRow> ReadEventRows(long after, long until, int limit) =>
         TranslateErrors(() =>
-        {
-            using var rows = Connection.Prepare(
-                "SELECT revision, at, count, value FROM events WHERE revision > ?1 AND revision <= ?2 ORDER BY revision LIMIT ?3"
-            );
-            rows.Bind(1, after).Bind(2, until).Bind(3, limit);
-            var found = new List<EventBatchRow>();
-            while (rows.Step())
-                found.Add(
-                    new EventBatchRow(
-                        rows.GetInt64(0),
-                        DateTimeOffset.FromUnixTimeMilliseconds(rows.GetInt64(1)),
-                        (int)rows.GetInt64(2),
-                        rows.GetBytes(3).ToArray()
-                    )
-                );
-            return found;
-        });
+            Connection
+                .Query(
+                    "SELECT revision, at, count, value FROM events WHERE revision > ?1 AND revision <= ?2 ORDER BY revision LIMIT ?3",
+                    after,
+                    until,
+                    limit
+                )
+                .Select(row => new EventBatchRow(
+                    row.GetInt64(0),
+                    DateTimeOffset.FromUnixTimeMilliseconds(row.GetInt64(1)),
+                    row.GetInt32(2),
+                    row.GetBytes(3)
+                ))
+                .ToList()
+        );
 
     public void Dispose() => _database?.Dispose();
 
@@ -60,29 +59,31 @@ internal sealed class SqliteBackgroundConnection(DatabaseFile file) : IDisposabl
         }
         catch (SqliteException ex)
         {
-            throw new StoreUnavailableException(StoreFailureReason.Io, $"Cannot read the events: {ex.Message}.", ex);
+            throw new StoreUnavailableException(StoreFailureReason.Io, $"Cannot read the events: {ex.Message}", ex);
         }
     }
 
     private List<EventBatch> Read(EventQuery query, CancellationToken ct)
     {
         // "since" is compared with the newest event of a batch; "until" is left to the reader of single events.
-        using var rows = Connection.Prepare(
-            $"SELECT {EventBatchRowMapper.Columns} FROM events WHERE revision > ?1 AND at >= ?2 ORDER BY revision {(query.Newest ? "DESC" : "ASC")}"
+        var rows = Connection.Query(
+            $"SELECT {EventBatchRowMapper.Columns} FROM events WHERE revision > ?1 AND at >= ?2 ORDER BY revision {(query.Newest ? "DESC" : "ASC")}",
+            query.After.Number,
+            query.Since?.ToUnixTimeMilliseconds() ?? long.MinValue
         );
-        rows.Bind(1, query.After.Number).Bind(2, query.Since?.ToUnixTimeMilliseconds() ?? long.MinValue);
 
         var batches = new List<EventBatch>();
-        for (var found = 0; found < query.Limit && rows.Step(); )
+        var found = 0;
+        foreach (var row in rows.TakeWhile(_ => found < query.Limit))
         {
             ct.ThrowIfCancellationRequested();
-            if (!EventBatchRowMapper.IsSound(rows))
+            if (!EventBatchRowMapper.IsSound(row))
                 throw new StoreUnavailableException(
                     StoreFailureReason.Io,
-                    $"The events at revision {rows.GetInt64(0)} are damaged. Restore the database from a backup."
+                    $"The events at revision {row.GetInt64(0)} are damaged. Restore the database from a backup."
                 );
 
-            var batch = JsonWithoutDefaults.Read<EventBatch>(rows.GetBytes(4));
+            var batch = JsonWithoutDefaults.Read<EventBatch>(row.GetBytes(4));
             var taken = batch.Events.Count(query.Matches);
             if (taken == 0)
                 continue;

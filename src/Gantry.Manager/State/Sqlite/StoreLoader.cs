@@ -1,4 +1,4 @@
-using System.Text;
+using Microsoft.Data.Sqlite;
 
 namespace Gantry.Manager.State.Sqlite;
 
@@ -6,7 +6,7 @@ namespace Gantry.Manager.State.Sqlite;
 internal static class StoreLoader
 {
     /// <exception cref="StoreOpenException">A row is damaged or missing.</exception>
-    public static StoredState ReadAll(DatabaseFile file, DatabaseConnection database)
+    public static StoredState ReadAll(DatabaseFile file, SqliteConnection database)
     {
         var (revision, count) = ReadMeta(file, database);
         var objects = ReadObjects(file, database, revision);
@@ -17,69 +17,41 @@ internal static class StoreLoader
         return new StoredState(revision, objects);
     }
 
-    private static (ClusterRevision Revision, long Objects) ReadMeta(DatabaseFile file, DatabaseConnection database)
+    private static (ClusterRevision Revision, long Objects) ReadMeta(DatabaseFile file, SqliteConnection database)
     {
-        using var rows = database.Prepare("SELECT epoch, revision, objects, checksum FROM meta WHERE id = 1");
-        if (!rows.Step())
-            throw file.CreateCorruptionError("its revision is missing");
+        foreach (var row in database.Query("SELECT epoch, revision, objects, checksum FROM meta WHERE id = 1"))
+        {
+            var (revision, objects) = (new ClusterRevision(row.GetInt64(0), row.GetInt64(1)), row.GetInt64(2));
+            if (Schema.ComputeMetaChecksum(revision, objects) == row.GetInt64(3))
+                return (revision, objects);
+        }
 
-        var revision = new ClusterRevision(rows.GetInt64(0), rows.GetInt64(1));
-        var objects = rows.GetInt64(2);
-        return Schema.ComputeMetaChecksum(revision, objects) == rows.GetInt64(3)
-            ? (revision, objects)
-            : throw file.CreateCorruptionError("the checksum of its revision is wrong");
+        throw file.CreateCorruptionError("its revision is missing, or has a wrong checksum");
     }
 
-    private static List<StoredObject> ReadObjects(DatabaseFile file, DatabaseConnection database, ClusterRevision last)
+    private static List<StoredObject> ReadObjects(DatabaseFile file, SqliteConnection database, ClusterRevision last)
     {
         var objects = new List<StoredObject>();
-        using var rows = database.Prepare("SELECT kind, place || '/' || key, modified, checksum, value FROM objects");
-        while (rows.Step())
+        foreach (var row in database.Query("SELECT kind, place || '/' || key, modified, checksum, value FROM objects"))
         {
-            var (kind, modified) = (rows.GetInt64(0), rows.GetInt64(2));
+            var (kind, modified, value) = (row.GetInt64(0), row.GetInt64(2), row.GetBytes(4));
             if (
-                RowChecksum.Compute(kind, modified, rows.GetBytes(1), rows.GetBytes(4)) != rows.GetInt64(3)
+                RowChecksum.Compute(kind, modified, row.GetBytes(1), value) != row.GetInt64(3)
                 || modified > last.Number
             )
-                throw file.CreateCorruptionError(
-                    $"the checksum of object '{rows.GetString(1)}' (kind {kind}) is wrong"
-                );
-            objects.Add(new StoredObject((StoredObjectKind)kind, modified, rows.GetBytes(4).ToArray()));
+                throw file.CreateCorruptionError($"the checksum of object '{row.GetString(1)}' (kind {kind}) is wrong");
+            objects.Add(new StoredObject((StoredObjectKind)kind, modified, value));
         }
 
         return objects;
     }
 
-    private static void CheckEvents(DatabaseFile file, DatabaseConnection database, ClusterRevision last)
+    private static void CheckEvents(DatabaseFile file, SqliteConnection database, ClusterRevision last)
     {
-        using var rows = database.Prepare("SELECT revision, at, count, checksum, value FROM events");
-        while (rows.Step())
+        foreach (var row in database.Query("SELECT revision, at, count, checksum, value FROM events"))
         {
-            if (!EventBatchRowMapper.IsSound(rows) || rows.GetInt64(0) > last.Number)
-                throw file.CreateCorruptionError($"the checksum of the events of revision {rows.GetInt64(0)} is wrong");
+            if (!EventBatchRowMapper.IsSound(row) || row.GetInt64(0) > last.Number)
+                throw file.CreateCorruptionError($"the checksum of the events of revision {row.GetInt64(0)} is wrong");
         }
-    }
-}
-
-/// <summary>Identifies a row among those of its kind, as UTF-8: its place and its key.</summary>
-internal readonly ref struct SqliteRowKey(ReadOnlySpan<byte> whole, int placeLength)
-{
-    /// <summary>Long enough for the longest name, which contains a stack name of 63 bytes.</summary>
-    public const int MaxBytes = 1_024;
-
-    /// <summary>Place and key, as covered by the row's checksum.</summary>
-    public ReadOnlySpan<byte> Whole { get; } = whole;
-
-    public ReadOnlySpan<byte> Place => Whole[..placeLength];
-
-    public ReadOnlySpan<byte> Key => Whole[(placeLength + 1)..];
-
-    /// <param name="buffer">Holds the name, which is valid until the buffer is reused.</param>
-    public static SqliteRowKey Create(string place, string key, Span<byte> buffer)
-    {
-        var placeLength = Encoding.UTF8.GetBytes(place, buffer);
-        buffer[placeLength] = (byte)'/';
-        var keyLength = Encoding.UTF8.GetBytes(key, buffer[(placeLength + 1)..]);
-        return new SqliteRowKey(buffer[..(placeLength + 1 + keyLength)], placeLength);
     }
 }

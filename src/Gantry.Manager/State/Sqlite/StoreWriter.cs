@@ -1,10 +1,13 @@
+using System.Text;
+using Microsoft.Data.Sqlite;
+using SQLitePCL;
+
 namespace Gantry.Manager.State.Sqlite;
 
 /// <summary>The only connection that writes.</summary>
 internal sealed class StoreWriter : IDisposable
 {
-    // A checkpoint by the writer is the longest wait there is, and an unlimited log the worst disk use: spine.md
-    // section 6.
+    // A checkpoint by the writer is the longest wait there is, and an unlimited log the worst disk use.
     private const long MaxLogBytes = 64L << 20;
 
     // This much is written into the file in the background at once: a few milliseconds of disk time.
@@ -13,29 +16,29 @@ internal sealed class StoreWriter : IDisposable
     private const int PageBytes = 4_096;
 
     private readonly DatabaseFile _file;
-    private readonly DatabaseConnection _database;
-    private readonly Statement _moveOn;
-    private readonly Statement _put;
-    private readonly Statement _remove;
-    private readonly Statement _addEvents;
+    private readonly SqliteConnection _database;
+    private readonly SqliteCommand _advance;
+    private readonly SqliteCommand _put;
+    private readonly SqliteCommand _remove;
+    private readonly SqliteCommand _addEvents;
     private long _objects;
     private long _sinceCheckpoint;
 
-    private StoreWriter(DatabaseFile file, DatabaseConnection database, long objects)
+    private StoreWriter(DatabaseFile file, SqliteConnection database, long objects)
     {
         _file = file;
         _database = database;
         _objects = objects;
-        _moveOn = database.Prepare(
+        _advance = database.Prepare(
             "UPDATE meta SET epoch = ?1, revision = ?2, objects = ?3, checksum = ?4 WHERE id = 1 AND epoch = ?5 AND revision = ?6"
         );
         _put = database.Prepare(
-            "INSERT INTO objects (kind, place, key, modified, checksum, value) VALUES (?1, ?2, ?3, ?4, ?5, ?6) "
+            "INSERT INTO objects (kind, place, key, modified, checksum, value) VALUES (?1, ?2, ?3, ?4, ?5, CAST(?6 AS TEXT)) "
                 + "ON CONFLICT (kind, place, key) DO UPDATE SET modified = excluded.modified, checksum = excluded.checksum, value = excluded.value"
         );
         _remove = database.Prepare("DELETE FROM objects WHERE kind = ?1 AND place = ?2 AND key = ?3");
         _addEvents = database.Prepare(
-            $"INSERT INTO events ({EventBatchRowMapper.Columns}) VALUES (?1, ?2, ?3, ?4, ?5)"
+            $"INSERT INTO events ({EventBatchRowMapper.Columns}) VALUES ({EventBatchRowMapper.Values})"
         );
     }
 
@@ -43,7 +46,7 @@ internal sealed class StoreWriter : IDisposable
     public static StoreWriter Open(DatabaseFile file, long objects) =>
         TranslateErrors(() =>
         {
-            var database = DatabaseConnection.Open(file.Path);
+            var database = SqliteDatabase.Open(file.Path);
             try
             {
                 database.Execute("PRAGMA journal_mode=WAL");
@@ -98,7 +101,7 @@ internal sealed class StoreWriter : IDisposable
 
     public void Dispose()
     {
-        _moveOn.Dispose();
+        _advance.Dispose();
         _put.Dispose();
         _remove.Dispose();
         _addEvents.Dispose();
@@ -111,11 +114,11 @@ internal sealed class StoreWriter : IDisposable
         {
             return work();
         }
-        catch (SqliteException ex) when (ex.IsFull)
+        catch (SqliteException ex) when (ex.SqliteErrorCode == raw.SQLITE_FULL)
         {
             throw new StoreUnavailableException(
                 StoreFailureReason.Full,
-                $"The disk with the database is full: {ex.Message}. The change was not saved. Free some disk space, then retry.",
+                $"The disk with the database is full: {ex.Message} The change was not saved. Free some disk space, then retry.",
                 ex
             );
         }
@@ -123,7 +126,7 @@ internal sealed class StoreWriter : IDisposable
         {
             throw new StoreUnavailableException(
                 StoreFailureReason.Io,
-                $"Cannot write to the database: {ex.Message}. The change was not saved.",
+                $"Cannot write to the database: {ex.Message} The change was not saved.",
                 ex
             );
         }
@@ -142,7 +145,7 @@ internal sealed class StoreWriter : IDisposable
             finally
             {
                 // Some errors roll back automatically, others do not.
-                if (!_database.IsIdle)
+                if (raw.sqlite3_get_autocommit(_database.Handle) == 0)
                     _database.Execute("ROLLBACK");
             }
         });
@@ -151,23 +154,22 @@ internal sealed class StoreWriter : IDisposable
     {
         var objects = _objects + batch.CountAddedObjects();
         var after = batch.After.Revision;
-        _moveOn
-            .Bind(1, after.Epoch)
-            .Bind(2, after.Number)
-            .Bind(3, objects)
-            .Bind(4, Schema.ComputeMetaChecksum(after, objects))
-            .Bind(5, batch.Previous.Epoch)
-            .Bind(6, batch.Previous.Number)
-            .Run();
-        if (_database.Changes != 1)
+        var changed = _advance.Run(
+            after.Epoch,
+            after.Number,
+            objects,
+            Schema.ComputeMetaChecksum(after, objects),
+            batch.Previous.Epoch,
+            batch.Previous.Number
+        );
+        if (changed != 1)
             throw new StoreUnavailableException(
                 StoreFailureReason.Lost,
                 $"Another process has written to the database '{_file.Path}': it is no longer at revision {batch.Previous}."
             );
 
-        Span<byte> name = stackalloc byte[SqliteRowKey.MaxBytes];
         foreach (var (write, modifiedAt) in batch.Writes)
-            Write(write, modifiedAt, name);
+            Write(write, modifiedAt);
 
         Write(batch.Events.Select(EventBatchRow.FromBatch));
     }
@@ -175,32 +177,27 @@ internal sealed class StoreWriter : IDisposable
     private void Write(IEnumerable<EventBatchRow> events)
     {
         foreach (var row in events)
-        {
-            EventBatchRowMapper.Bind(_addEvents, row);
-            _addEvents.Run();
-        }
+            EventBatchRowMapper.Insert(_addEvents, row);
     }
 
-    private void Write(StoreWrite write, long modifiedAt, Span<byte> buffer)
+    private void Write(StoreWrite write, long modifiedAt)
     {
         var kind = (long)write.Key.Kind;
         var place = Schema.GetPartition(write.Value);
         if (write.Old is not null && (write.Value is null || Schema.GetPartition(write.Old) != place))
-        {
-            var old = SqliteRowKey.Create(Schema.GetPartition(write.Old), write.Key.Text, buffer);
-            _remove.Bind(1, kind).Bind(2, old.Place).Bind(3, old.Key).Run();
-        }
+            _remove.Run(kind, Schema.GetPartition(write.Old), write.Key.Text);
 
         if (write.Bytes is { } value)
         {
-            var name = SqliteRowKey.Create(place, write.Key.Text, buffer);
-            _put.Bind(1, kind)
-                .Bind(2, name.Place)
-                .Bind(3, name.Key)
-                .Bind(4, modifiedAt)
-                .Bind(5, RowChecksum.Compute(kind, modifiedAt, name.Whole, value))
-                .Bind(6, value)
-                .Run();
+            var name = Encoding.UTF8.GetBytes($"{place}/{write.Key.Text}");
+            _put.Run(
+                kind,
+                place,
+                write.Key.Text,
+                modifiedAt,
+                RowChecksum.Compute(kind, modifiedAt, name, value),
+                value
+            );
         }
     }
 
@@ -208,7 +205,7 @@ internal sealed class StoreWriter : IDisposable
     {
         try
         {
-            _database.CheckpointFully();
+            _database.Execute("PRAGMA wal_checkpoint(TRUNCATE)");
         }
         catch (SqliteException)
         {

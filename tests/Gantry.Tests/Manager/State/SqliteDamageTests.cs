@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Manager.State.Sqlite;
 
 namespace Gantry.Tests.Manager.State;
 

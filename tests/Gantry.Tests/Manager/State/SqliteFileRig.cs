@@ -2,6 +2,7 @@ using Gantry.Manager.State;
 using Gantry.Manager.State.Sqlite;
 using Gantry.Model.Ids;
 using Gantry.Tests.Testing;
+using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Manager.State;
@@ -61,19 +62,19 @@ internal sealed class SqliteFileRig : IDisposable
         return Dump(store);
     }
 
-    public void Change(Action<DatabaseConnection> change)
+    public void Change(Action<SqliteConnection> change)
     {
-        using (var database = DatabaseConnection.Open(Path))
+        using (var database = SqliteDatabase.Open(Path))
             change(database);
     }
 
     /// <summary>Changes the database and simulates a crash before the write-ahead log is checkpointed.</summary>
-    public async Task CrashAsync(Action<DatabaseConnection> change)
+    public async Task CrashAsync(Action<SqliteConnection> change)
     {
         await using (var store = await OpenAsync())
             await WriteAsync(store, tx => tx.Put(SampleObjects.Stack("late")));
 
-        using (var database = DatabaseConnection.Open(Path))
+        using (var database = SqliteDatabase.Open(Path))
         {
             database.Execute("PRAGMA wal_autocheckpoint=0");
             database.Execute("UPDATE meta SET id = 1");

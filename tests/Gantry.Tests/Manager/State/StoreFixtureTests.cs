@@ -69,7 +69,7 @@ public sealed class StoreFixtureTests : IDisposable
 
         await using var again = await OpenAsync(_folder.File("gantry.db"));
         Assert.All(again.Current.Tasks, t => Assert.Equal(DesiredTaskState.Remove, t.Desired));
-        using var database = DatabaseConnection.Open(_folder.File("gantry.db"));
+        using var database = SqliteDatabase.Open(_folder.File("gantry.db"));
         Assert.Equal(Schema.Version, database.ReadNumber("PRAGMA user_version"));
         Assert.Equal(Schema.Tables, database.ReadTexts("SELECT sql FROM sqlite_schema ORDER BY name"));
     }
@@ -189,22 +189,17 @@ public sealed class StoreFixtureTests : IDisposable
     /// </summary>
     private static void AddRowOfTheFuture(string path)
     {
-        using var database = DatabaseConnection.Open(path);
+        using var database = SqliteDatabase.Open(path);
         var value = Encoding.UTF8.GetBytes(
             """{"id":"aaaaaaaaaaaaaaaa","name":"later","state":"hibernating","availability":"active","address":"192.0.2.9","mood":{"good":true},"facts":{"os":"","architecture":"","engineVersion":"","engineApiVersion":"","cpus":0,"memoryBytes":0,"diskBytes":0},"index":1,"createdAt":"2030-01-01T00:00:00+00:00"}"""
         );
-        var name = SqliteRowKey.Create("", "aaaaaaaaaaaaaaaa", stackalloc byte[SqliteRowKey.MaxBytes]);
+
         using (
             var insert = database.Prepare(
-                "INSERT INTO objects (kind, place, key, modified, checksum, value) VALUES (7, ?1, ?2, 3, ?3, ?4)"
+                "INSERT INTO objects (kind, place, key, modified, checksum, value) VALUES (7, ?1, ?2, 3, ?3, CAST(?4 AS TEXT))"
             )
         )
-            insert
-                .Bind(1, name.Place)
-                .Bind(2, name.Key)
-                .Bind(3, RowChecksum.Compute(7, 3, name.Whole, value))
-                .Bind(4, value)
-                .Run();
+            insert.Run("", "aaaaaaaaaaaaaaaa", RowChecksum.Compute(7, 3, "/aaaaaaaaaaaaaaaa"u8, value), value);
 
         var revision = new ClusterRevision(
             database.ReadNumber("SELECT epoch FROM meta"),

@@ -9,6 +9,7 @@ using Gantry.Model.Ids;
 using Gantry.Model.Wire;
 using Gantry.Tests.Manager.State;
 using Gantry.Tests.Testing;
+using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Manager.Features.Events;
@@ -56,9 +57,9 @@ internal sealed class EventRig : IDisposable
     }
 
     /// <summary>Edits the database file directly while no server runs.</summary>
-    public void Change(Action<DatabaseConnection> change)
+    public void Change(Action<SqliteConnection> change)
     {
-        using var database = DatabaseConnection.Open(Path);
+        using var database = SqliteDatabase.Open(Path);
         change(database);
 
         // An attacker can also update the counts and checksums.
@@ -73,22 +74,21 @@ internal sealed class EventRig : IDisposable
     }
 
     /// <summary>Writes an event into the file, or over the one that is there.</summary>
-    public static void Write(DatabaseConnection database, long revision, string message)
+    public static void Write(SqliteConnection database, long revision, string message)
     {
         using var insert = database.Prepare(
-            $"INSERT OR REPLACE INTO events ({EventBatchRowMapper.Columns}) VALUES (?1, ?2, ?3, ?4, ?5)"
+            $"INSERT OR REPLACE INTO events ({EventBatchRowMapper.Columns}) VALUES ({EventBatchRowMapper.Values})"
         );
-        EventBatchRowMapper.Bind(
+        EventBatchRowMapper.Insert(
             insert,
             EventBatchRow.FromBatch(
                 new EventBatch(revision, [new ClusterEvent(State.SampleObjects.Time, "test", message)])
             )
         );
-        insert.Run();
     }
 
     /// <summary>The revision number of the event with this message.</summary>
-    public static long GetRevision(DatabaseConnection database, string message) =>
+    public static long GetRevision(SqliteConnection database, string message) =>
         database.ReadNumber($"SELECT revision FROM events WHERE value LIKE '%\"{message}\"%'");
 
     public async Task<EventIntegrityReport> VerifyAsync()
@@ -156,11 +156,11 @@ internal sealed class EventRig : IDisposable
                     )
                 )
             );
-            var name = SqliteRowKey.Create("", key, stackalloc byte[SqliteRowKey.MaxBytes]);
+            var name = Encoding.UTF8.GetBytes($"/{key}");
             using var update = database.Prepare(
-                $"UPDATE objects SET checksum = ?1, value = ?2 WHERE kind = {kind} AND key = '{key}'"
+                $"UPDATE objects SET checksum = ?1, value = CAST(?2 AS TEXT) WHERE kind = {kind} AND key = '{key}'"
             );
-            update.Bind(1, RowChecksum.Compute(kind, modified, name.Whole, value)).Bind(2, value).Run();
+            update.Run(RowChecksum.Compute(kind, modified, name, value), value);
         });
 
     /// <summary>Advances the clock until the condition holds. Sealing runs on another thread after each step.</summary>

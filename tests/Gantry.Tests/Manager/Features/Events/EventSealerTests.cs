@@ -1,6 +1,7 @@
 using System.Globalization;
 using Gantry.Manager.Features.Events;
 using Gantry.Manager.State;
+using Gantry.Manager.State.Sqlite;
 using Gantry.Model.Events;
 
 namespace Gantry.Tests.Manager.Features.Events;
