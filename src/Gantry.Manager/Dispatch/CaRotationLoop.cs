@@ -18,17 +18,13 @@ internal sealed partial class CaRotationLoop(
     ClusterCertificateAuthority authority,
     TimeProvider time,
     ILogger<CaRotationLoop> log
-) : LeaderLoop(time, log)
+) : SnapshotLoop(store, time, log)
 {
-    protected override async Task WatchAsync(CancellationToken leadership)
+    protected override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
     {
-        while (!leadership.IsCancellationRequested)
-        {
-            var state = store.Current;
-            if (state.Settings.CaRotation is { } rotation)
-                await AdvanceAsync(state, rotation, leadership);
-            await store.WaitForChangeAsync(state.Revision, leadership);
-        }
+        if (state.Settings.CaRotation is { } rotation)
+            await AdvanceAsync(state, rotation, ct);
+        return null;
     }
 
     private async Task AdvanceAsync(Snapshot state, CaRotation rotation, CancellationToken ct)
@@ -37,14 +33,14 @@ internal sealed partial class CaRotationLoop(
         {
             var to = authority.Replace(rotation.From, Time.GetUtcNow());
             Failpoint.Hit("ca.after-keys");
-            await store.UpdateAsync(tx => Put(tx, rotation, known => known with { To = to }), ct);
+            await Store.UpdateAsync(tx => Put(tx, rotation, known => known with { To = to }), ct);
             LogBegan(to);
         }
         else if (rotation.IsFinishing || state.Nodes.All(rotation.IsFollowedBy))
         {
             authority.ForgetBefore();
             Failpoint.Hit("ca.after-forget");
-            await store.UpdateAsync(tx => End(tx, rotation), ct);
+            await Store.UpdateAsync(tx => End(tx, rotation), ct);
             LogEnded(rotation.To);
         }
     }

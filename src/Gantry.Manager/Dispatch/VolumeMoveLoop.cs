@@ -19,52 +19,43 @@ internal sealed class VolumeMoveLoop(
     NodeClient nodeClient,
     TimeProvider time,
     ILogger<VolumeMoveLoop> log
-) : LeaderLoop(time, log)
+) : SnapshotLoop(store, time, log)
 {
-    protected override async Task WatchAsync(CancellationToken leadership)
+    private readonly Dictionary<string, (Task Task, CancellationTokenSource Stop)> _runs = [];
+
+    // A move in the restored state must end.
+    protected override bool RunsDuringRestore => true;
+
+    protected override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
     {
-        var runs = new Dictionary<string, (Task Task, CancellationTokenSource Stop)>();
-        try
+        var moves = state
+            .Volumes.Select(v => v.Move)
+            .OfType<VolumeMove>()
+            .Where(m => m.IsActive)
+            .DistinctBy(m => m.Id)
+            .ToList();
+        await StopRunsAsync(_runs.Keys.Except(moves.Select(m => m.Id)));
+        foreach (var move in moves)
+            await AdvanceAsync(state, move, ct);
+        return null;
+    }
+
+    protected override Task StopAsync() => StopRunsAsync(_runs.Keys);
+
+    private async Task StopRunsAsync(IEnumerable<string> ids)
+    {
+        foreach (var id in ids.ToList())
         {
-            while (true)
-            {
-                var state = store.Current;
-                var moves = state
-                    .Volumes.Select(v => v.Move)
-                    .OfType<VolumeMove>()
-                    .Where(m => m.IsActive)
-                    .DistinctBy(m => m.Id)
-                    .ToList();
-                foreach (var id in runs.Keys.Except(moves.Select(m => m.Id)).ToList())
-                    await StopAsync(runs, id);
-                foreach (var move in moves)
-                    await AdvanceAsync(state, move, runs, leadership);
-                await store.WaitForChangeAsync(state.Revision, leadership);
-            }
-        }
-        finally
-        {
-            foreach (var id in runs.Keys.ToList())
-                await StopAsync(runs, id);
+            _runs.Remove(id, out var run);
+            using var stop = run.Stop;
+            await stop.CancelAsync();
+            await run.Task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
     }
 
-    private static async Task StopAsync(Dictionary<string, (Task Task, CancellationTokenSource Stop)> runs, string id)
+    private async Task AdvanceAsync(Snapshot state, VolumeMove move, CancellationToken ct)
     {
-        runs.Remove(id, out var run);
-        using var stop = run.Stop;
-        await stop.CancelAsync();
-        await run.Task.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-    }
-
-    private async Task AdvanceAsync(
-        Snapshot state,
-        VolumeMove move,
-        Dictionary<string, (Task Task, CancellationTokenSource Stop)> runs,
-        CancellationToken ct
-    )
-    {
-        var isRunning = runs.TryGetValue(move.Id, out var run);
+        var isRunning = _runs.TryGetValue(move.Id, out var run);
         var problem = FindLostNode(state, move)
             ?? (
                 isRunning ? run.Task.Exception?.InnerException?.Message
@@ -73,12 +64,12 @@ internal sealed class VolumeMoveLoop(
             );
         if (problem is not null)
         {
-            await store.UpdateAsync(tx => VolumeMoveTransitions.Fail(tx, move.Id, problem, Time.GetUtcNow()), ct);
+            await Store.UpdateAsync(tx => VolumeMoveTransitions.Fail(tx, move.Id, problem, Time.GetUtcNow()), ct);
         }
         else if (!isRunning)
         {
             var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
-            runs[move.Id] = (new VolumeMoveRun(store, move, nodeClient, Time).RunAsync(stop.Token), stop);
+            _runs[move.Id] = (new VolumeMoveRun(Store, move, nodeClient, Time).RunAsync(stop.Token), stop);
         }
     }
 

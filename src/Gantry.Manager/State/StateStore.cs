@@ -171,8 +171,7 @@ internal sealed partial class StateStore : IAsyncDisposable
         while (!_isClosed)
         {
             var changed = Volatile.Read(ref _changed).Task;
-            var current = Current.Revision;
-            if (current.Epoch != after.Epoch || current.Number > after.Number)
+            if (IsNewer(Current, after))
                 return;
 
             await changed.WaitAsync(ct);
@@ -181,25 +180,12 @@ internal sealed partial class StateStore : IAsyncDisposable
 
     /// <summary>Like <see cref="WaitForChangeAsync"/>, with a timeout.</summary>
     /// <returns>False when the time has passed without a change.</returns>
-    public async Task<bool> TryWaitForChangeAsync(
+    public Task<bool> TryWaitForChangeAsync(
         ClusterRevision after,
         TimeSpan timeout,
         TimeProvider time,
         CancellationToken ct
-    )
-    {
-        using var idleCts = new CancellationTokenSource(timeout, time);
-        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, idleCts.Token);
-        try
-        {
-            await WaitForChangeAsync(after, linkedCts.Token);
-            return true;
-        }
-        catch (OperationCanceledException) when (idleCts.IsCancellationRequested && !ct.IsCancellationRequested)
-        {
-            return false;
-        }
-    }
+    ) => TryWaitUntilAsync(state => _isClosed || IsNewer(state, after), timeout, time, ct);
 
     /// <summary>Completes when the state meets the condition, or the store is closed.</summary>
     public async Task WaitUntilAsync(Func<Snapshot, bool> condition, CancellationToken ct)
@@ -460,6 +446,9 @@ internal sealed partial class StateStore : IAsyncDisposable
         Volatile.Write(ref _current, group.Newest);
         Interlocked.Exchange(ref _changed, CreateSignal()).SetResult();
     }
+
+    private static bool IsNewer(Snapshot state, ClusterRevision than) =>
+        state.Revision.Epoch != than.Epoch || state.Revision.Number > than.Number;
 
     [LoggerMessage(LogLevel.Information, "Opened the database at revision {Revision} with {Count} objects")]
     private partial void LogOpened(ClusterRevision revision, int count);

@@ -17,17 +17,14 @@ internal sealed class AutoscaleLoop(
     NodeResourceUsageCache usages,
     TimeProvider time,
     ILogger<AutoscaleLoop> log
-) : LeaderLoop(time, log)
+) : SnapshotLoop(store, time, log)
 {
-    /// <summary>Half the interval in which nodes report their usage.</summary>
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
-
     private Dictionary<ServiceId, LowLoadPeriod?> _low = [];
 
     /// <summary>Measures each service once, and scales it if needed.</summary>
     internal async Task EvaluateAsync(DateTimeOffset now, CancellationToken ct)
     {
-        var (state, earlier) = (store.Current, _low);
+        var (state, earlier) = (Store.Current, _low);
         _low = [];
         foreach (var service in state.Services)
         {
@@ -43,17 +40,17 @@ internal sealed class AutoscaleLoop(
             );
             _low[service.Id] = decision.Low;
             if (decision.Replicas != service.Spec.Replicas)
-                await store.UpdateAsync(tx => Scale(tx, service, decision.Replicas, load, now), ct);
+                await Store.UpdateAsync(tx => Scale(tx, service, decision.Replicas, load, now), ct);
         }
     }
 
-    protected override async Task WatchAsync(CancellationToken leadership)
+    /// <summary>Half the interval in which nodes report their usage.</summary>
+    protected override TimeSpan MinInterval => TimeSpan.FromSeconds(5);
+
+    protected override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
     {
-        while (true)
-        {
-            await Task.Delay(Interval, Time, leadership);
-            await EvaluateAsync(Time.GetUtcNow(), leadership);
-        }
+        await EvaluateAsync(Time.GetUtcNow(), ct);
+        return state.Services.Any(service => service.FileSpec.Autoscale is not null) ? TimeSpan.Zero : null;
     }
 
     private static bool CanScale(Snapshot state, Service service) =>

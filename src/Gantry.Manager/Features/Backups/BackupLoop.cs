@@ -8,38 +8,30 @@ using Microsoft.Extensions.Logging;
 namespace Gantry.Manager.Features.Backups;
 
 /// <summary>Makes backups when they are due, one at a time, and records their results.</summary>
-internal abstract partial class BackupLoop(StateStore store, TimeProvider time, ILogger log) : LeaderLoop(time, log)
+internal abstract partial class BackupLoop(StateStore store, TimeProvider time, ILogger log)
+    : SnapshotLoop(store, time, log)
 {
-    /// <summary>Limits the work in a busy cluster, and gives each backup a name of its own.</summary>
-    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
-
     /// <summary>How late a backup may start in an idle cluster.</summary>
     private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(20);
 
     private readonly ILogger _log = log;
 
-    protected StateStore Store => store;
+    /// <summary>Limits the work in a busy cluster, and gives each backup a name of its own.</summary>
+    protected override TimeSpan MinInterval => TimeSpan.FromSeconds(1);
 
-    protected sealed override async Task WatchAsync(CancellationToken leadership)
+    protected sealed override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
     {
-        while (true)
-        {
-            var (state, now) = (store.Current, Time.GetUtcNow());
-
-            // During a restore, new backups must not displace the old ones: the operator may still need another.
-            var plans = state.Settings.IsRestoring ? [] : FindPlans(state).ToList();
-            if (plans.Find(plan => plan.Status.IsRunning) is { } interrupted)
-                await RecordFailureAsync(interrupted, "The manager was interrupted.", leadership);
-            else if (
-                plans.Where(plan => plan.GetDueTime(now) <= now).MinBy(plan => plan.Status.LastAttemptAt ?? default) is
-                { } due
-            )
-                await AttemptAsync(due, now, leadership);
-            else if (FindObsolete(state).FirstOrDefault() is { } obsolete)
-                await store.UpdateAsync(tx => tx.Remove(obsolete), leadership);
-            await Task.Delay(MinInterval, Time, leadership);
-            await store.TryWaitForChangeAsync(state.Revision, MaxInterval, Time, leadership);
-        }
+        var (plans, now) = (FindPlans(state).ToList(), Time.GetUtcNow());
+        if (plans.Find(plan => plan.Status.IsRunning) is { } interrupted)
+            await RecordFailureAsync(interrupted, "The manager was interrupted.", ct);
+        else if (
+            plans.Where(plan => plan.GetDueTime(now) <= now).MinBy(plan => plan.Status.LastAttemptAt ?? default) is
+            { } due
+        )
+            await AttemptAsync(due, now, ct);
+        else if (FindObsolete(state).FirstOrDefault() is { } obsolete)
+            await Store.UpdateAsync(tx => tx.Remove(obsolete), ct);
+        return MaxInterval;
     }
 
     protected abstract IEnumerable<BackupPlan> FindPlans(Snapshot state);
@@ -61,7 +53,7 @@ internal abstract partial class BackupLoop(StateStore store, TimeProvider time, 
         var backupTime = plan.GetBackupTime(now);
 
         // Recorded first: a manager that keeps failing must not replace all older backups with a burst of new ones.
-        await store.UpdateAsync(
+        await Store.UpdateAsync(
             tx =>
                 tx.Put(
                     tx.State.GetBackupStatus(plan.Name) with
@@ -117,7 +109,7 @@ internal abstract partial class BackupLoop(StateStore store, TimeProvider time, 
         Func<BackupStatus, BackupStatus> change,
         CancellationToken ct
     ) =>
-        store.UpdateAsync(
+        Store.UpdateAsync(
             tx =>
             {
                 tx.Put(

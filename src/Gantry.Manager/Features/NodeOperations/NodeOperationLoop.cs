@@ -18,7 +18,7 @@ internal sealed partial class NodeOperationLoop(
     IdGenerator ids,
     TimeProvider time,
     ILogger<NodeOperationLoop> log
-) : LeaderLoop(time, log)
+) : SnapshotLoop(store, time, log)
 {
     /// <summary>How often deadlines and retry times are checked. Everything else is a change of the store.</summary>
     private static readonly TimeSpan TimerInterval = TimeSpan.FromMilliseconds(250);
@@ -26,30 +26,19 @@ internal sealed partial class NodeOperationLoop(
     private readonly ILogger _log = log;
     private readonly Dictionary<int, (Task Task, CancellationTokenSource Cts)> _attempts = [];
 
-    protected override async Task WatchAsync(CancellationToken leadership)
-    {
-        try
-        {
-            while (true)
-            {
-                var state = store.Current;
-                await StopAttemptsAsync(id => state.FindOperation(id) is not { State: NodeOperationState.Running });
-                var active = state.GetAll<NodeOperation>().Where(operation => operation.IsActive).ToList();
-                foreach (var operation in active)
-                    await AdvanceAsync(state, operation, leadership);
+    // The attempts of operations that have ended must stop.
+    protected override bool RunsDuringRestore => true;
 
-                await (
-                    active.Count == 0
-                        ? store.WaitForChangeAsync(state.Revision, leadership)
-                        : store.TryWaitForChangeAsync(state.Revision, TimerInterval, Time, leadership)
-                );
-            }
-        }
-        finally
-        {
-            await StopAttemptsAsync(_ => true);
-        }
+    protected override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
+    {
+        await StopAttemptsAsync(id => state.FindOperation(id) is not { State: NodeOperationState.Running });
+        var active = state.GetAll<NodeOperation>().Where(operation => operation.IsActive).ToList();
+        foreach (var operation in active)
+            await AdvanceAsync(state, operation, ct);
+        return active.Count == 0 ? null : TimerInterval;
     }
+
+    protected override Task StopAsync() => StopAttemptsAsync(_ => true);
 
     private static NodeOperationException? ToFailure(Exception exception) =>
         exception switch
@@ -89,7 +78,7 @@ internal sealed partial class NodeOperationLoop(
             return;
 
         if (
-            await store.UpdateAsync(tx => Apply(tx, operation.Id), ct) is { } started
+            await Store.UpdateAsync(tx => Apply(tx, operation.Id), ct) is { } started
             && !_attempts.ContainsKey(started.Id)
         )
         {
@@ -136,7 +125,7 @@ internal sealed partial class NodeOperationLoop(
         {
             var handler = handlers.FirstOrDefault(candidate => candidate.CanRun(operation.Type))
                 ?? throw new NodeOperationException("A newer version of Gantry has queued it. Upgrade this manager.");
-            await handler.RunAsync(new NodeOperationAttempt(operation, store, client, ids, Time), ct);
+            await handler.RunAsync(new NodeOperationAttempt(operation, Store, client, ids, Time), ct);
         }
         catch (Exception ex) when (!ct.IsCancellationRequested)
         {
@@ -146,7 +135,7 @@ internal sealed partial class NodeOperationLoop(
             failure ??= new NodeOperationException($"Internal error: {ex.Message}") { IsTransient = true };
         }
 
-        await store.UpdateAsync(
+        await Store.UpdateAsync(
             tx => NodeOperationTransitions.RecordAttempt(tx, operation.Id, failure, Time.GetUtcNow()),
             ct
         );

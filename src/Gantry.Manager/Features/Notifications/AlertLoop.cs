@@ -14,41 +14,36 @@ internal sealed class AlertLoop(
     IdGenerator ids,
     TimeProvider time,
     ILogger<AlertLoop> log
-) : LeaderLoop(time, log)
+) : SnapshotLoop(store, time, log)
 {
-    /// <summary>Limits the work in a busy cluster.</summary>
-    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(1);
-
     private static readonly TimeSpan TimerInterval = TimeSpan.FromSeconds(5);
 
     /// <summary>Certificates expire, silences end and managers fall silent without a change of the store.</summary>
     private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(20);
 
-    protected override async Task WatchAsync(CancellationToken leadership)
+    private readonly AlertTimer _timer = new();
+
+    /// <summary>Limits the work in a busy cluster.</summary>
+    protected override TimeSpan MinInterval => TimeSpan.FromSeconds(1);
+
+    protected override bool RunsDuringRestore => true;
+
+    protected override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
     {
-        var timer = new AlertTimer();
-        while (true)
-        {
-            var (state, now) = (store.Current, Time.GetUtcNow());
-            var channels = state.GetAll<NotificationChannel>().ToList();
+        var (channels, now) = (state.GetAll<NotificationChannel>().ToList(), Time.GetUtcNow());
+        if (channels.Count == 0 && !state.GetAll<Silence>().Any())
+            return null;
 
-            if (channels.Count > 0 || state.GetAll<Silence>().Any())
-            {
-                var detector = new AlertDetector(state, now);
-                var (due, over) = timer.Update(
-                    [.. detector.Detect(conditions.Read(state))],
-                    channels
-                        .SelectMany(channel => channel.Open)
-                        .Where(alert => !detector.Lingers(alert))
-                        .Select(alert => alert.GetKey()),
-                    now
-                );
-                await store.UpdateAsync(tx => NotificationPlanner.Apply(tx, due, over, ids, now), leadership);
-            }
-
-            await Task.Delay(MinInterval, Time, leadership);
-            var timeout = timer.IsRunning ? TimerInterval : MaxInterval;
-            await store.TryWaitForChangeAsync(state.Revision, timeout, Time, leadership);
-        }
+        var detector = new AlertDetector(state, now);
+        var (due, over) = _timer.Update(
+            [.. detector.Detect(conditions.Read(state))],
+            channels
+                .SelectMany(channel => channel.Open)
+                .Where(alert => !detector.Lingers(alert))
+                .Select(alert => alert.GetKey()),
+            now
+        );
+        await Store.UpdateAsync(tx => NotificationPlanner.Apply(tx, due, over, ids, now), ct);
+        return _timer.IsRunning ? TimerInterval : MaxInterval;
     }
 }

@@ -19,7 +19,7 @@ internal sealed class DeliveryLoop(
     LocalManager local,
     TimeProvider time,
     ILogger<DeliveryLoop> log
-) : LeaderLoop(time, log)
+) : SnapshotLoop(store, time, log)
 {
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMinutes(1);
     private static readonly Backoff RetryBackoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(5));
@@ -28,26 +28,24 @@ internal sealed class DeliveryLoop(
 
     private readonly Dictionary<string, (Task Task, DateTimeOffset StartedAt)> _attempts = [];
 
-    protected override async Task WatchAsync(CancellationToken leadership)
+    protected override bool RunsDuringRestore => true;
+
+    protected override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
     {
-        try
-        {
-            while (true)
-            {
-                var state = store.Current;
-                var channels = state.GetAll<NotificationChannel>().ToList();
-                foreach (var channel in channels.Where(IsDue))
-                    await StartAsync(channel, leadership);
-                var timeout = channels.Exists(channel => channel.Queue.Count > 0) ? BusyInterval : IdleInterval;
-                await store.TryWaitForChangeAsync(state.Revision, timeout, Time, leadership);
-            }
-        }
-        finally
-        {
-            await Task.WhenAll(_attempts.Values.Select(attempt => attempt.Task))
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            _attempts.Clear();
-        }
+        var channels = state.GetAll<NotificationChannel>().ToList();
+        if (channels.Count == 0)
+            return null;
+
+        foreach (var channel in channels.Where(IsDue))
+            await StartAsync(channel, ct);
+        return channels.Exists(channel => channel.Queue.Count > 0) ? BusyInterval : IdleInterval;
+    }
+
+    protected override async Task StopAsync()
+    {
+        await Task.WhenAll(_attempts.Values.Select(attempt => attempt.Task))
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        _attempts.Clear();
     }
 
     private bool IsDue(NotificationChannel channel)
@@ -72,14 +70,14 @@ internal sealed class DeliveryLoop(
     {
         // A heartbeat must stop when the quorum is lost.
         while (
-            await local.ConfirmLeadershipAsync() && store.Current.FindByName<NotificationChannel>(name) is { } channel
+            await local.ConfirmLeadershipAsync() && Store.Current.FindByName<NotificationChannel>(name) is { } channel
         )
         {
             var message = channel.Queue is [var first, ..] ? first : null;
             if (message is null && channel.Type != ChannelTarget.Heartbeat)
                 return;
             var result = await new NotificationSender(cipher, Time).SendAsync(channel, message, ct);
-            await store.UpdateAsync(tx => RecordResult(tx, channel, message, result, Time.GetUtcNow()), ct);
+            await Store.UpdateAsync(tx => RecordResult(tx, channel, message, result, Time.GetUtcNow()), ct);
             if (!result.IsAccepted || channel.Queue.Count <= 1)
                 return;
         }

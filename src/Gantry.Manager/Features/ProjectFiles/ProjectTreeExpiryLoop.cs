@@ -12,21 +12,16 @@ internal sealed class ProjectTreeExpiryLoop(
     PushLeases leases,
     TimeProvider time,
     ILogger<ProjectTreeExpiryLoop> log
-) : LeaderLoop(time, log)
+) : SnapshotLoop(store, time, log)
 {
     /// <summary>The time between two checks while the store keeps changing.</summary>
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+    protected override TimeSpan MinInterval => TimeSpan.FromSeconds(5);
 
-    protected override async Task WatchAsync(CancellationToken leadership)
+    protected override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
     {
-        while (true)
-        {
-            var state = store.Current;
-            if (FindUnused(state).Count > 0)
-                leases.Collect(await store.UpdateAsync(RemoveUnused, leadership));
-            await store.WaitForChangeAsync(state.Revision, leadership);
-            await Task.Delay(Interval, Time, leadership);
-        }
+        if (FindUnused(state).Count > 0)
+            leases.Collect(await Store.UpdateAsync(RemoveUnused, ct));
+        return null;
     }
 
     /// <returns>The blobs of the removed trees.</returns>

@@ -15,25 +15,31 @@ internal sealed class DriftLoop(
     IEnumerable<ResourceHandler> handlers,
     TimeProvider time,
     ILogger<DriftLoop> log
-) : LeaderLoop(time, log)
+) : SnapshotLoop(store, time, log)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan CheckTimeout = TimeSpan.FromSeconds(45);
 
-    protected override async Task WatchAsync(CancellationToken leadership)
+    private bool _hasPaused;
+
+    protected override TimeSpan MinInterval => TimeSpan.FromSeconds(10);
+
+    protected override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
     {
-        while (true)
+        // After a reboot of this machine, its worker needs a moment to start the provisioned services.
+        if (!_hasPaused)
         {
-            await Task.Delay(Interval, Time, leadership);
-            var state = store.Current;
-            await Task.WhenAll(
-                from resource in state.GetAll<ProvisionedResource>()
-                where IsSettled(state, resource)
-                from member in resource.Members
-                where member is { IsJoined: true, IsLeaving: false }
-                select CheckAsync(resource, member, leadership)
-            );
+            _hasPaused = true;
+            return TimeSpan.Zero;
         }
+
+        await Task.WhenAll(
+            from resource in state.GetAll<ProvisionedResource>()
+            where IsSettled(state, resource)
+            from member in resource.Members
+            where member is { IsJoined: true, IsLeaving: false }
+            select CheckAsync(resource, member, ct)
+        );
+        return state.GetAll<ProvisionedResource>().Any() ? TimeSpan.Zero : null;
     }
 
     private static bool IsSettled(Snapshot state, ProvisionedResource resource) =>
@@ -75,7 +81,7 @@ internal sealed class DriftLoop(
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
-            var drift = store.Current.Find(member.NodeId) switch
+            var drift = Store.Current.Find(member.NodeId) switch
             {
                 null => "It was removed from the cluster.",
                 { State: NodeState.Down } => "It is down.",
@@ -85,7 +91,7 @@ internal sealed class DriftLoop(
                     .FindDriftAsync(resource, member, linkedCts.Token),
             };
             if (drift != member.Drift)
-                await store.UpdateAsync(tx => Record(tx, resource, member, drift, Time.GetUtcNow()), ct);
+                await Store.UpdateAsync(tx => Record(tx, resource, member, drift, Time.GetUtcNow()), ct);
         }
         catch (Exception ex)
             when (ex is NodeOperationException or OperationCanceledException && !ct.IsCancellationRequested)

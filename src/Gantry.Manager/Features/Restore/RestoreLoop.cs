@@ -7,16 +7,14 @@ namespace Gantry.Manager.Features.Restore;
 
 /// <summary>Advances a restore as the nodes report.</summary>
 internal sealed class RestoreLoop(StateStore store, BlobStore blobs, TimeProvider time, ILogger<RestoreLoop> log)
-    : LeaderLoop(time, log)
+    : SnapshotLoop(store, time, log)
 {
-    protected override async Task WatchAsync(CancellationToken leadership)
+    protected override bool RunsDuringRestore => true;
+
+    protected override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
     {
-        while (true)
-        {
-            await store.WaitUntilAsync(current => current.Settings.IsRestoring, leadership);
-            var state = store.Current;
-            await store.UpdateAsync(tx => RestoreTransitions.Advance(tx, blobs.Contains, Time.GetUtcNow()), leadership);
-            await store.WaitForChangeAsync(state.Revision, leadership);
-        }
+        if (state.Settings.IsRestoring)
+            await Store.UpdateAsync(tx => RestoreTransitions.Advance(tx, blobs.Contains, Time.GetUtcNow()), ct);
+        return null;
     }
 }

@@ -15,27 +15,21 @@ internal sealed class UpgradeLoop(
     TimeProvider time,
     IdGenerator ids,
     ILogger<UpgradeLoop> log
-) : LeaderLoop(time, log)
+) : SnapshotLoop(store, time, log)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(250);
+    protected override TimeSpan MinInterval => TimeSpan.FromMilliseconds(250);
 
-    protected override async Task WatchAsync(CancellationToken leadership)
+    protected override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
     {
-        while (true)
-        {
-            var state = store.Current;
-            if (UpgradeTransitions.FindRunning(state) is not null)
-                await store.UpdateAsync(
-                    tx =>
-                        UpgradeTransitions.Advance(
-                            new ChangeContext(tx, new Actor("gantry"), Time.GetUtcNow(), ids),
-                            server.NodeId()
-                        ),
-                    leadership
-                );
-
-            await Task.Delay(Interval, Time, leadership);
-            await store.WaitForChangeAsync(state.Revision, leadership);
-        }
+        if (UpgradeTransitions.FindRunning(state) is not null)
+            await Store.UpdateAsync(
+                tx =>
+                    UpgradeTransitions.Advance(
+                        new ChangeContext(tx, new Actor("gantry"), Time.GetUtcNow(), ids),
+                        server.NodeId()
+                    ),
+                ct
+            );
+        return null;
     }
 }
