@@ -1,5 +1,6 @@
 using Gantry.Compose.Interpolation;
 using Gantry.Compose.Merging;
+using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
 using Gantry.Model.Stacks;
 

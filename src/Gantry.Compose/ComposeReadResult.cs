@@ -1,3 +1,4 @@
+using Gantry.Compose.Reading;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Compose;

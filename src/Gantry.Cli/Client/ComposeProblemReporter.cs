@@ -1,5 +1,6 @@
 using Gantry.Cli.Output;
 using Gantry.Compose;
+using Gantry.Compose.Reading;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Cli.Client;

@@ -1,6 +1,7 @@
 using Gantry.Cli.Output;
 using Gantry.Compose;
 using Gantry.Compose.Merging;
+using Gantry.Compose.Reading;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Cli.Client;

@@ -1,5 +1,5 @@
 using System.Text.Json.Serialization;
-using Gantry.Compose;
+using Gantry.Compose.Reading;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Cli.Output;

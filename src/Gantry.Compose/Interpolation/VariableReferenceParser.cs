@@ -1,3 +1,5 @@
+using Gantry.Compose.Reading;
+
 namespace Gantry.Compose.Interpolation;
 
 /// <summary>Parses <c>$</c> in values. source: compose-spec interpolation.md, compose-go template.go</summary>

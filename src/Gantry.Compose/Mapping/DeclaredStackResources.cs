@@ -1,3 +1,4 @@
+using Gantry.Compose.Reading;
 using Gantry.Model.Configs;
 using Gantry.Model.Networks;
 using Gantry.Model.Secrets;

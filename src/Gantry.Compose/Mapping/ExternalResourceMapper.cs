@@ -1,3 +1,4 @@
+using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
 
 namespace Gantry.Compose.Mapping;

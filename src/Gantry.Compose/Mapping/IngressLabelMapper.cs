@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gantry.Compose.Reading;
 using Gantry.Model.Ingress;
 
 namespace Gantry.Compose.Mapping;

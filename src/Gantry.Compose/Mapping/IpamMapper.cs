@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
 using Gantry.Model.Networks;
 

@@ -1,4 +1,5 @@
 using Gantry.Compose.Interpolation;
+using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
 
 namespace Gantry.Compose.Mapping;

@@ -1,3 +1,4 @@
+using Gantry.Compose.Reading;
 using Gantry.Model.Services;
 
 namespace Gantry.Compose.Mapping;

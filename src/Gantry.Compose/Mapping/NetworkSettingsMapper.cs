@@ -1,4 +1,5 @@
 using Gantry.Compose.LongForms;
+using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
 using Gantry.Model.Services;
 

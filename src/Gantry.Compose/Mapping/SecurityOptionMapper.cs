@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
 using Gantry.Model.Stacks;
 

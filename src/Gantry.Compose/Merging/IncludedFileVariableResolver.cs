@@ -1,4 +1,5 @@
 using Gantry.Compose.Interpolation;
+using Gantry.Compose.Reading;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Compose.Merging;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Gantry.Compose;
+using Gantry.Compose.Reading;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Tests.Compose;

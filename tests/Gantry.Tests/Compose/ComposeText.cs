@@ -1,4 +1,5 @@
 using Gantry.Compose;
+using Gantry.Compose.Reading;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 

@@ -1,4 +1,5 @@
 using Gantry.Compose;
+using Gantry.Compose.Reading;
 using Gantry.Model.Services;
 
 namespace Gantry.Tests.Compose;

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using Gantry.Compose;
+using Gantry.Compose.Reading;
 using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Compose;

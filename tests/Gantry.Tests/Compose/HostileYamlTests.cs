@@ -1,4 +1,5 @@
 using Gantry.Compose;
+using Gantry.Compose.Reading;
 
 namespace Gantry.Tests.Compose;
 

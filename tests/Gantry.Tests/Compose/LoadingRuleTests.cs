@@ -1,5 +1,6 @@
 using Gantry.Compose;
 using Gantry.Compose.Interpolation;
+using Gantry.Compose.Reading;
 
 namespace Gantry.Tests.Compose;
 

@@ -1,5 +1,5 @@
 using Gantry.Model.Ingress;
-using static Gantry.Compose.ComposeProblemCollector;
+using static Gantry.Compose.Reading.ComposeProblemCollector;
 
 namespace Gantry.Compose.Mapping.Traefik;
 

@@ -1,5 +1,5 @@
 using Gantry.Model.Services;
-using static Gantry.Compose.ComposeProblemCollector;
+using static Gantry.Compose.Reading.ComposeProblemCollector;
 
 namespace Gantry.Compose.Mapping.Traefik;
 

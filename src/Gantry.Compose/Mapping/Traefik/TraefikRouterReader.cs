@@ -1,7 +1,7 @@
 using System.Globalization;
 using Gantry.Model.Ingress;
 using Gantry.Model.Services;
-using static Gantry.Compose.ComposeProblemCollector;
+using static Gantry.Compose.Reading.ComposeProblemCollector;
 
 namespace Gantry.Compose.Mapping.Traefik;
 

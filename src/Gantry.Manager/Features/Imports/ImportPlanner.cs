@@ -1,5 +1,6 @@
 using Gantry.Compose;
 using Gantry.Compose.Importing;
+using Gantry.Compose.Reading;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.State;
 using Gantry.Model.Api;

@@ -1,11 +1,10 @@
 using Gantry.Compose.Interpolation;
 using Gantry.Compose.LongForms;
-using Gantry.Compose.Merging;
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
 using Gantry.Model.Stacks;
 
-namespace Gantry.Compose;
+namespace Gantry.Compose.Merging;
 
 /// <summary>Loads the files of the bundle that <c>extends</c> refers to, each once.</summary>
 internal sealed class ExtendsFileLoader(

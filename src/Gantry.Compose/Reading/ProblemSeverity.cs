@@ -1,4 +1,4 @@
-namespace Gantry.Compose;
+namespace Gantry.Compose.Reading;
 
 /// <summary>The severity of a problem in a compose file.</summary>
 public enum ProblemSeverity

@@ -1,4 +1,4 @@
-namespace Gantry.Compose;
+namespace Gantry.Compose.Reading;
 
 /// <summary>An error, warning or note about the input.</summary>
 /// <param name="Code">A stable identifier for scripts: <c>unknown_key</c>, <c>bad_port</c>, …</param>

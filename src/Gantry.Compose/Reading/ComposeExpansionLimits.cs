@@ -1,6 +1,4 @@
-using Gantry.Compose.Reading;
-
-namespace Gantry.Compose;
+namespace Gantry.Compose.Reading;
 
 /// <summary>
 /// Limits how much a project can grow through variables, <c>extends</c> and <c>include</c>, which can make a small

@@ -1,7 +1,6 @@
-using Gantry.Compose.Reading;
 using Gantry.Model.Stacks;
 
-namespace Gantry.Compose;
+namespace Gantry.Compose.Reading;
 
 /// <summary>
 /// Caches parsed YAML files, because a client scans the files twice for references before it reads them. Nodes are

@@ -1,6 +1,4 @@
-using Gantry.Compose.Reading;
-
-namespace Gantry.Compose;
+namespace Gantry.Compose.Reading;
 
 /// <summary>Collects problems, so that the user sees all of them at once.</summary>
 internal sealed class ComposeProblemCollector

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using Gantry.Model.Stacks;
 
-namespace Gantry.Compose;
+namespace Gantry.Compose.Reading;
 
 /// <summary>
 /// Formats problems for display. An error shows its position, message, the line with a caret below it, and the likely
