@@ -45,8 +45,8 @@ internal static class ServiceSectionWriter
                 )
             )
             .Add("platform", service.Placement.Platform is not null, () => service.Placement.Platform)
-            .Add("ports", service.Ports.Count + container.HostPorts.Count > 0, () =>
-                new JsonArray([.. service.Ports.Concat(container.HostPorts).Select(NetworkSettingsWriter.ToJson)])
+            .Add("ports", service.GetAllPorts().Any(), () =>
+                new JsonArray([.. service.GetAllPorts().Select(NetworkSettingsWriter.ToJson)])
             )
             .Add("secrets", container.Secrets.Any(s => !s.IsVariable), () =>
                 new JsonArray([

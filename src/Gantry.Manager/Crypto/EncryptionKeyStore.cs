@@ -89,14 +89,14 @@ internal sealed class EncryptionKeyStore
         var file = File.ReadAllBytes(GetPath(ProtectedFile));
         var master = new PassphraseDerivedKey(file[..PassphraseDerivedKey.SaltLength], key);
         var wrapped = file.AsSpan(PassphraseDerivedKey.SaltLength);
-        if (!master.Box.CanOpen(wrapped))
+        if (!master.Cipher.CanOpen(wrapped))
             return null;
         UnlockKey = key;
 
         // Left by a crash while the passphrase was set or removed.
         Delete(DataFile);
         Delete(MasterFile);
-        return new DataKeyCipher([.. master.Box.Open(wrapped).Chunk(DataKeyCipher.KeyLength)], keys =>
+        return new DataKeyCipher([.. master.Cipher.Open(wrapped).Chunk(DataKeyCipher.KeyLength)], keys =>
             Write(ProtectedFile, master.Wrap(keys))
         );
     }

@@ -10,11 +10,11 @@ internal sealed class PassphraseDerivedKey(byte[] salt, byte[] key)
     // Takes about 0.2 s, once for each start. source: OWASP Password Storage Cheat Sheet, PBKDF2-HMAC-SHA512
     private const int Iterations = 210_000;
 
-    public DataKeyCipher Box { get; } = new(key);
+    public DataKeyCipher Cipher { get; } = new(key);
 
     public static byte[] Derive(string passphrase, byte[] salt) =>
         Rfc2898DeriveBytes.Pbkdf2(passphrase, salt, Iterations, HashAlgorithmName.SHA512, DataKeyCipher.KeyLength);
 
     /// <returns>The salt and the encrypted keys.</returns>
-    public byte[] Wrap(IReadOnlyList<byte[]> keys) => [.. salt, .. Box.Seal(keys.SelectMany(k => k).ToArray())];
+    public byte[] Wrap(IReadOnlyList<byte[]> keys) => [.. salt, .. Cipher.Seal(keys.SelectMany(k => k).ToArray())];
 }

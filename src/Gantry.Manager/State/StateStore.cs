@@ -32,7 +32,7 @@ internal sealed partial class StateStore : IAsyncDisposable
     private readonly Task _loop;
     private Snapshot _current;
     private TaskCompletionSource _changed = CreateSignal();
-    private long _illegalMoves;
+    private long _invalidTransitions;
     private volatile bool _isClosing;
     private volatile bool _isClosed;
     private volatile string? _outage;
@@ -58,7 +58,7 @@ internal sealed partial class StateStore : IAsyncDisposable
     public Task<string> Lost => _lost.Task;
 
     /// <summary>Invalid task state transitions refused since the start. Anything but 0 indicates a bug.</summary>
-    public long IllegalMoves => Interlocked.Read(ref _illegalMoves);
+    public long InvalidTransitions => Interlocked.Read(ref _invalidTransitions);
 
     /// <summary>
     /// Opens the store and takes ownership of the backend: it is disposed with the store, or when opening fails.
@@ -332,7 +332,7 @@ internal sealed partial class StateStore : IAsyncDisposable
         await baseSaved.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (baseSaved.IsFaulted)
             return false;
-        Interlocked.Add(ref _illegalMoves, tx.RefusedMoves);
+        Interlocked.Add(ref _invalidTransitions, tx.RefusedMoves);
         return true;
     }
 
@@ -348,12 +348,12 @@ internal sealed partial class StateStore : IAsyncDisposable
 
     private Snapshot RecordCommit(Transaction tx, Snapshot state)
     {
-        Interlocked.Add(ref _illegalMoves, tx.RefusedMoves);
+        Interlocked.Add(ref _invalidTransitions, tx.RefusedMoves);
         return state;
     }
 
     private Transaction BeginOn(Snapshot state) =>
-        new(state, _backend.Limits, () => Interlocked.Increment(ref _illegalMoves));
+        new(state, _backend.Limits, () => Interlocked.Increment(ref _invalidTransitions));
 
     private async Task CommitAllAsync()
     {
@@ -378,7 +378,7 @@ internal sealed partial class StateStore : IAsyncDisposable
 
             group.Complete();
         }
-        catch (StoreUnavailableException ex) when (ex.Trouble == StoreFailureReason.Unknown)
+        catch (StoreUnavailableException ex) when (ex.Reason == StoreFailureReason.Unknown)
         {
             _outage = ex.InnerException?.Message ?? ex.Message;
             _commits.Fail(group, ex, _current);
@@ -421,7 +421,7 @@ internal sealed partial class StateStore : IAsyncDisposable
 
     private void RecordIfLost(Exception failure)
     {
-        if (failure is StoreUnavailableException { Trouble: StoreFailureReason.Lost })
+        if (failure is StoreUnavailableException { Reason: StoreFailureReason.Lost })
             _lost.TrySetResult(failure.Message);
     }
 

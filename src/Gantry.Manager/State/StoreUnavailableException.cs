@@ -4,5 +4,5 @@ namespace Gantry.Manager.State;
 internal class StoreUnavailableException(StoreFailureReason reason, string message, Exception? inner = null)
     : Exception(message, inner)
 {
-    public StoreFailureReason Trouble => reason;
+    public StoreFailureReason Reason => reason;
 }

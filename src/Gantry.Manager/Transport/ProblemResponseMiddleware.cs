@@ -144,7 +144,7 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
             StoreConflictException => ApiProblemFactory.CreateConflict(
                 $"{failure.Message} Read the latest version, then retry."
             ),
-            StoreUnavailableException { Trouble: StoreFailureReason.Full } => ApiProblemFactory.CreateStoreFull(
+            StoreUnavailableException { Reason: StoreFailureReason.Full } => ApiProblemFactory.CreateStoreFull(
                 failure.Message
             ),
             StoreUnavailableException => ApiProblemFactory.CreateStoreUnavailable(failure.Message),

@@ -12,7 +12,7 @@ internal sealed record TermFeature(bool IsReplicated, Func<Task<bool>> ConfirmAs
     public bool IsCauseOf(Exception failure) =>
         failure switch
         {
-            StoreUnavailableException { Trouble: not StoreFailureReason.Full } when IsReplicated => true,
+            StoreUnavailableException { Reason: not StoreFailureReason.Full } when IsReplicated => true,
             ApiProblemException => false,
             _ => Ended.IsCancellationRequested,
         };

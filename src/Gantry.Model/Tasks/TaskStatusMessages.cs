@@ -41,7 +41,7 @@ public static class TaskStatusMessages
                 if (!observed.FailedItsCheck)
                     return observed.Message;
                 var failed =
-                    $"The health check failed{(observed.HealthWords is { } message ? $": {message}" : " without output")}.";
+                    $"The health check failed{(observed.HealthSummary is { } message ? $": {message}" : " without output")}.";
                 return observed.State.IsTerminal() ? $"{failed} {observed.Message}".TrimEnd() : failed;
             }
         }
@@ -50,7 +50,7 @@ public static class TaskStatusMessages
         /// The end of the health check's last output, on one line, because causes are usually at the end. Null when
         /// there was no output.
         /// </summary>
-        public string? HealthWords
+        public string? HealthSummary
         {
             get
             {

@@ -222,7 +222,7 @@ internal sealed partial class IngressProcessSupervisor(
             return false;
         }
 
-        FindKeeper();
+        FindSupervisor();
         if (!File.Exists(folder.Addresses) || await File.ReadAllTextAsync(folder.Addresses, ct) != $"{settings}")
         {
             // This worker was started with different listen addresses than the previous one.
@@ -252,7 +252,7 @@ internal sealed partial class IngressProcessSupervisor(
     }
 
     /// <summary>Finds the supervisor process, which a previous worker may have started.</summary>
-    private void FindKeeper()
+    private void FindSupervisor()
     {
         if (_supervisor is { HasExited: false } || folder.Keeper is not { } running)
             return;

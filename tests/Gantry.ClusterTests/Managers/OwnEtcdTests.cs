@@ -37,7 +37,7 @@ public sealed class OwnEtcdTests : IAsyncLifetime
         Assert.False(await Etcd.Election.TryBeginNextTermAsync(1, _leader, Ct));
 
         var refusal = await Assert.ThrowsAsync<StoreUnavailableException>(() => WriteAsync(former, version: 2));
-        Assert.Equal(StoreFailureReason.Lost, refusal.Trouble);
+        Assert.Equal(StoreFailureReason.Lost, refusal.Reason);
         await using var successor = await OpenAsync(new EtcdBackend(Etcd.Settings with { Term = 2 }, Time));
         Assert.Equal(1, successor.Current.FindSharedKeys()?.Version);
     }
@@ -55,7 +55,7 @@ public sealed class OwnEtcdTests : IAsyncLifetime
                 async _ =>
                     (
                         await Record.ExceptionAsync(() => WriteAsync(store, version: 1)) as StoreUnavailableException
-                    )?.Trouble == outcome,
+                    )?.Reason == outcome,
                 Eventually.WaitTimeout,
                 () => Task.FromResult($"a write ends with '{outcome}'"),
                 Ct

@@ -40,7 +40,7 @@ public sealed class FullDiskTests : IAsyncLifetime
                 WriteAsync(store, "large", new string('x', 1 << 20))
             );
 
-            Assert.Equal(StoreFailureReason.Full, rejected.Trouble);
+            Assert.Equal(StoreFailureReason.Full, rejected.Reason);
             Assert.Contains("full", rejected.Message);
             Assert.Same(before, store.Current);
 

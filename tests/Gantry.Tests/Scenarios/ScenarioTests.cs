@@ -16,7 +16,7 @@ public sealed class ScenarioTests
     private const string Answer = "----";
 
     /// <summary>Names the file for the second process of a comparison.</summary>
-    private const string TraceFile = "SCENARIO_SCENARIO_TRACE";
+    private const string TraceFile = "SCENARIO_TRACE";
 
     public static IEnumerable<TheoryDataRow<string>> Files() =>
         Directory

@@ -183,7 +183,7 @@ internal sealed class WorkerNode : IAsyncDisposable
         var start = TimeProvider.System.GetTimestamp();
         while (!await condition())
         {
-            Assert.True(TimeProvider.System.GetElapsedTime(start) < WaitTimeout, "It never came to be.");
+            Assert.True(TimeProvider.System.GetElapsedTime(start) < WaitTimeout, "The condition was not met in time.");
             await Task.Delay(TimeSpan.FromMilliseconds(1), TimeProvider.System, Ct);
         }
     }
@@ -236,7 +236,7 @@ internal sealed class WorkerNode : IAsyncDisposable
         {
             Assert.True(
                 TimeProvider.System.GetElapsedTime(start) < WaitTimeout,
-                $"It never came to be. {instead?.Invoke()}"
+                $"The condition was not met in time. {instead?.Invoke()}"
             );
             turn();
             await Task.Delay(TimeSpan.FromMilliseconds(1), TimeProvider.System, Ct);

@@ -454,6 +454,6 @@ public sealed class NodeCertificateTests
             );
 
         Assert.Equal(TaskState.Running, rig.Store.Current.Find(task.Id)!.State);
-        Assert.Equal(1, rig.Store.IllegalMoves);
+        Assert.Equal(1, rig.Store.InvalidTransitions);
     }
 }

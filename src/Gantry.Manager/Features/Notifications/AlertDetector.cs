@@ -237,7 +237,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         var end = state
             .GetTasks(service.Id)
             .Select(task =>
-                task.Observed.HealthWords is { } output ? reason.IndexOf(output, StringComparison.Ordinal) : -1
+                task.Observed.HealthSummary is { } output ? reason.IndexOf(output, StringComparison.Ordinal) : -1
             )
             .Where(position => position >= 0)
             .Append(quoted)

@@ -84,7 +84,7 @@ internal sealed class ClusterMetrics : IDisposable
             .AddCounter(
                 "gantry_store_illegal_moves_total",
                 "Number of rejected task state changes; anything but 0 is a bug.",
-                _ => _store.IllegalMoves
+                _ => _store.InvalidTransitions
             )
             .AddGauge("gantry_stacks", "Number of deployed stacks.", state => state.Stacks.Count())
             .AddGauge("gantry_services", "Number of services.", state => state.Services.Count())

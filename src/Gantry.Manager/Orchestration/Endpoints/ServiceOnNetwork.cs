@@ -64,7 +64,7 @@ internal sealed record ServiceOnNetwork(
     private static IReadOnlyList<ContainerPort> GetPorts(Service service) =>
         [
             .. from port in service
-                .Spec.Ports.Concat(service.Container.HostPorts)
+                .Spec.GetAllPorts()
                 .Select(p => new ContainerPort(p.Target, p.Protocol, p.Name))
                 .Concat(service.Container.Expose.Select(ContainerPort.ParseExposed).OfType<ContainerPort>())
                 .Distinct()

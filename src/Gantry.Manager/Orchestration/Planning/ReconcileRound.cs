@@ -70,7 +70,7 @@ internal static class ReconcileRound
         // Before placement, so that existing data attracts its tasks; and after it, to record where new data is.
         VolumeReconciler.Apply(context, services, scope.IsEverything);
         var waiting = tx.State.WaitingServices.Where(s =>
-            scope.HasPlaceChanged || services.Contains(s.Id) || HasLeaderIn(tx.State, s, services)
+            scope.HasPlaceChanged || services.Contains(s.Id) || HasAffinityTo(tx.State, s, services)
         );
         if (!tx.IsFull)
             PendingTaskScheduler.Apply(tx, waiting, now, context.Schedule.Schedule, placer);
@@ -83,7 +83,7 @@ internal static class ReconcileRound
         }
 
         if (scope.IsEverything && !tx.IsFull)
-            Rebalancer.PutWhenCalm(tx, now);
+            Rebalancer.RebalanceIfStable(tx, now);
         return context.Schedule;
     }
 
@@ -130,7 +130,7 @@ internal static class ReconcileRound
         );
 
     // A node may now fit, because a service that this one depends on for its placement has moved there.
-    private static bool HasLeaderIn(Snapshot state, Service service, SortedSet<ServiceId> moved) =>
+    private static bool HasAffinityTo(Snapshot state, Service service, SortedSet<ServiceId> moved) =>
         service.Spec.Placement.Affinities.Any(a =>
             state.FindService(service.Stack, a.Service) is { } leader && moved.Contains(leader.Id)
         );

@@ -98,10 +98,8 @@ internal sealed class PlacementRun
             return -1;
 
         var candidate = _query.GetCandidate(node, slot);
-        var isTroubled = candidate.Failures >= NodeSortKey.FailureThreshold;
-        return _query.Class.Has(node) && _query.Accepts(candidate) && (slot.Only is not null || !isTroubled)
-            ? node
-            : -1;
+        var isAvoided = candidate.Failures >= NodeSortKey.FailureThreshold;
+        return _query.Class.Has(node) && _query.Accepts(candidate) && (slot.Only is not null || !isAvoided) ? node : -1;
     }
 
     private int Search(PendingTask slot, ulong start)

@@ -108,10 +108,10 @@ internal sealed record Elsewhere(string Key, string Where, string Test)
         new("secrets.*", "in the container", "SecretTests.cs"),
         new("configs.*", "in the container", "SecretTests.cs"),
         new("networks.*.enable_ipv4", "in the refusal of false", "ConsistencyTests.cs"),
-        new("networks.*.enable_ipv6", "in the container", "NetworkSubnetCalculatorTests.cs"),
-        new("networks.*.ipam.config[].aux_addresses", "in the network", "NetworkSubnetCalculatorTests.cs"),
-        new("networks.*.ipam.config[].gateway", "in the container", "NetworkSubnetCalculatorTests.cs"),
-        new("networks.*.ipam.config[].ip_range", "in the container", "NetworkSubnetCalculatorTests.cs"),
+        new("networks.*.enable_ipv6", "in the container", "NetworkAddressTests.cs"),
+        new("networks.*.ipam.config[].aux_addresses", "in the network", "NetworkAddressTests.cs"),
+        new("networks.*.ipam.config[].gateway", "in the container", "NetworkAddressTests.cs"),
+        new("networks.*.ipam.config[].ip_range", "in the container", "NetworkAddressTests.cs"),
         new("networks.*.ipam.driver", "in the refusal of any other", "ConsistencyTests.cs"),
     ];
 

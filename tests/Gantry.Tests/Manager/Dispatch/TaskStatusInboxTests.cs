@@ -25,7 +25,7 @@ public sealed class TaskStatusInboxTests : IAsyncLifetime
         );
 
         Assert.Equal((TaskState.Failed, TaskState.Running), (GetState(ended), GetState(other)));
-        Assert.Equal(1, _rig.Store.IllegalMoves);
+        Assert.Equal(1, _rig.Store.InvalidTransitions);
     }
 
     [Fact]

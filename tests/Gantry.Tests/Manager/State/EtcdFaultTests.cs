@@ -86,7 +86,7 @@ public sealed class EtcdFaultTests(EtcdCluster etcd) : IClassFixture<EtcdCluster
 
         var failure = await Assert.ThrowsAsync<StoreUnavailableException>(() => PutManyAsync(store, "stack", 10_000));
 
-        Assert.Equal(StoreFailureReason.Full, failure.Trouble);
+        Assert.Equal(StoreFailureReason.Full, failure.Reason);
         Assert.Equal(store.Current.Stacks.Select(stack => stack.Name), await ReadStacksAsync(settings));
     }
 
@@ -155,5 +155,5 @@ public sealed class EtcdFaultTests(EtcdCluster etcd) : IClassFixture<EtcdCluster
     }
 
     private static async Task<StoreFailureReason> FailAsync(StateStore store, string stack) =>
-        (await Assert.ThrowsAsync<StoreUnavailableException>(() => PutAsync(store, stack))).Trouble;
+        (await Assert.ThrowsAsync<StoreUnavailableException>(() => PutAsync(store, stack))).Reason;
 }

@@ -23,7 +23,7 @@ public sealed class MemoryStateStoreTests() : StateStoreContract(TestedBackend.M
         foreach (var commit in commits)
             Assert.Equal(
                 StoreFailureReason.Lost,
-                (await Assert.ThrowsAsync<StoreUnavailableException>(() => commit)).Trouble
+                (await Assert.ThrowsAsync<StoreUnavailableException>(() => commit)).Reason
             );
         Assert.Same(before, store.Current);
         Assert.Same(before, store.BeginAhead().Base);

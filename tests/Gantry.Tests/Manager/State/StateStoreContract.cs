@@ -145,7 +145,7 @@ public abstract class StateStoreContract(TestedBackend backend) : OpenStore(back
             tx.Remove(task.Id);
             tx.Put(SampleObjects.Moved(task, TaskState.New));
         });
-        Assert.Equal(3, Store.IllegalMoves);
+        Assert.Equal(3, Store.InvalidTransitions);
     }
 
     [Fact]

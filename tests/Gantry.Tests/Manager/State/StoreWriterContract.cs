@@ -110,7 +110,7 @@ public abstract class StoreWriterContract(TestedBackend backend) : OpenStore(bac
 
         await Store.UpdateAsync(Refuse, Ct);
 
-        Assert.Equal((2, 1), (attempts, Store.IllegalMoves));
+        Assert.Equal((2, 1), (attempts, Store.InvalidTransitions));
 
         void Refuse(Transaction tx)
         {

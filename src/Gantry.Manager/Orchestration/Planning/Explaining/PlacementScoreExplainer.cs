@@ -41,7 +41,7 @@ internal static class PlacementScoreExplainer
             yield return new ExplanationDetail("wished", FormatNumber(preferenceScore));
         var failures = new ExplanationDetail(
             "failures",
-            score.IsTroubled ? $"{score.RecentFailures}, avoided" : FormatNumber(score.RecentFailures)
+            score.IsAvoided ? $"{score.RecentFailures}, avoided" : FormatNumber(score.RecentFailures)
         );
         IEnumerable<ExplanationDetail> own = strategy switch
         {

@@ -245,7 +245,7 @@ internal static class TaskExplainer
 
     private static (string, string?) ExplainNotHealthyYet(Snapshot state, ServiceTask task)
     {
-        if (task.Observed.HealthWords is { } message)
+        if (task.Observed.HealthSummary is { } message)
             return (
                 $"The task is running, but its health check has not passed yet: {ToSentence(message)}",
                 HealthCheckAdvisor.Suggest(state, task)

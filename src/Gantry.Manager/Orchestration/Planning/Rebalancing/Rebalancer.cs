@@ -43,7 +43,7 @@ internal static class Rebalancer
     /// Plans moves if automatic rebalancing is on and the cluster is stable. Repeating it within a minute changes
     /// nothing.
     /// </summary>
-    public static void PutWhenCalm(Transaction tx, DateTimeOffset now)
+    public static void RebalanceIfStable(Transaction tx, DateTimeOffset now)
     {
         var state = tx.State;
         if (

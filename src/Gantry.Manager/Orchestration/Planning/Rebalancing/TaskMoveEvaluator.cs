@@ -18,7 +18,7 @@ internal static class TaskMoveEvaluator
     /// <returns>Null when the task should stay where it is.</returns>
     public static (MoveGain Gain, string Why)? Evaluate(NodeScore source, NodeScore target, string service)
     {
-        if (target.IsTroubled || target.RecentFailures > source.RecentFailures)
+        if (target.IsAvoided || target.RecentFailures > source.RecentFailures)
             return null;
         if (
             source.Branches.Zip(target.Branches).FirstOrDefault(level => level.First.Tasks != level.Second.Tasks) is

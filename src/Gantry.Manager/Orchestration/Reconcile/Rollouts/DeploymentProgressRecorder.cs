@@ -457,7 +457,7 @@ internal static class DeploymentProgressRecorder
         var unsure = current.FirstOrDefault(t =>
             t is { IsLive: true, State: TaskState.Running, Observed.Health: TaskHealth.Starting }
         );
-        return unsure?.Observed.HealthWords is { } message
+        return unsure?.Observed.HealthSummary is { } message
             ? $"{unsure.Name}: its health check has not passed yet: {message}"
             : null;
     }

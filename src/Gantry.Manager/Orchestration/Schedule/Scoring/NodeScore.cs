@@ -4,7 +4,7 @@ namespace Gantry.Manager.Orchestration.Schedule.Scoring;
 
 /// <summary>A row of the table that explains a placement: the compared values, most important first.</summary>
 /// <param name="IsPreferred">The slot asked for this node.</param>
-/// <param name="IsTroubled">This revision recently failed too often here.</param>
+/// <param name="IsAvoided">This revision recently failed too often here.</param>
 /// <param name="Wished">
 /// Sum of the weights of the preferences that the node meets: higher is better. Null when there are no preferences.
 /// </param>
@@ -19,7 +19,7 @@ internal sealed record NodeScore(
     NodeId NodeId,
     string Node,
     bool IsPreferred,
-    bool IsTroubled,
+    bool IsAvoided,
     IReadOnlyList<SpreadGroupTaskCount> Branches,
     int? Wished,
     int ServiceTasks,

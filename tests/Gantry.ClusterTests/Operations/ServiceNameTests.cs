@@ -5,7 +5,7 @@ using Gantry.Model.Networks;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Compose lets services have dots and capital letters in their names.</summary>
-public sealed class ServiceSortKeyTests(SharedServer shared) : IClassFixture<SharedServer>
+public sealed class ServiceNameTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private const string Compose = """
         services:
