@@ -1,5 +1,5 @@
 using System.Text;
-using Gantry.Manager.ImageStore;
+using Gantry.Manager.BlobStorage;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Wire;

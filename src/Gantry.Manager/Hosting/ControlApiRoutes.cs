@@ -1,9 +1,9 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Distribution;
 using Gantry.Manager.Features.Nodes;
+using Gantry.Manager.Features.RegistryApi;
 using Gantry.Manager.Features.SingleSignOn;
 using Gantry.Manager.Features.Users;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Wire;

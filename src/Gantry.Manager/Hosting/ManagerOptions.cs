@@ -1,8 +1,8 @@
 using Gantry.Backup.Storage;
+using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.Features.Stacks;
-using Gantry.Manager.ImageStore;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;

@@ -1,7 +1,7 @@
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Events;
-using Gantry.Manager.Features.Registries;
+using Gantry.Manager.Features.RegistryLogins;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Orchestration.Planning;

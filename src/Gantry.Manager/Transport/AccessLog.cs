@@ -1,4 +1,4 @@
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport.OpenApi;
 using Gantry.Model.Api;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using System.Text.Json;
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 using Gantry.Model.Api;
 
 namespace Gantry.Manager.Transport;

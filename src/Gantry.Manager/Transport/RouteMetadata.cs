@@ -1,4 +1,4 @@
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 using Microsoft.AspNetCore.Routing;
 
 namespace Gantry.Manager.Transport;

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Security.Cryptography;
+using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Telemetry;
-using Gantry.Manager.ImageStore;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Wire;

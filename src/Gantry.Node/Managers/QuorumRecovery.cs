@@ -1,7 +1,7 @@
 using Gantry.Backup;
 using Gantry.Backup.Archive;
+using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Features.Backups;
-using Gantry.Manager.ImageStore;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Files;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Net.Sockets;
-using Gantry.Manager.ImageStore;
+using Gantry.Manager.BlobStorage;
 using Gantry.Model.Managers;
 using Gantry.Model.Threading;
 using Gantry.Model.Wire;

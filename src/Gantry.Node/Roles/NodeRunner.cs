@@ -9,7 +9,7 @@ using Gantry.Nodes.Platform;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
 using Gantry.Nodes.Workers;
-using Gantry.Worker.Memory;
+using Gantry.Worker.StateFiles;
 
 namespace Gantry.Nodes.Roles;
 

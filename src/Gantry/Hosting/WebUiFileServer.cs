@@ -1,6 +1,6 @@
 using System.IO.Compression;
 using System.Security.Cryptography;
-using Gantry.Manager.Features.Distribution;
+using Gantry.Manager.Features.RegistryApi;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Hosting;

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using Gantry.Compose;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Cluster;
 using Gantry.Manager.Features.Deployments;
@@ -8,7 +9,6 @@ using Gantry.Manager.Features.Jobs;
 using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.Features.Services;
 using Gantry.Manager.Features.Stacks;
-using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Endpoints;
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.Orchestration.Planning.Explaining;

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text.Json;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Events;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;

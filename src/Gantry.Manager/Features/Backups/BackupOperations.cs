@@ -1,5 +1,5 @@
 using Gantry.Backup.Archive;
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;

@@ -1,8 +1,8 @@
 using System.Text.Json;
 using Gantry.Backup;
 using Gantry.Backup.Storage;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;

@@ -1,8 +1,8 @@
 using Gantry.Backup;
 using Gantry.Backup.Storage;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.NodeCalls;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
 using Gantry.Model.Services;

@@ -1,8 +1,8 @@
+using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Conditions;
 using Gantry.Manager.Features.Managers;
-using Gantry.Manager.Features.Restore;
-using Gantry.Manager.ImageStore;
+using Gantry.Manager.Features.RestoreReview;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;

@@ -1,4 +1,4 @@
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Planning.Rebalancing;
 using Gantry.Manager.State;
 using Gantry.Model.Api;

@@ -1,6 +1,6 @@
 using System.Formats.Tar;
 using System.Text.Json;
-using Gantry.Manager.ImageStore;
+using Gantry.Manager.BlobStorage;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Images;

@@ -1,7 +1,7 @@
 using System.Collections.ObjectModel;
+using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Features.Registries;
-using Gantry.Manager.ImageStore;
+using Gantry.Manager.Features.RegistryLogins;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Model.Images;

@@ -1,4 +1,4 @@
-using Gantry.Manager.ImageStore;
+using Gantry.Manager.BlobStorage;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Images;

@@ -1,9 +1,9 @@
 using System.Text.Json;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Features.Volumes;
-using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Model.Api;
 using Gantry.Model.Importing;

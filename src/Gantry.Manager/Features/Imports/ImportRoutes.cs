@@ -1,5 +1,5 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.NodeOperations;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;

@@ -1,5 +1,5 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;

@@ -1,4 +1,4 @@
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Text.Json;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Operations;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
 using Gantry.Model.Wire;

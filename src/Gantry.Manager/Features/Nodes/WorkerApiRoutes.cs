@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Globalization;
 using System.Net.Mime;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;

@@ -1,9 +1,9 @@
 using System.Net.Mail;
 using System.Security.Cryptography;
 using System.Text.Json;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Stacks;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;

@@ -1,6 +1,6 @@
 using System.Text.Json;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.NodeOperations;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;

@@ -1,5 +1,5 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.NodeOperations;
-using Gantry.Manager.Operations;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;

@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Events;

@@ -1,6 +1,6 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Jobs;
 using Gantry.Manager.Features.Tasks;
-using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
 using Gantry.Model.Api;

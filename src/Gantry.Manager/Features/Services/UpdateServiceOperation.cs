@@ -1,7 +1,7 @@
+using Gantry.Manager.BlobStorage;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Images;
-using Gantry.Manager.Features.Registries;
-using Gantry.Manager.ImageStore;
-using Gantry.Manager.Operations;
+using Gantry.Manager.Features.RegistryLogins;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;

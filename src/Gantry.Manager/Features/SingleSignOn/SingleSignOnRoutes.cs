@@ -1,5 +1,5 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Users;
-using Gantry.Manager.Operations;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Microsoft.AspNetCore.Http;

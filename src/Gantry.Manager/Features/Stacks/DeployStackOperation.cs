@@ -1,13 +1,13 @@
 using System.IO.Compression;
 using Gantry.Compose;
+using Gantry.Manager.BlobStorage;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.ProjectFiles;
-using Gantry.Manager.Features.Registries;
+using Gantry.Manager.Features.RegistryLogins;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Volumes;
-using Gantry.Manager.ImageStore;
-using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.Orchestration.Volumes;

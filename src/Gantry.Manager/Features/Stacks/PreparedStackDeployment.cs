@@ -1,7 +1,7 @@
 using System.Collections.ObjectModel;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.Secrets;
-using Gantry.Manager.Operations;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Registries;

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Gantry.Compose;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Ingress;
-using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Allocate;
 using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.State;

@@ -1,9 +1,9 @@
 using System.Globalization;
 using Gantry.Compose;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Services;
 using Gantry.Manager.Features.Tasks;
 using Gantry.Manager.Features.Users;
-using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Volumes;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;

@@ -1,5 +1,5 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Stacks;
-using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Transport;
 using Gantry.Model.Stacks;

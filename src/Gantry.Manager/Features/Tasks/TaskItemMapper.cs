@@ -1,5 +1,5 @@
 using System.Collections.ObjectModel;
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Services;

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text.Json;
+using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Transport;
 using Gantry.Manager.Transport.OpenApi;
 using Gantry.Model.Api;

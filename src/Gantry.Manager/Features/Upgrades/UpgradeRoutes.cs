@@ -1,7 +1,7 @@
 using System.Net.WebSockets;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Managers;
 using Gantry.Manager.NodeCalls;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;

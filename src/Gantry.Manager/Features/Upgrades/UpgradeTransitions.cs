@@ -1,6 +1,6 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.NodeOperations;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;

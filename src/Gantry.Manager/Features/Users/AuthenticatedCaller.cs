@@ -1,4 +1,4 @@
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 
 namespace Gantry.Manager.Features.Users;
 

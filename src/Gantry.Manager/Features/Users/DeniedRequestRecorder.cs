@@ -1,5 +1,5 @@
 using System.Globalization;
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Threading;

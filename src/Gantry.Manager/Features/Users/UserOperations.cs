@@ -1,7 +1,7 @@
 using System.Collections.ObjectModel;
 using System.Text.RegularExpressions;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Events;

@@ -1,6 +1,6 @@
 using System.Net.WebSockets;
+using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;

@@ -1,5 +1,5 @@
 using System.Text.Json.Serialization;
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 using Gantry.Model.Api;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Metadata;

@@ -1,5 +1,5 @@
+using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.ImageStore;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
 using Gantry.Model.Ids;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Transport;
 
 namespace Gantry.Tests.Manager.Transport;

@@ -1,4 +1,4 @@
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Transport;
 using Gantry.Tests.Testing;
 using Microsoft.AspNetCore.Http;

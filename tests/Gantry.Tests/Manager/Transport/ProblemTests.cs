@@ -1,5 +1,5 @@
 using System.Net;
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Microsoft.AspNetCore.Builder;

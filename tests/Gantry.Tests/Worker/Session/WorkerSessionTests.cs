@@ -11,10 +11,10 @@ using Gantry.Worker.Dns;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Ingress;
-using Gantry.Worker.Memory;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;
 using Gantry.Worker.Session;
+using Gantry.Worker.StateFiles;
 using Gantry.Worker.Tasks;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;

@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
 using System.Net.ServerSentEvents;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Events;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
 using Gantry.Model.Events;

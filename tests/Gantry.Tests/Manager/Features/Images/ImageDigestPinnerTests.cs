@@ -1,12 +1,12 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.Services;
 using Gantry.Manager.Features.Stacks;
-using Gantry.Manager.Operations;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
-using Gantry.Tests.Manager.Operations;
+using Gantry.Tests.Manager.Changes;
 
 namespace Gantry.Tests.Manager.Features.Images;
 

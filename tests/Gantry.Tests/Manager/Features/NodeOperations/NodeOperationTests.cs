@@ -1,7 +1,7 @@
 using System.Net;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Leadership;
-using Gantry.Manager.Operations;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;

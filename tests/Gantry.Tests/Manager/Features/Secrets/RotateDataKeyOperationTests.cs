@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
 using System.Text;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Secrets;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
 using Gantry.Manager.State.Tables;

@@ -1,9 +1,9 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Stacks;
-using Gantry.Manager.Operations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
-using Gantry.Tests.Manager.Operations;
+using Gantry.Tests.Manager.Changes;
 
 namespace Gantry.Tests.Manager.Features.Stacks;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json;
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Secrets;

@@ -1,7 +1,7 @@
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
-using Gantry.Tests.Manager.Operations;
+using Gantry.Tests.Manager.Changes;
 
 namespace Gantry.Tests.Manager.Features.Stacks;
 

@@ -1,7 +1,6 @@
 using System.Text;
 using System.Text.Json;
 using Gantry.Manager.Features.Tasks;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
 using Gantry.Model.Api;

@@ -1,10 +1,9 @@
 using Gantry.Manager.Features.Telemetry;
-using Gantry.Manager.Operations;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
-using Gantry.Tests.Manager.Operations;
+using Gantry.Tests.Manager.Changes;
 using Gantry.Tests.Manager.Transport;
 using Gantry.Tests.Testing;
 using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;

@@ -1,8 +1,8 @@
 using System.Net;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Upgrades;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;

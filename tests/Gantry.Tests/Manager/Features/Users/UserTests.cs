@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using System.Text.Json;
-using Gantry.Manager.Operations;
+using Gantry.Manager.Changes;
 using Gantry.Model.Api;
 using Gantry.Model.Registries;
 using Gantry.Model.Stacks;

@@ -1,12 +1,12 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Dispatch;
-using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Endpoints;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
-using Gantry.Tests.Manager.Operations;
+using Gantry.Tests.Manager.Changes;
 
 namespace Gantry.Tests.Manager.Orchestration.Allocate;
 

@@ -1,7 +1,7 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Services;
 using Gantry.Manager.Features.Stacks;
-using Gantry.Manager.Operations;
 using Gantry.Manager.Orchestration.Planning.Explaining;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
@@ -10,7 +10,7 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
-using Gantry.Tests.Manager.Operations;
+using Gantry.Tests.Manager.Changes;
 using Gantry.Tests.Manager.Orchestration.Planning;
 
 namespace Gantry.Tests.Manager.Orchestration.Allocate;

@@ -1,5 +1,5 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Stacks;
-using Gantry.Manager.Operations;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -8,7 +8,7 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
-using Gantry.Tests.Manager.Operations;
+using Gantry.Tests.Manager.Changes;
 
 namespace Gantry.Tests.Manager.Orchestration.Planning;
 

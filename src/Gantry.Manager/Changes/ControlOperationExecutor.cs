@@ -1,0 +1,76 @@
+using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+
+namespace Gantry.Manager.Changes;
+
+/// <summary>Commits a change that a user requested and reports its effects; a dry run only reports them.</summary>
+internal sealed class ControlOperationExecutor(StateStore store, IdGenerator ids, TimeProvider time)
+{
+    public ClusterRevision Revision => store.Current.Revision;
+
+    public Snapshot State => store.Current;
+
+    /// <param name="apply">
+    /// Applies the change. It must be pure, because it may run several times, on the real transaction and on copies.
+    /// </param>
+    public async ValueTask<StackChangeReport> RunAsync(
+        Func<ChangeContext, StackChangeOutcome> apply,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    )
+    {
+        if (dryRun)
+        {
+            StackChangeOutcome? planned = null;
+            var state = store.Current;
+            var plan = BuildPlan(tx => planned = apply(tx), actor, time.GetUtcNow(), state);
+            return new StackChangeReport(planned!, IsDryRun: true, state.Revision) { Plan = _ => plan };
+        }
+
+        var report = await RequestCommitHook.UpdateAsync(
+            store,
+            tx =>
+            {
+                // Read here, so that deployments have their times in the order of their commits.
+                var context = new ChangeContext(tx, actor, time.GetUtcNow(), ids);
+                var (outcome, @base, now) = (apply(context), tx.Base, context.Now);
+                return new StackChangeReport(outcome, IsDryRun: false, @base.Revision.Next)
+                {
+                    Plan = isMinimal =>
+                        isMinimal && GetStackName(outcome) is { } stack
+                            ? StackStateDiffBuilder.CreateEmpty(stack, @base)
+                            : BuildPlan(apply, actor, now, @base),
+                };
+            },
+            ct
+        );
+        return report with { Revision = store.Current.Revision };
+    }
+
+    // The plan starts from exactly the state that the change was committed on, so it shows this change and no other.
+    private StackChangePlan? BuildPlan(
+        Func<ChangeContext, StackChangeOutcome> apply,
+        Actor actor,
+        DateTimeOffset now,
+        Snapshot @base
+    ) =>
+        StackChangePlanner.Plan(
+            @base,
+            store.Limits,
+            tx => GetStackName(apply(new ChangeContext(tx, actor, now, ids))),
+            now,
+            ids
+        );
+
+    private static string? GetStackName(StackChangeOutcome outcome) =>
+        outcome switch
+        {
+            StackChangeOutcome.DeploymentStarted created => created.Stack,
+            StackChangeOutcome.Unchanged unchanged => unchanged.Stack,
+            _ => null,
+        };
+}

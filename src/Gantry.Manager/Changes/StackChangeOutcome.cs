@@ -1,0 +1,52 @@
+using Gantry.Model.Ids;
+
+namespace Gantry.Manager.Changes;
+
+/// <summary>The result of a change that a user requested. A closed set: the constructor is private.</summary>
+internal abstract record StackChangeOutcome
+{
+    private StackChangeOutcome() { }
+
+    /// <summary>Whether the change was refused, so that nothing may be committed.</summary>
+    public bool IsRefusal => this is not (DeploymentStarted or Unchanged);
+
+    /// <summary>User settings that the change discards, and requests that have no effect; one sentence each.</summary>
+    public IReadOnlyList<string> Warnings { get; init; } = [];
+
+    /// <param name="Stack">The stack to show in the plan.</param>
+    public sealed record DeploymentStarted(string Stack, DeploymentId DeploymentId) : StackChangeOutcome;
+
+    /// <summary>Nothing had to change.</summary>
+    public sealed record Unchanged(string Stack, string? Reason = null) : StackChangeOutcome
+    {
+        /// <summary>
+        /// The earlier change with the same result, if still in progress: a caller that repeats it waits for it too.
+        /// </summary>
+        public DeploymentId? UnderWay { get; init; }
+    }
+
+    public sealed record NotFound(string Reason) : StackChangeOutcome;
+
+    /// <summary>The request is valid, but a resource that it needs is already in use.</summary>
+    public sealed record Conflict(string Reason) : StackChangeOutcome;
+
+    /// <summary>The object has changed since the caller last read it.</summary>
+    public sealed record PreconditionFailed(string Reason) : StackChangeOutcome;
+
+    /// <summary>A field or change that is not supported, by name.</summary>
+    public sealed record Rejected(string Reason) : StackChangeOutcome
+    {
+        /// <param name="problems">All reasons against it, one sentence each.</param>
+        public static Rejected FromProblems(IReadOnlyList<string> problems) =>
+            new(string.Join(" ", problems)) { Problems = problems };
+
+        /// <summary>The individual reasons, if there are several.</summary>
+        public IReadOnlyList<string> Problems { get; private init; } = [];
+    }
+
+    /// <summary>The change is possible, but this caller may not make it.</summary>
+    public sealed record Forbidden(string Reason) : StackChangeOutcome;
+
+    /// <param name="Problems">The formatted problems, with file, line and column.</param>
+    public sealed record InvalidCompose(IReadOnlyList<string> Problems) : StackChangeOutcome;
+}

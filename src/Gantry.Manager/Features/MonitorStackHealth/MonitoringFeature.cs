@@ -1,0 +1,13 @@
+using Gantry.Manager.Transport;
+using Gantry.Manager.Transport.OpenApi;
+using Gantry.Model.Api;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gantry.Manager.Features.MonitorStackHealth;
+
+/// <summary>Registers the route of this folder. The monitor stack itself is an ordinary stack.</summary>
+internal static class MonitoringFeature
+{
+    public static IServiceCollection AddMonitoring(this IServiceCollection services) =>
+        services.AddOpenApiSchemas(MonitorJsonContext.Default).AddSingleton<IApiRoutes, MonitorRoutes>();
+}

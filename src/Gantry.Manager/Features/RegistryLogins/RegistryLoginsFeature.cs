@@ -1,0 +1,18 @@
+using Gantry.Manager.Transport;
+using Gantry.Manager.Transport.OpenApi;
+using Gantry.Model.Api;
+using Microsoft.Extensions.DependencyInjection;
+
+namespace Gantry.Manager.Features.RegistryLogins;
+
+/// <summary>Registers the operations and routes of this folder.</summary>
+internal static class RegistryLoginsFeature
+{
+    public static IServiceCollection AddRegistries(this IServiceCollection services) =>
+        services
+            .AddOpenApiSchemas(RegistryJsonContext.Default)
+            .AddSingleton<EncryptedRegistryLoginWriter>()
+            .AddSingleton<RemoveRegistryLoginOperation>()
+            .AddSingleton<StoreRegistryLoginOperation>()
+            .AddSingleton<IApiRoutes, RegistryLoginRoutes>();
+}

@@ -1,0 +1,41 @@
+using Gantry.Manager.Changes;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Registries;
+
+namespace Gantry.Manager.Features.RegistryLogins;
+
+/// <summary>Deletes the login of a registry. Images that are already present keep running.</summary>
+internal sealed class RemoveRegistryLoginOperation(StateStore store, TimeProvider time)
+{
+    /// <param name="dryRun">Only returns the login that would be removed.</param>
+    public ValueTask<ObjectChangeOutcome<StoredRegistryLogin>> RunAsync(
+        string host,
+        RegistryLoginEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    ) => store.UpdateAsync(tx => Apply(tx, host, condition, actor, time.GetUtcNow()), dryRun, ct);
+
+    internal static ObjectChangeOutcome<StoredRegistryLogin> Apply(
+        Transaction tx,
+        string host,
+        RegistryLoginEtagPrecondition condition,
+        Actor actor,
+        DateTimeOffset now
+    )
+    {
+        if (tx.State.FindByName<StoredRegistryLogin>(host) is not { } registry)
+            return new ObjectChangeOutcome<StoredRegistryLogin>.NotFound(
+                $"No login for registry '{host}' found. List logins with 'gantry registry ls'."
+            );
+        if (condition.Check(tx.State, host) is { } conflict)
+            return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(conflict);
+
+        tx.Remove(registry);
+        tx.AddEvent(
+            actor.CreateEvent(now, RegistryEventType.Removed, $"{actor} removed the login for registry {host}.")
+        );
+        return new ObjectChangeOutcome<StoredRegistryLogin>.Succeeded(registry);
+    }
+}

@@ -1,0 +1,109 @@
+using Gantry.Manager.Changes;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.NodeCalls;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.NodeOperations;
+using Gantry.Model.Registries;
+using Gantry.Model.Stacks;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.RegistryLogins;
+
+/// <summary>Tests a registry login on a node and stores it, encrypted, for pulls.</summary>
+internal sealed class StoreRegistryLoginOperation(
+    StateStore store,
+    DataKeyCipher cipher,
+    NodeClient nodeClient,
+    TimeProvider time
+)
+{
+    /// <param name="labels">Null keeps those of the stored login.</param>
+    /// <param name="dryRun">Validates the request and returns what would be stored, without testing the login.</param>
+    /// <exception cref="NodeOperationException">No worker is available to test the login.</exception>
+    public async ValueTask<ObjectChangeOutcome<StoredRegistryLogin>> RunAsync(
+        RegistryLogin login,
+        IReadOnlyDictionary<string, string>? labels,
+        RegistryLoginEtagPrecondition condition,
+        Actor actor,
+        bool dryRun,
+        CancellationToken ct
+    )
+    {
+        if ((ValidateHost(login.Host) ?? LabelValidator.Validate("A registry login", labels)) is { } unusable)
+            return new ObjectChangeOutcome<StoredRegistryLogin>.Rejected(unusable);
+        if (condition.Check(store.Current, login.Host) is { } conflict)
+            return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(conflict);
+        if (dryRun)
+            return new ObjectChangeOutcome<StoredRegistryLogin>.Succeeded(
+                WithLabels(
+                    store.Current,
+                    new StoredRegistryLogin(login.Host, login.Username, [], time.GetUtcNow()),
+                    labels
+                )
+            );
+        if (await TryAsync(login, ct) is { } rejection)
+            return new ObjectChangeOutcome<StoredRegistryLogin>.LoginFailed(
+                $"Registry {login.Host} rejected the login of {login.Username}: {rejection}"
+            );
+
+        var registry = new StoredRegistryLogin(
+            login.Host,
+            login.Username,
+            cipher.Seal(JsonWithoutDefaults.WriteBytes(login)),
+            time.GetUtcNow()
+        );
+        return await store.UpdateAsync(
+            tx => Apply(tx, WithLabels(tx.State, registry, labels), condition, actor),
+            dryRun,
+            ct
+        );
+    }
+
+    internal static string? ValidateHost(string host) =>
+        host.Length is > 0 and < 256
+        && host.All(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '-' or ':' or '[' or ']')
+            ? null
+            : $"'{host}' is not a valid registry host: use a form such as ghcr.io or localhost:5000, without a path.";
+
+    private static StoredRegistryLogin WithLabels(
+        Snapshot state,
+        StoredRegistryLogin login,
+        IReadOnlyDictionary<string, string>? labels
+    ) => login with { Labels = labels ?? state.FindByName<StoredRegistryLogin>(login.Host)?.Labels ?? login.Labels };
+
+    // Testing the login takes seconds: another change may have been committed meanwhile.
+    private static ObjectChangeOutcome<StoredRegistryLogin> Apply(
+        Transaction tx,
+        StoredRegistryLogin registry,
+        RegistryLoginEtagPrecondition condition,
+        Actor actor
+    )
+    {
+        if (condition.Check(tx.State, registry.Host) is { } conflict)
+            return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(conflict);
+        tx.Put(registry);
+        tx.AddEvent(
+            actor.CreateEvent(
+                registry.UpdatedAt,
+                RegistryEventType.Login,
+                $"{actor} logged in to registry {registry.Host} as {registry.Username}."
+            )
+        );
+        return new ObjectChangeOutcome<StoredRegistryLogin>.Succeeded(registry);
+    }
+
+    /// <returns>Why the login does not work; null when it does.</returns>
+    private async Task<string?> TryAsync(RegistryLogin login, CancellationToken ct)
+    {
+        try
+        {
+            await nodeClient.CallAnyAsync(new NodeCommand.CheckLogin(login), ct);
+            return null;
+        }
+        catch (NodeOperationException ex) when (!ex.IsTransient)
+        {
+            return ex.Reason;
+        }
+    }
+}

@@ -1,0 +1,132 @@
+using Gantry.Manager.BlobStorage;
+using Gantry.Manager.Changes;
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
+using Gantry.Model.ProjectFiles;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.Features.RestoreReview;
+
+/// <summary>Compares a restored store with what the nodes have reported. Pure.</summary>
+internal static class RestoreComparison
+{
+    /// <returns>Null unless the cluster is being restored.</returns>
+    /// <param name="hasBlob">Tells whether this manager has the blob with a digest.</param>
+    public static RestoreItem? Compare(Snapshot state, Func<string, bool> hasBlob)
+    {
+        if (state.Settings is not { IsRestoring: true, Restore: { } restore })
+            return null;
+        var nodes = state
+            .Nodes.Where(node => !node.HasNoWorker)
+            .OrderBy(node => node.Name, StringComparer.Ordinal)
+            .ToList();
+        return new RestoreItem(
+            restore.BackupCreatedAt,
+            restore.ConfirmedAt is not null,
+            [
+                .. nodes.Where(node => !HasReported(node)).Select(node => node.Name),
+                .. FindUnknownNodes(nodes).Select(peer => peer.Name),
+            ],
+            [
+                .. DescribeUnknownNodes(nodes),
+                .. DescribeFormerManagers(restore.FormerManagers ?? [], nodes),
+                .. nodes.Where(HasReported).SelectMany(node => DescribeContainers(state, node)),
+                .. DescribeVolumes(state),
+                .. DescribeMissingImages(state, hasBlob),
+                .. DescribeMissingFiles(state, hasBlob),
+                .. DescribeUnfinishedWork(state),
+            ]
+        )
+        {
+            IsSetBack = restore.IsSetBack,
+        };
+    }
+
+    /// <summary>Whether a new task could start beside a container that does the same work.</summary>
+    public static bool AreUnknownContainersRunning(Snapshot state) =>
+        state.Nodes.Any(node =>
+            node is { Inventory: not null, State: not NodeState.Down } && FindUnknownContainers(state, node).Any()
+        );
+
+    public static bool HasReported(Node node) => node is { Inventory: not null, State: NodeState.Ready };
+
+    private static IEnumerable<InventoryContainer> FindUnknownContainers(Snapshot state, Node node) =>
+        node.Inventory!.Containers.Where(container => state.Find(container.TaskId)?.NodeId != node.Id);
+
+    // A machine that has joined again has a new ID, but the same address.
+    private static IEnumerable<InventoryPeer> FindUnknownNodes(List<Node> nodes) =>
+        from peer in nodes.SelectMany(node => node.Inventory?.Peers ?? []).DistinctBy(peer => peer.Id)
+        where !nodes.Exists(node => node.Id == peer.Id || node.Address == peer.Address)
+        select peer;
+
+    private static IEnumerable<string> DescribeUnknownNodes(List<Node> nodes) =>
+        from peer in FindUnknownNodes(nodes)
+        select $"Node {peer.Name} ({peer.Address}) joined after the backup. Join it again, with a new token: it may have newer data.";
+
+    private static IEnumerable<string> DescribeFormerManagers(IReadOnlyList<NodeId> managers, List<Node> nodes)
+    {
+        if (nodes.FindAll(node => managers.Contains(node.Id) && !HasReported(node)) is [_, _, ..] former)
+            yield return $"The former managers {string.Join(", ", former.Select(node => node.Name))} have not reported. Start them only while they can reach this manager: otherwise they continue the old cluster, and changes made there are lost.";
+    }
+
+    private static IEnumerable<string> DescribeContainers(Snapshot state, Node node)
+    {
+        foreach (var container in FindUnknownContainers(state, node))
+            yield return $"Container {container.Name} on {node.Name} is not in the backup, and will be removed. Its volumes are kept.";
+
+        foreach (
+            var task in state
+                .GetTasksOnNode(node.Id)
+                .Where(t => t is { IsLive: true, Run: null } && state.IsOnlyInBackup(t))
+        )
+            yield return $"Task {TaskSlotQueries.GetName(state, task)} does not run on {node.Name}, and will {DescribeRestart(state, task)}.";
+    }
+
+    private static string DescribeRestart(Snapshot state, ServiceTask task) =>
+        state.FindStack(task.Stack) switch
+        {
+            { IsStopped: true } => "stay stopped",
+            { } stack when stack.Revision != stack.AppliedRevision =>
+                $"be replaced by the version that was deployed at {stack.UpdatedAt:u}",
+            _ =>
+                $"be started again with the image {state.FindRevision(task.ServiceId, task.Revision)?.Container.Image}",
+        };
+
+    private static IEnumerable<string> DescribeVolumes(Snapshot state) =>
+        from volume in state.Volumes
+        from home in RestoredVolumeDecision.AdoptNewerCopies(state, volume).Homes.Except(volume.Homes)
+        select $"Volume {volume.Name} has newer data on {state.GetNodeName(home.Node)}, which will be used.";
+
+    private static IEnumerable<string> DescribeMissingImages(Snapshot state, Func<string, bool> hasBlob) =>
+        from service in state.Services
+        where !service.IsRemoved
+        from image in RegistryQueries.GetPinnedImages(
+            service.Container,
+            state.FindRevision(service.Id, service.Revision)?.ImageIdentity
+        )
+        where state.IsIncomplete(image, hasBlob)
+        select $"Image {image} of {service.FullName} is not in the backup. Unless a node still has it, push it again with 'gantry image push', or deploy with --build.";
+
+    private static IEnumerable<string> DescribeMissingFiles(Snapshot state, Func<string, bool> hasBlob) =>
+        state
+            .GetAll<StoredProjectTree>()
+            .Where(tree => state.IsCurrent(tree) && !tree.GetBlobs().All(hasBlob))
+            .Select(tree =>
+                $"Project files of stack {tree.Stack} are not in the backup. Deploy it again from its folder."
+            )
+            .Distinct();
+
+    private static IEnumerable<string> DescribeUnfinishedWork(Snapshot state) =>
+        [
+            .. state
+                .JobRuns.Where(run => !run.HasFinished)
+                .Select(run => $"Job {run.Name} had not finished when the backup was made, and may run again."),
+            .. state
+                .Deployments.Where(d => d.FinishedAt is null)
+                .Select(d => $"Stack {d.Stack} has an unfinished change, which will continue.")
+                .Distinct(),
+        ];
+}

@@ -1,0 +1,9 @@
+namespace Gantry.Manager.Features.RestoreReview;
+
+/// <summary>The event types of a restore. docs/event-types.md describes them.</summary>
+internal static class RestoreEventType
+{
+    public const string Completed = "restore.completed";
+    public const string Confirmed = "restore.confirmed";
+    public const string Started = "restore.started";
+}

@@ -1,0 +1,101 @@
+using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
+using System.Threading.Channels;
+using Gantry.Model.Files;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Worker.StateFiles;
+
+/// <summary>
+/// A file that keeps one value across restarts. It is written to a temporary file and renamed, so it is never
+/// incomplete. It only caches what the manager sends anyway, so an unreadable file is ignored and never prevents a
+/// start.
+/// </summary>
+internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> typeInfo, TimeProvider time, ILogger log)
+    where T : class
+{
+    /// <summary>A deploy changes names many times in a row; only the last change needs to be written.</summary>
+    private static readonly TimeSpan DebounceDelay = TimeSpan.FromMilliseconds(250);
+
+    private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(10);
+
+    private readonly Channel<bool> _changed = Channel.CreateBounded<bool>(
+        new BoundedChannelOptions(1) { SingleReader = true, FullMode = BoundedChannelFullMode.DropWrite }
+    );
+
+    private volatile T? _newest;
+    private byte[] _written = [];
+
+    /// <returns>Null if the file is missing or invalid.</returns>
+    /// <param name="checkedForm">
+    /// Converts the content; throws <see cref="FormatException"/> if it is well-formed but wrong.
+    /// </param>
+    public TKnown? Load<TKnown>(Func<T, TKnown> checkedForm)
+        where TKnown : class
+    {
+        try
+        {
+            var bytes = File.ReadAllBytes(path);
+            var content = JsonSerializer.Deserialize(bytes, typeInfo) ?? throw new FormatException("It is empty.");
+            var known = checkedForm(content);
+            _written = bytes;
+            return known;
+        }
+        catch (Exception ex) when (ex is FileNotFoundException or DirectoryNotFoundException)
+        {
+            return null;
+        }
+        catch (Exception ex) when (ex is JsonException or FormatException or IOException or UnauthorizedAccessException)
+        {
+            LogDamaged(path, ex.Message);
+            return null;
+        }
+    }
+
+    /// <summary>Returns at once; the content is written shortly after.</summary>
+    public void Put(T content)
+    {
+        _newest = content;
+        _changed.Writer.TryWrite(true);
+    }
+
+    /// <summary>Writes new content until stopped.</summary>
+    public async Task RunAsync(CancellationToken ct)
+    {
+        await foreach (var _ in _changed.Reader.ReadAllAsync(ct))
+        {
+            await Task.Delay(DebounceDelay, time, ct);
+            while (!TryWrite())
+                await Task.Delay(RetryDelay, time, ct);
+        }
+    }
+
+    /// <summary>Writes pending content at once. Do not call while <see cref="RunAsync"/> runs.</summary>
+    public void Flush() => TryWrite();
+
+    private bool TryWrite()
+    {
+        if (_newest is not { } content)
+            return true;
+        var bytes = JsonSerializer.SerializeToUtf8Bytes(content, typeInfo);
+        if (bytes.AsSpan().SequenceEqual(_written))
+            return true;
+        try
+        {
+            DurableFile.Write(path, bytes);
+            _written = bytes;
+            return true;
+        }
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
+        {
+            LogNotWritten(path, ex.Message);
+            return false;
+        }
+    }
+
+    [LoggerMessage(LogLevel.Warning, "Cannot read {Path}, so its content is ignored: {Reason}")]
+    private partial void LogDamaged(string path, string reason);
+
+    [LoggerMessage(LogLevel.Warning, "Cannot write {Path}, retrying: {Reason}")]
+    private partial void LogNotWritten(string path, string reason);
+}

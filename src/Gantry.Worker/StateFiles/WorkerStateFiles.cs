@@ -1,0 +1,78 @@
+using Gantry.Model.Wire;
+using Gantry.Worker.Docker;
+using Gantry.Worker.Networking;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+
+namespace Gantry.Worker.StateFiles;
+
+/// <summary>State that a worker keeps in its data folder across restarts.</summary>
+/// <param name="machineFolder">A folder that is not set back with the data folder; null if there is none.</param>
+internal sealed class WorkerStateFiles(
+    string folder,
+    string? machineFolder,
+    TimeProvider time,
+    ILogger<WorkerStateFiles> log
+) : BackgroundService
+{
+    private const string RoutesFile = "routes.json";
+
+    private readonly JsonStateFile<StoredServiceDiscoveryState> _routes = new(
+        Path.Combine(folder, RoutesFile),
+        WorkerStateJsonContext.Default.StoredServiceDiscoveryState,
+        time,
+        log
+    );
+
+    private readonly JsonStateFile<IReadOnlyList<PulledImage>> _images = new(
+        Path.Combine(folder, "images.json"),
+        WorkerStateJsonContext.Default.IReadOnlyListPulledImage,
+        time,
+        log
+    );
+
+    private readonly List<JsonStateFile<FollowedRevision>> _revisions =
+    [
+        .. new[] { machineFolder, folder }
+            .OfType<string>()
+            .Select(parent => new JsonStateFile<FollowedRevision>(
+                Path.Combine(parent, "revision.json"),
+                WorkerStateJsonContext.Default.FollowedRevision,
+                time,
+                log
+            )),
+    ];
+
+    /// <inheritdoc cref="WorkerHello.Followed"/>
+    public FollowedRevision? LoadRevision() =>
+        _revisions.Select(file => file.Load(revision => revision)).FirstOrDefault(revision => revision is not null);
+
+    public void Save(FollowedRevision revision) => _revisions.ForEach(file => file.Put(revision));
+
+    /// <summary>Null if nothing is stored.</summary>
+    public ServiceDiscoveryState? LoadRoutes() => _routes.Load(stored => stored.ToKnown());
+
+    public IReadOnlyList<PulledImage> LoadImages() => _images.Load(images => images) ?? [];
+
+    public void Save(ServiceDiscoveryState state) => _routes.Put(StoredServiceDiscoveryState.From(state));
+
+    public void Save(IReadOnlyList<PulledImage> images) => _images.Put(images);
+
+    public override async Task StopAsync(CancellationToken cancellationToken)
+    {
+        await base.StopAsync(cancellationToken);
+        _routes.Flush();
+        _images.Flush();
+        _revisions.ForEach(file => file.Flush());
+    }
+
+    /// <summary>Whether a worker has run on this data directory.</summary>
+    public static bool ExistIn(string dataDirectory) => File.Exists(Path.Combine(dataDirectory, RoutesFile));
+
+    protected override Task ExecuteAsync(CancellationToken stoppingToken) =>
+        Task.WhenAll([
+            _routes.RunAsync(stoppingToken),
+            _images.RunAsync(stoppingToken),
+            .. _revisions.Select(file => file.RunAsync(stoppingToken)),
+        ]);
+}
