@@ -146,6 +146,8 @@ public sealed class PageTests
                 .First.WaitForAsync();
 
         await ReadBusyPagesAsync(browser);
+        await browser.OpenAsync("stacks/shop");
+        await page.Locator("a[href='http://shop.example.com/']").WaitForAsync();
         await browser.OpenAsync("map");
         await page.Locator(".map-task").Filter(new() { HasText = "shop_cache.1" }).HoverAsync();
         await page.Locator(".map-task[data-same]").Filter(new() { HasText = "shop_cache.2" }).WaitForAsync();
