@@ -408,5 +408,6 @@ public sealed class PageTests
         await page.GetByRole(AriaRole.Link, new() { Name = "Jobs", Exact = true }).ClickAsync();
         await browser.RowAsync("shop_report");
         await page.SetViewportSizeAsync(window.Width, window.Height);
+        await page.GetByText("Every day at 03:00").WaitForAsync();
     }
 }
