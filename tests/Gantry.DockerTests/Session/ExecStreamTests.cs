@@ -121,7 +121,7 @@ public sealed class ExecStreamTests(LocalEngine local) : IAsyncDisposable
         var outcome = await ExecAsync(task, new ExecRequest(["true"]), _ => Task.CompletedTask);
 
         Assert.Null(outcome.End.ExitCode);
-        Assert.NotNull(outcome.End.Error);
+        Assert.Contains($"gantry explain {task.Id}", outcome.End.Error, StringComparison.Ordinal);
     }
 
     [Fact]
