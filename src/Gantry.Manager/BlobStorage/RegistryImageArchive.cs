@@ -25,6 +25,8 @@ internal sealed class RegistryImageArchive
 
     public ImageOffer Offer { get; }
 
+    public bool HasZstdLayers => _image.Layers.Any(layer => layer.MediaType.EndsWith("zstd", StringComparison.Ordinal));
+
     /// <param name="manifest">An image, or an index from which the image for <paramref name="platform"/> is chosen.</param>
     /// <exception cref="RegistryException">There is no such image, or a blob of it is missing.</exception>
     public static async Task<RegistryImageArchive> OpenAsync(

@@ -20,6 +20,8 @@ internal sealed partial class ImageRelay(StateStore store, BlobStore blobs, Time
     /// </summary>
     private const int MaxPerSource = 3;
 
+    private static readonly Version ZstdApiVersion = new(1, 42);
+
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, int> _sending = [];
     private readonly BandwidthLimiter _bandwidth = new(() => store.Current.Settings.ImageRateMbits, time);
@@ -141,6 +143,15 @@ internal sealed partial class ImageRelay(StateStore store, BlobStore blobs, Time
         catch (RegistryException ex)
         {
             await receiver.WriteMessageAsync(ImageOffer.FromProblem(ex.Message.TrimEnd('.')), ct);
+            return;
+        }
+
+        // The engine would only report "unexpected EOF".
+        if (archive.HasZstdLayers && Version.TryParse(facts.EngineApiVersion, out var api) && api < ZstdApiVersion)
+        {
+            var problem =
+                $"its layers are compressed with zstd, which Docker {facts.EngineVersion} cannot read. Upgrade to Docker 23, or push it with gzip";
+            await receiver.WriteMessageAsync(ImageOffer.FromProblem(problem), ct);
             return;
         }
 
