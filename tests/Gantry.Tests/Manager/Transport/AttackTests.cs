@@ -511,6 +511,68 @@ public sealed class AttackTests
             .WaitAsync(TimeSpan.FromSeconds(30), Ct);
     }
 
+    [Fact]
+    public async Task No_route_tells_a_role_in_one_stack_a_name_or_value_of_another()
+    {
+        await using var rig = await DryRunTests.PrepareRigAsync();
+        const string Planted = """
+            services:
+              planted:
+                image: planted.example/planted:1
+                environment: {PLANTED: planted}
+                labels: {planted: planted}
+                volumes: ["planted:/planted"]
+                networks: [planted]
+                configs: [planted]
+                ports: ["8099:80"]
+                x-gantry: {ingress: {host: planted.test, port: 80}}
+              planted-job:
+                image: web:1
+                x-gantry: {cron: {schedule: "@yearly"}}
+            volumes: {planted: {}}
+            networks: {planted: {}}
+            configs: {planted: {content: planted}}
+            """;
+        (await rig.DeployAsync("planted", Planted)).EnsureSuccessStatusCode().Dispose();
+        await rig.WhenInServiceAsync("planted", 1);
+        (await rig.SendAsync(HttpMethod.Put, "/v1/users/eve", """{"roles":["admin:shop"]}"""))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        var eve = await CreateTokenAsync(rig, "eve");
+        List<string> leaks = [];
+
+        foreach (var route in ApiRoute.ListAll(rig).Where(route => route.Rule.Access > AccessLevel.Self))
+            await AskAsync(route.Method, route.Path, route.Body);
+
+        // A refusal must not name the owner of a port or a host.
+        foreach (var claim in (string[])["ports: ['8099:80']", "x-gantry: {ingress: {host: planted.test, port: 80}}"])
+            await AskAsync(
+                HttpMethod.Put,
+                "/v1/stacks/shop",
+                JsonSerializer.Serialize(
+                    ApiRig.Compose($"services:\n  web:\n    image: web:1\n    {claim}"),
+                    ApiJsonContext.Default.DeployRequest
+                )
+            );
+
+        Assert.True(leaks.Count == 0, string.Join('\n', leaks));
+
+        async Task AskAsync(HttpMethod method, string path, string? body)
+        {
+            using var response = await rig.SendAsync(
+                method,
+                method == HttpMethod.Get ? path : $"{path}?dryRun=true",
+                body,
+                eve
+            );
+            var text = await response.Content.ReadAsStringAsync(Ct);
+            if (body?.Contains("planted.test", StringComparison.Ordinal) is true)
+                text = text.Replace("planted.test", "", StringComparison.Ordinal);
+            if (text.Contains("planted", StringComparison.OrdinalIgnoreCase))
+                leaks.Add($"{method} {path}: {text}");
+        }
+    }
+
     private static async Task<HttpStatusCode> StatusAsync(ApiRig rig, string path, params (string, string)[] headers)
     {
         using var response = await rig.SendAsync(HttpMethod.Get, path, null, headers);
