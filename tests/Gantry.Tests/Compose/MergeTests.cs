@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json;
-using Gantry.Compose;
 using Gantry.Compose.LongForms;
 using Gantry.Compose.Merging;
 using Gantry.Compose.Reading;

@@ -169,7 +169,7 @@ internal sealed class ImportPlanner(
             );
         if (result is ComposeReadResult.ValidStack(var spec, _))
         {
-            _problems.AddRange(checks.Validate(state, spec));
+            _problems.AddRange(checks.Validate(state, spec, hidesOwners: false));
             foreach (var service in stack.Services)
                 AddUnnamedVolumes(service, spec.Services.Single(other => other.Name == service.Name));
         }

@@ -44,7 +44,7 @@ internal sealed class RollBackServiceOperation(ControlOperationExecutor executor
                 return forbidden;
             if (Reclaim(context.Tx, service, earlier) is { } holder)
                 return new StackChangeOutcome.Rejected(
-                    $"The earlier version of {service.FullName} needs {holder.Claim}, which stack '{holder.Key.Name}' now uses. Remove it there first."
+                    $"The earlier version of {service.FullName} needs {holder.Claim}, which {(caller.CanSee(holder.Key.Name) ? $"stack '{holder.Key.Name}'" : "another stack")} now uses. Remove it there first."
                 );
 
             context.Tx.RollBack(

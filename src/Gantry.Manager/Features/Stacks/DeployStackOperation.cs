@@ -351,7 +351,7 @@ internal sealed class DeployStackOperation(
                 "A stack whose origin is not 'compose' has exactly one service, and needs prune."
             );
         var found = checks
-            .Validate(state, spec)
+            .Validate(state, spec, hidesOwners: request.IsScoped)
             .Concat(
                 spec.Services.SelectMany(s => RegistryQueries.GetPinnedImages(s.Container))
                     .Distinct()
@@ -473,6 +473,7 @@ internal sealed class DeployStackOperation(
             IsStrict = request.Strict,
             AllowsEmptyVolumes = request.AllowEmptyVolumes,
             Access = caller.Access,
+            IsScoped = caller.Stack is not null,
             BuiltImages = request.Bundle.BuiltImages,
             LocalImages = request.Bundle.LocalImages,
         };

@@ -38,6 +38,9 @@ internal sealed record PreparedStackDeployment(
     /// <summary>The caller's access level in the stack. The default grants nothing that needs a role.</summary>
     public AccessLevel Access { get; init; }
 
+    /// <summary>Whether the role of the caller is limited to this stack.</summary>
+    public bool IsScoped { get; init; }
+
     /// <summary>Ids of the images that the client built, by service.</summary>
     public IReadOnlyDictionary<string, string> BuiltImages { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 

@@ -78,7 +78,13 @@ internal sealed class RollBackStackOperation(
         var spec = new StackSpec(name, earlier.Services, earlier.Networks, earlier.Volumes);
         if (caller.CheckDeploy(state, spec) is { } forbidden)
             return forbidden;
-        if (checks.Validate(state, spec).Concat(FindMissingSecrets(state, spec)).ToList() is { Count: > 0 } problems)
+        if (
+            checks
+                .Validate(state, spec, hidesOwners: caller.Stack is not null)
+                .Concat(FindMissingSecrets(state, spec))
+                .ToList() is
+            { Count: > 0 } problems
+        )
             return StackChangeOutcome.Rejected.FromProblems(problems);
 
         var to = stack.Revision + 1;

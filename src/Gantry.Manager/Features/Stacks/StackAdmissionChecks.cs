@@ -18,11 +18,14 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
 {
     private const int MaxServices = 1_000;
 
+    /// <param name="hidesOwners">Leaves out the names of other stacks, for a caller who may not see them.</param>
     /// <returns>One sentence per problem; empty when the stack can be deployed.</returns>
-    public IReadOnlyList<string> Validate(Snapshot state, StackSpec stack) =>
-        CollectProblems(state, stack).ToList() is { Count: > 0 } found ? found : [.. ValidateClaims(state, stack)];
+    public IReadOnlyList<string> Validate(Snapshot state, StackSpec stack, bool hidesOwners) =>
+        CollectProblems(state, stack, hidesOwners).ToList() is { Count: > 0 } found
+            ? found
+            : [.. ValidateClaims(state, stack, hidesOwners)];
 
-    private IEnumerable<string> CollectProblems(Snapshot state, StackSpec stack) =>
+    private IEnumerable<string> CollectProblems(Snapshot state, StackSpec stack, bool hidesOwners) =>
         [
             .. ValidateNames(stack),
             .. ValidateSizes(stack),
@@ -32,9 +35,9 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
                 PlacementConstraintValidator.Validate(s.Placement).Select(p => $"Service '{s.Name}': {p}")
             ),
             .. StackEngineCompatibilityCheck.FindUnmetRequirements(state, stack),
-            .. ValidatePorts(state, stack),
-            .. ValidateNetworks(state, stack),
-            .. ValidateVolumes(state, stack),
+            .. ValidatePorts(state, stack, hidesOwners),
+            .. ValidateNetworks(state, stack, hidesOwners),
+            .. ValidateVolumes(state, stack, hidesOwners),
             .. IngressRouteValidator.Validate(state, stack),
         ];
 
@@ -48,7 +51,8 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
     public static IEnumerable<string> ValidateNetwork(Snapshot state, NetworkSpec network)
     {
         var alone = new StackSpec("", [], [network], []);
-        return ValidateNetworks(state, alone).Concat(ValidateClaims(state, alone));
+        return ValidateNetworks(state, alone, hidesOwners: false)
+            .Concat(ValidateClaims(state, alone, hidesOwners: false));
     }
 
     private static IEnumerable<string> ValidateNames(StackSpec stack)
@@ -93,7 +97,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
         }
     }
 
-    private IEnumerable<string> ValidatePorts(Snapshot state, StackSpec stack)
+    private IEnumerable<string> ValidatePorts(Snapshot state, StackSpec stack, bool hidesOwners)
     {
         foreach (var (service, port) in stack.Services.SelectMany(s => s.Ports.Select(p => (s, p))))
         {
@@ -106,7 +110,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
             .ToList();
         if (own.Count == 0)
             yield break;
-        var others = GetOtherClaims(state, stack.Name).Concat(own).ToList();
+        var others = GetOtherClaims(state, stack.Name, hidesOwners).Concat(own).ToList();
         foreach (var claim in own.Where(c => c.Port.Published != 0))
         {
             if (reserved.FirstOrDefault(r => IsTaken(claim.Port, r)) is { } mine)
@@ -158,20 +162,20 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
         return null;
     }
 
-    private static IEnumerable<PortClaim> GetOtherClaims(Snapshot state, string stack) =>
+    private static IEnumerable<PortClaim> GetOtherClaims(Snapshot state, string stack, bool hidesOwners) =>
         from service in state.Services
         where !service.IsRemoved && service.Stack != stack
         from port in service.PublishedPorts.Concat(service.Spec.Container.HostPorts)
-        select new PortClaim(service.FullName, port);
+        select new PortClaim(service.FullName, port) { IsOwnerHidden = hidesOwners };
 
     // A stack that was just deployed has no services and networks yet, only the claims in its record.
-    private static IEnumerable<string> ValidateClaims(Snapshot state, StackSpec stack)
+    private static IEnumerable<string> ValidateClaims(Snapshot state, StackSpec stack, bool hidesOwners)
     {
         if (
             state.FindClaim(StoredObjectKey.FromStack(stack.Name), StackResourceClaimCollector.Collect(stack)) is
             { } holder
         )
-            yield return $"Stack '{holder.Key.Name}' already uses {holder.Claim}. Change or remove it in one of the two stacks.";
+            yield return $"{(hidesOwners ? "Another stack" : $"Stack '{holder.Key.Name}'")} already uses {holder.Claim}. Change or remove it in one of the two stacks.";
     }
 
     private static bool IsTaken(PublishedPort port, ServerListeningPort own) =>
@@ -183,15 +187,18 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
         && string.Equals(port.Protocol, own.Protocol, StringComparison.OrdinalIgnoreCase)
         && PublishedPort.SharesAddress(port.HostIp, own.HostIp);
 
-    private static string? DescribeOtherOwner(Network? existing, string stack) =>
+    private static string DescribeStack(string? name, bool isHidden) => isHidden ? "another stack" : $"stack '{name}'";
+
+    private static string? DescribeOtherOwner(Network? existing, string stack, bool hidesOwners) =>
         existing switch
         {
-            { Stack: { } owner, IsRemoved: false } when owner != stack => $"belongs to stack '{owner}'",
+            { Stack: { } owner, IsRemoved: false } when owner != stack =>
+                $"belongs to {DescribeStack(owner, hidesOwners)}",
             { Stack: null, Spec.External: false } => "was created with 'gantry network create'",
             _ => null,
         };
 
-    private static IEnumerable<string> ValidateNetworks(Snapshot state, StackSpec stack)
+    private static IEnumerable<string> ValidateNetworks(Snapshot state, StackSpec stack, bool hidesOwners)
     {
         // Other stacks get their subnets only with their first task. Evaluated only for a network with a fixed subnet.
         var declared = state
@@ -200,7 +207,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
             .Where(n => !n.External);
         foreach (var network in stack.Networks.Where(n => !n.External))
         {
-            if (DescribeOtherOwner(state.FindNetwork(network.Name), stack.Name) is { } owner)
+            if (DescribeOtherOwner(state.FindNetwork(network.Name), stack.Name, hidesOwners) is { } owner)
                 yield return $"Network '{network.Name}' {owner}. Rename it, or mark it as external to share it.";
 
             // The stack's own networks that are no longer in the file are removed first.
@@ -226,7 +233,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
                 ) is
                 { } other
             )
-                yield return $"Network '{network.Name}': Subnet {network.Ipv6Subnet} overlaps with {other.Ipv6Subnet} of network '{other.Name}'. Choose another one.";
+                yield return $"Network '{network.Name}': Subnet {network.Ipv6Subnet} overlaps with {other.Ipv6Subnet} of {(hidesOwners ? "another network" : $"network '{other.Name}'")}. Choose another one.";
         }
     }
 
@@ -237,7 +244,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
             )
             : null;
 
-    private static IEnumerable<string> ValidateVolumes(Snapshot state, StackSpec stack)
+    private static IEnumerable<string> ValidateVolumes(Snapshot state, StackSpec stack, bool hidesOwners)
     {
         foreach (var volume in stack.Volumes.Where(v => !v.External))
         {
@@ -257,7 +264,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
                 ) is
                 { Stack: var owner }
             )
-                yield return $"Volume '{volume.Name}' belongs to stack '{owner}'. Rename it, or mark it as external to share it.";
+                yield return $"Volume '{volume.Name}' belongs to {DescribeStack(owner, hidesOwners)}. Rename it, or mark it as external to share it.";
         }
     }
 

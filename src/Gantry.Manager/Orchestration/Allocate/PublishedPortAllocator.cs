@@ -86,8 +86,9 @@ internal static class PublishedPortAllocator
         if (other.Owner == claim.Owner)
             return $"Port {port} is published twice by service '{claim.Owner}'. Remove the duplicate.";
 
+        var owner = other.IsOwnerHidden ? "another stack" : $"service '{other.Owner}'";
         var location = other.Port.HostIp is null or "" ? "" : $" on {other.Port.HostIp}";
-        return $"Port {port} is already published by service '{other.Owner}'{location}. Choose another port or remove it.";
+        return $"Port {port} is already published by {owner}{location}. Choose another port or remove it.";
     }
 }
 
@@ -106,6 +107,9 @@ internal abstract record PortAllocation
 /// <param name="Owner">The service's full name, for example <c>shop_web</c>.</param>
 internal sealed record PortClaim(string Owner, PublishedPort Port)
 {
+    /// <summary>Whether the reader of a conflict may not see the owner.</summary>
+    public bool IsOwnerHidden { get; init; }
+
     // Comparing the numbers first avoids formatting two claims for each pair of ports.
     public bool ConflictsWith(PortClaim other) =>
         Port.Published > 0

@@ -12,8 +12,6 @@ public sealed class TaskUsageSamplerTests : IAsyncDisposable
     private readonly string _root = Directory.CreateTempSubdirectory("gantry-usage-").FullName;
     private readonly WorkerNode _worker = new();
 
-    private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
     [Fact]
     public async Task A_heartbeat_has_the_means_of_the_last_two_intervals()
     {
