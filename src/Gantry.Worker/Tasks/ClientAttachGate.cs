@@ -10,7 +10,8 @@ namespace Gantry.Worker.Tasks;
 /// </summary>
 internal sealed class ClientAttachGate(TimeProvider time)
 {
-    private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(15);
+    /// <summary>Generous, because a client that is late on a busy machine loses the output.</summary>
+    private static readonly TimeSpan MaxWait = TimeSpan.FromMinutes(1);
 
     private readonly Lock _lock = new();
     private long? _since;

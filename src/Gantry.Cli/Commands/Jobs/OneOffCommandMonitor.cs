@@ -42,7 +42,7 @@ internal sealed class OneOffCommandMonitor(CommandContext context, JobRun run)
         }
     }
 
-    // A worker of an earlier release does not wait for us, and no worker waits for long.
+    // The worker waits only a minute for a client.
     private Task<int> ReadLogAsync(TaskItem task, CancellationToken ct)
     {
         context.Printer.WriteWarning(

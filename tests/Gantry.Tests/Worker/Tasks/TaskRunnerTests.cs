@@ -50,7 +50,7 @@ public sealed class TaskRunnerTests : IAsyncDisposable
 
     [Theory]
     [InlineData(true, 0)]
-    [InlineData(false, 15)]
+    [InlineData(false, 60)]
     public async Task A_one_off_container_starts_when_its_client_attaches_or_the_wait_times_out(bool comes, int after)
     {
         var task = _worker.NewTask() with { AwaitsClient = true };
