@@ -1,5 +1,4 @@
 using Gantry.Manager.Changes;
-using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;

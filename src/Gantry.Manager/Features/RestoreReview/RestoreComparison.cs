@@ -1,6 +1,5 @@
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
-using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
