@@ -5,7 +5,7 @@ using Gantry.Model.Threading;
 
 namespace Gantry.Worker.Networking;
 
-/// <summary>Runs a system tool , such as <c>ip</c> or <c>iptables</c>.</summary>
+/// <summary>Runs a system tool, such as <c>ip</c> or <c>iptables</c>.</summary>
 internal static class SystemTool
 {
     // The tools normally take milliseconds. Ten seconds allows for a machine that is swapping, or another program that

@@ -12,7 +12,7 @@ namespace Gantry.Manager.Features.Telemetry;
 /// <summary>Collects the current resource usage of running tasks, querying all their nodes in parallel.</summary>
 internal sealed class TaskUsageCollector(StateStore store, NodeClient nodeClient)
 {
-    /// <returns>What was received in time, and the nodes whose data is missing .</returns>
+    /// <returns>What was received in time, and the nodes whose data is missing.</returns>
     public async Task<ListResponse<TaskResourceUsage>> ReadAsync(IReadOnlyList<ServiceTask> tasks, CancellationToken ct)
     {
         var state = store.Current;
