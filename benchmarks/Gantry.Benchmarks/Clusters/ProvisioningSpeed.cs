@@ -89,7 +89,7 @@ internal static class ProvisioningSpeed
         );
         var operations = JsonSerializer.Deserialize(
             await lab.RunAsync("gantry operation ls --filter state=Failed -o json"),
-            ProvisioningJsonContext.Default.ListResponseNodeOperationItem
+            ApiJsonContext.Default.ListResponseNodeOperationItem
         )!;
         var median = Samples.Median([
             .. operations.Items.Select(item => (item.EndedAt!.Value - item.QueuedAt).TotalMilliseconds),

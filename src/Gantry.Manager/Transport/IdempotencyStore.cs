@@ -121,16 +121,13 @@ internal sealed class IdempotencyStore(StateStore store, DataKeyCipher cipher, T
     private byte[] Seal(SavedResponse response) =>
         cipher.IsLocked
             ? []
-            : cipher.Seal(JsonSerializer.SerializeToUtf8Bytes(response, IdempotencyJsonContext.Default.SavedResponse));
+            : cipher.Seal(JsonSerializer.SerializeToUtf8Bytes(response, ApiJsonContext.Default.SavedResponse));
 
     private ApiResponse ReadResponse(IdempotencyRecord record, string key, string fingerprint)
     {
         if (cipher.IsLocked || !cipher.CanOpen(record.Sealed))
             throw ApiProblemFactory.CreateAlreadyApplied();
-        var saved = JsonSerializer.Deserialize(
-            cipher.Open(record.Sealed),
-            IdempotencyJsonContext.Default.SavedResponse
-        )!;
+        var saved = JsonSerializer.Deserialize(cipher.Open(record.Sealed), ApiJsonContext.Default.SavedResponse)!;
         return saved.Fingerprint == fingerprint
             ? new ApiResponse(saved.Status, saved.Body ?? throw ApiProblemFactory.CreateAlreadyApplied())
             : throw ApiProblemFactory.CreateKeyReused(key);

@@ -34,14 +34,14 @@ internal sealed class WorkerApi(
                 ?? throw ApiProblemFactory.CreateWorkerUnreachable(
                     worker.Engine.Problem ?? "The engine of this node did not respond."
                 ),
-            StandaloneJsonContext.Default.IReadOnlyListLocalTaskItem
+            ApiJsonContext.Default.IReadOnlyListLocalTaskItem
         );
 
     private async Task GetStatsAsync(HttpContext http) =>
         await ApiRouteTable.WriteAsync(
             http,
             await worker.Status.GetStatsAsync(worker.Identity, http.RequestAborted),
-            StandaloneJsonContext.Default.LocalNodeStats
+            ApiJsonContext.Default.LocalNodeStats
         );
 
     private async Task GetStatusAsync(HttpContext http)

@@ -23,16 +23,16 @@ public static class WatchableApiLists
         new(
             "v1/notifications",
             c => c.Name,
-            () => NotificationJsonContext.Default.ListResponseChannelItem,
-            () => NotificationJsonContext.Default.WatchEventChannelItem
+            () => ApiJsonContext.Default.ListResponseChannelItem,
+            () => ApiJsonContext.Default.WatchEventChannelItem
         );
 
     public static WatchableApiList<NodeOperationItem> Operations { get; } =
         new(
             "v1/operations",
             operation => $"{operation.Id}",
-            () => ProvisioningJsonContext.Default.ListResponseNodeOperationItem,
-            () => ProvisioningJsonContext.Default.WatchEventNodeOperationItem
+            () => ApiJsonContext.Default.ListResponseNodeOperationItem,
+            () => ApiJsonContext.Default.WatchEventNodeOperationItem
         );
 
     /// <summary>One list for each kind of provisioned resource.</summary>
@@ -41,8 +41,8 @@ public static class WatchableApiLists
         .. ResourceKindNames.All.Select(names => new WatchableApiList<ResourceItem>(
             $"v1/{names.Path}",
             resource => resource.Name,
-            () => ProvisioningJsonContext.Default.ListResponseResourceItem,
-            () => ProvisioningJsonContext.Default.WatchEventResourceItem
+            () => ApiJsonContext.Default.ListResponseResourceItem,
+            () => ApiJsonContext.Default.WatchEventResourceItem
         )),
     ];
 
@@ -50,8 +50,8 @@ public static class WatchableApiLists
         new(
             "v1/silences",
             s => s.Subject,
-            () => NotificationJsonContext.Default.ListResponseSilence,
-            () => NotificationJsonContext.Default.WatchEventSilence
+            () => ApiJsonContext.Default.ListResponseSilence,
+            () => ApiJsonContext.Default.WatchEventSilence
         );
 
     public static WatchableApiList<ServiceSummary> Services { get; } =

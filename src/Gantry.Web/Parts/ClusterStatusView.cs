@@ -27,7 +27,7 @@ public abstract class ClusterStatusView : LivePage
     {
         try
         {
-            Status = await Api.GetAsync("v1/cluster/status", BackupJsonContext.Default.ClusterStatus, Leaving);
+            Status = await Api.GetAsync("v1/cluster/status", ApiJsonContext.Default.ClusterStatus, Leaving);
             Render();
         }
         catch (Exception ex) when (ex is ApiException or OperationCanceledException or ObjectDisposedException)

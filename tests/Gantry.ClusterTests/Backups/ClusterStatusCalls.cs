@@ -33,7 +33,7 @@ internal static class ClusterStatusCalls
                 {
                     json = await server.Api.GetTextAsync("/v1/cluster/status", token);
                     return
-                        JsonSerializer.Deserialize(json, BackupJsonContext.Default.ClusterStatus) is { } read
+                        JsonSerializer.Deserialize(json, ApiJsonContext.Default.ClusterStatus) is { } read
                         && condition(read)
                         ? read
                         : null;

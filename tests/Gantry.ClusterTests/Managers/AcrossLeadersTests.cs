@@ -111,7 +111,7 @@ public sealed class AcrossLeadersTests
         Assert.Equal("", string.Concat(await Task.WhenAll(clients)));
         var status = JsonSerializer.Deserialize(
             await m1.Api.GetTextAsync("/v1/cluster/upgrade", Ct),
-            UpgradeJsonContext.Default.UpgradeStatus
+            ApiJsonContext.Default.UpgradeStatus
         );
         Assert.Equal(["m2", "m3", "m1"], status?.Upgrade?.Upgraded ?? []);
         foreach (var node in cluster.Nodes)

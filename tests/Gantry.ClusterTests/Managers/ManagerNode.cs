@@ -100,7 +100,7 @@ internal sealed class ManagerNode : IAsyncDisposable
         {
             return JsonSerializer.Deserialize(
                 await Api.GetTextAsync("/v1/cluster/status", ct),
-                BackupJsonContext.Default.ClusterStatus
+                ApiJsonContext.Default.ClusterStatus
             );
         }
         catch (HttpRequestException)

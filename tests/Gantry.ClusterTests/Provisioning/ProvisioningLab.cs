@@ -86,10 +86,7 @@ internal sealed class ProvisioningLab(LabCluster cluster) : IAsyncDisposable
     /// <param name="list">The command that lists its kind.</param>
     public async Task<ResourceItem> GetResourceAsync(string list, string name) =>
         JsonSerializer
-            .Deserialize(
-                await RunAsync($"gantry {list} -o json"),
-                ProvisioningJsonContext.Default.ListResponseResourceItem
-            )!
+            .Deserialize(await RunAsync($"gantry {list} -o json"), ApiJsonContext.Default.ListResponseResourceItem)!
             .Items.Single(item => item.Name == name);
 
     public async ValueTask DisposeAsync()

@@ -60,9 +60,14 @@ public sealed class JsonWithoutDefaultsTests
     public void Omitted_nonnullable_members_are_never_null()
     {
         var context = new NullabilityInfoContext();
+        HashSet<Type> stored = [];
+        foreach (var kind in ObjectTypeRegistry.All)
+            AddReachableTypes(kind.Type, stored);
         var offenders =
             from options in ObjectTypeRegistry.All.Select(kind => kind.JsonOptions).Distinct()
             from type in SampleObjects()
+            // The context of the API also has responses, which are always written in full.
+            where options == JsonWithoutDefaults.Options || stored.Contains(type)
             where options.TypeInfoResolver?.GetTypeInfo(type, options) is not null
             let members = type.GetConstructors()[0]
                 .GetParameters()
@@ -155,6 +160,18 @@ public sealed class JsonWithoutDefaultsTests
 
         Assert.Equal(id, TaskId.Parse(id.ToString()));
         Assert.Matches("^[a-z2-7]{16}$", id.ToString());
+    }
+
+    private static void AddReachableTypes(Type type, HashSet<Type> found)
+    {
+        if (!found.Add(type))
+            return;
+        var members =
+            type.Assembly == typeof(ServiceSpec).Assembly
+                ? type.GetProperties().Select(p => p.PropertyType)
+                : type.GetGenericArguments();
+        foreach (var member in members)
+            AddReachableTypes(member, found);
     }
 
     private static IEnumerable<Type> SampleObjects() =>

@@ -103,7 +103,7 @@ public sealed class TableRowsTests
             ],
             "1.1"
         );
-        var type = RegistryJsonContext.Default.ListResponseRegistryItem;
+        var type = ApiJsonContext.Default.ListResponseRegistryItem;
 
         var read = await new TimeSlicer(_time).DeserializeAsync(
             JsonSerializer.SerializeToUtf8Bytes(list, type),

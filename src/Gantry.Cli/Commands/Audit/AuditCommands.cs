@@ -82,12 +82,12 @@ internal static class AuditCommands
                     ? ApiRequest.Put(
                         path,
                         new AuditForwardingRequest(text == Off ? null : text, pem),
-                        AuditJsonContext.Default.AuditForwardingRequest
+                        ApiJsonContext.Default.AuditForwardingRequest
                     )
                     : ApiRequest.Get(path);
                 return Print(
                     context,
-                    await context.Api.CallAsync(request, AuditJsonContext.Default.AuditForwardingItem, ct)
+                    await context.Api.CallAsync(request, ApiJsonContext.Default.AuditForwardingItem, ct)
                 );
             });
     }

@@ -67,7 +67,7 @@ internal static class ClusterBackupCommands
         {
             var request = ApiRequest.Post(ApiPathBuilder.Build("backups", "recovery-key"));
             context.Printer.WriteLine(
-                (await context.Api.CallAsync(request, BackupJsonContext.Default.RecoveryKeyItem, ct)).Key
+                (await context.Api.CallAsync(request, ApiJsonContext.Default.RecoveryKeyItem, ct)).Key
             );
             return ExitCode.Ok;
         });

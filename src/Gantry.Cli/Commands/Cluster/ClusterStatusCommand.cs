@@ -27,14 +27,14 @@ internal static class ClusterStatusCommand
                     format,
                     status,
                     status.ClusterId,
-                    static () => BackupJsonContext.Default.ClusterStatus,
+                    static () => ApiJsonContext.Default.ClusterStatus,
                     _ => Print(context, status)
                 );
                 return ExitCode.Ok;
             });
 
     public static Task<ClusterStatus> ReadAsync(CommandContext context, CancellationToken ct) =>
-        context.Api.GetAsync(ApiPathBuilder.Build("cluster", "status"), BackupJsonContext.Default.ClusterStatus, ct);
+        context.Api.GetAsync(ApiPathBuilder.Build("cluster", "status"), ApiJsonContext.Default.ClusterStatus, ct);
 
     /// <returns>The first status that meets the condition.</returns>
     public static async Task<ClusterStatus> WaitAsync(

@@ -66,9 +66,9 @@ internal static class ClusterUpgradeCommand
         var request = ApiRequest.Post(
             context.BuildChangePath("cluster", "upgrade"),
             new StartUpgradeRequest(checksum, (int)nodeTimeout.TotalSeconds),
-            UpgradeJsonContext.Default.StartUpgradeRequest
+            ApiJsonContext.Default.StartUpgradeRequest
         );
-        return await context.Api.CallAsync(request, UpgradeJsonContext.Default.UpgradeStatus, ct);
+        return await context.Api.CallAsync(request, ApiJsonContext.Default.UpgradeStatus, ct);
     }
 
     private static FileStream Open(string path)
@@ -181,5 +181,5 @@ internal static class ClusterUpgradeCommand
     }
 
     private static Task<UpgradeStatus> ReadAsync(CommandContext context, CancellationToken ct) =>
-        context.Api.GetAsync(ApiPathBuilder.Build("cluster", "upgrade"), UpgradeJsonContext.Default.UpgradeStatus, ct);
+        context.Api.GetAsync(ApiPathBuilder.Build("cluster", "upgrade"), ApiJsonContext.Default.UpgradeStatus, ct);
 }

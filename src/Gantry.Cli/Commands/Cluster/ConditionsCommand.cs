@@ -21,7 +21,7 @@ internal static class ConditionsCommand
     private static ListCommandDefinition<Condition> DefineList() =>
         new(
             new TableDefinition<Condition>(
-                NotificationJsonContext.Default.Condition,
+                ApiJsonContext.Default.Condition,
                 condition => condition.Subject,
                 condition => condition.Subject,
                 [
@@ -43,6 +43,6 @@ internal static class ConditionsCommand
                     ["stack"] = new(condition => [condition.Stack ?? ""]),
                 }
             ),
-            NotificationJsonContext.Default.ListResponseCondition
+            ApiJsonContext.Default.ListResponseCondition
         );
 }

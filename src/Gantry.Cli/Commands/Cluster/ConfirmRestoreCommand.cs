@@ -46,9 +46,9 @@ internal static class ConfirmRestoreCommand
                     var request = ApiRequest.Post(
                         path,
                         new ConfirmRestoreRequest(context.Get(force)),
-                        BackupJsonContext.Default.ConfirmRestoreRequest
+                        ApiJsonContext.Default.ConfirmRestoreRequest
                     );
-                    return context.Api.CallAsync(request, BackupJsonContext.Default.RestoreItem, ct);
+                    return context.Api.CallAsync(request, ApiJsonContext.Default.RestoreItem, ct);
                 }
             });
     }

@@ -140,7 +140,7 @@ internal static class ManagerCommands
         List<string> nodes = [];
         foreach (var name in names)
             nodes.Add(await NodeNameResolver.ResolveAsync(context, name, ct));
-        var type = ManagerJsonContext.Default.ManagerSelection;
+        var type = ApiJsonContext.Default.ManagerSelection;
         var request = ApiRequest.Post(ApiPathBuilder.Build("cluster", verb), new ManagerSelection(nodes), type);
 
         // The names come from a dry run, because the change may end the term before its response is saved.

@@ -20,7 +20,7 @@ internal static class ScheduledBackupCommands
                     () =>
                         new ListCommandDefinition<BackupFileItem>(
                             DefineTable(),
-                            BackupJsonContext.Default.ListResponseBackupFileItem,
+                            ApiJsonContext.Default.ListResponseBackupFileItem,
                             null
                         ),
                     ct
@@ -43,7 +43,7 @@ internal static class ScheduledBackupCommands
                     ApiRequest.Post(
                         ApiPathBuilder.Build("backups", "run"),
                         new RunBackupRequest(name),
-                        BackupJsonContext.Default.RunBackupRequest
+                        ApiJsonContext.Default.RunBackupRequest
                     ),
                     ct
                 );
@@ -115,7 +115,7 @@ internal static class ScheduledBackupCommands
                     ApiRequest.Post(
                         ApiPathBuilder.Build("backups", "settings"),
                         request,
-                        BackupJsonContext.Default.BackupSettingsRequest
+                        ApiJsonContext.Default.BackupSettingsRequest
                     ),
                     ct
                 );
@@ -126,7 +126,7 @@ internal static class ScheduledBackupCommands
 
     private static TableDefinition<BackupFileItem> DefineTable() =>
         new(
-            BackupJsonContext.Default.BackupFileItem,
+            ApiJsonContext.Default.BackupFileItem,
             file => file.Location,
             file => file.Location,
             [

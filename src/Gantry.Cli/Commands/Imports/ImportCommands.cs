@@ -127,9 +127,9 @@ internal static class ImportCommands
             ApiRequest.Post(
                 ApiPathBuilder.With(ApiPathBuilder.Build(path), ("dryRun", ApiPathBuilder.FormatFlag(isDryRun))),
                 request,
-                ProvisioningJsonContext.Default.ImportRequest
+                ApiJsonContext.Default.ImportRequest
             ),
-            ProvisioningJsonContext.Default.ImportPlan,
+            ApiJsonContext.Default.ImportPlan,
             ct
         );
 

@@ -104,7 +104,7 @@ internal static class IngressRouteCommands
                 ApiRequest.Post(
                     ApiPathBuilder.With(ApiPathBuilder.Build("services", service, "ingress", verb), ("dryRun", dryRun)),
                     request,
-                    StandaloneJsonContext.Default.IngressRouteRequest
+                    ApiJsonContext.Default.IngressRouteRequest
                 ),
             ct
         );

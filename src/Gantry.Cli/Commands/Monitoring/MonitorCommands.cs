@@ -135,7 +135,7 @@ internal static class MonitorCommands
                     format,
                     status,
                     MonitorStatus.Stack,
-                    static () => MonitorJsonContext.Default.MonitorStatus,
+                    static () => ApiJsonContext.Default.MonitorStatus,
                     _ => PrintTable(context, status)
                 );
                 return status.Parts.All(part => part.IsWorking) ? ExitCode.Ok : ExitCode.Error;
@@ -152,7 +152,7 @@ internal static class MonitorCommands
             );
 
     private static Task<MonitorStatus> GetStatusAsync(CommandContext context, CancellationToken ct) =>
-        context.Api.GetAsync(ApiPathBuilder.Build("monitor"), MonitorJsonContext.Default.MonitorStatus, ct);
+        context.Api.GetAsync(ApiPathBuilder.Build("monitor"), ApiJsonContext.Default.MonitorStatus, ct);
 
     private static void PrintTable(CommandContext context, MonitorStatus status)
     {

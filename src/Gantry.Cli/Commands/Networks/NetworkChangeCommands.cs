@@ -46,7 +46,7 @@ internal static class NetworkChangeCommands
                     ApiRequest.Post(
                         context.BuildChangePath("networks"),
                         request,
-                        StandaloneJsonContext.Default.CreateNetworkRequest
+                        ApiJsonContext.Default.CreateNetworkRequest
                     ),
                     ct
                 );

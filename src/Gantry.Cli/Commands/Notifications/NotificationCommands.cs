@@ -71,9 +71,9 @@ internal static class NotificationCommands
                     ApiRequest.Put(
                         context.BuildChangePath(Path, context.Get(name)),
                         request,
-                        NotificationJsonContext.Default.AddChannelRequest
+                        ApiJsonContext.Default.AddChannelRequest
                     ),
-                    NotificationJsonContext.Default.ChannelItem,
+                    ApiJsonContext.Default.ChannelItem,
                     ct
                 );
                 context.Printer.WriteNote(
@@ -94,10 +94,7 @@ internal static class NotificationCommands
             .With(name)
             .WithAction(shared, async (context, ct) =>
             {
-                var (path, type) = (
-                    ApiPathBuilder.Build(Path, context.Get(name)),
-                    NotificationJsonContext.Default.ChannelItem
-                );
+                var (path, type) = (ApiPathBuilder.Build(Path, context.Get(name)), ApiJsonContext.Default.ChannelItem);
                 var channel = await context.Api.CallAsync(ApiRequest.Post($"{path}/test"), type, ct);
                 for (; channel is { Queued: > 0, Problem: null }; channel = await context.Api.GetAsync(path, type, ct))
                     await Task.Delay(PollInterval, context.Time, ct);
@@ -131,7 +128,7 @@ internal static class NotificationCommands
     private static ListCommandDefinition<ChannelItem> DefineList() =>
         new(
             new TableDefinition<ChannelItem>(
-                NotificationJsonContext.Default.ChannelItem,
+                ApiJsonContext.Default.ChannelItem,
                 channel => channel.Name,
                 channel => channel.Name,
                 [
@@ -152,7 +149,7 @@ internal static class NotificationCommands
                     ["label"] = new(channel => LabelFormatter.GetFilterValues(channel.Labels)),
                 }
             ),
-            NotificationJsonContext.Default.ListResponseChannelItem,
-            NotificationJsonContext.Default.WatchEventChannelItem
+            ApiJsonContext.Default.ListResponseChannelItem,
+            ApiJsonContext.Default.WatchEventChannelItem
         );
 }

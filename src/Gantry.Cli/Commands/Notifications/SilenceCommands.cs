@@ -36,9 +36,9 @@ internal static class SilenceCommands
                     ApiRequest.Put(
                         context.BuildChangePath(Path, context.Get(subject)),
                         new SilenceRequest(TimeOptionParser.Parse("--for", context.Get(duration) ?? "1h")),
-                        NotificationJsonContext.Default.SilenceRequest
+                        ApiJsonContext.Default.SilenceRequest
                     ),
-                    NotificationJsonContext.Default.Silence,
+                    ApiJsonContext.Default.Silence,
                     ct
                 );
                 context.Printer.WriteLine(
@@ -69,7 +69,7 @@ internal static class SilenceCommands
     private static ListCommandDefinition<Silence> DefineList() =>
         new(
             new TableDefinition<Silence>(
-                NotificationJsonContext.Default.Silence,
+                ApiJsonContext.Default.Silence,
                 silence => silence.Subject,
                 silence => silence.Subject,
                 [
@@ -79,7 +79,7 @@ internal static class SilenceCommands
                 ],
                 new Dictionary<string, FilterKeyDefinition<Silence>> { ["subject"] = new(silence => [silence.Subject]) }
             ),
-            NotificationJsonContext.Default.ListResponseSilence,
-            NotificationJsonContext.Default.WatchEventSilence
+            ApiJsonContext.Default.ListResponseSilence,
+            ApiJsonContext.Default.WatchEventSilence
         );
 }

@@ -27,9 +27,9 @@ internal static class NodeRebootCommand
                             "reboot"
                         ),
                         new RebootRequest(context.Get(force)),
-                        ProvisioningJsonContext.Default.RebootRequest
+                        ApiJsonContext.Default.RebootRequest
                     ),
-                    ProvisioningJsonContext.Default.NodeOperationItem,
+                    ApiJsonContext.Default.NodeOperationItem,
                     ct
                 );
                 if (context.IsDryRun)

@@ -33,13 +33,7 @@ internal static class OperationCommands
             .With(ids)
             .WithInspectOptions(shared)
             .WithAction(shared, (context, ct) =>
-                context.InspectAsync(
-                    Path,
-                    context.Get(ids),
-                    DefineList,
-                    ProvisioningJsonContext.Default.NodeOperationItem,
-                    ct
-                )
+                context.InspectAsync(Path, context.Get(ids), DefineList, ApiJsonContext.Default.NodeOperationItem, ct)
             );
     }
 
@@ -56,7 +50,7 @@ internal static class OperationCommands
             {
                 var operation = await context.Api.GetAsync(
                     ApiPathBuilder.Build(Path, context.Get(id)),
-                    ProvisioningJsonContext.Default.NodeOperationItem,
+                    ApiJsonContext.Default.NodeOperationItem,
                     ct
                 );
                 if (context.Get(follow))
@@ -125,14 +119,14 @@ internal static class OperationCommands
     ) =>
         context.Api.CallAsync(
             ApiRequest.Post(context.BuildChangePath(Path, id, verb)),
-            ProvisioningJsonContext.Default.NodeOperationItem,
+            ApiJsonContext.Default.NodeOperationItem,
             ct
         );
 
     private static ListCommandDefinition<NodeOperationItem> DefineList() =>
         new(
             new TableDefinition<NodeOperationItem>(
-                ProvisioningJsonContext.Default.NodeOperationItem,
+                ApiJsonContext.Default.NodeOperationItem,
                 operation => $"{operation.Id}",
                 operation => $"{operation.Id}",
                 [
@@ -155,7 +149,7 @@ internal static class OperationCommands
             {
                 Order = (one, other) => one.Id.CompareTo(other.Id),
             },
-            ProvisioningJsonContext.Default.ListResponseNodeOperationItem,
-            ProvisioningJsonContext.Default.WatchEventNodeOperationItem
+            ApiJsonContext.Default.ListResponseNodeOperationItem,
+            ApiJsonContext.Default.WatchEventNodeOperationItem
         );
 }

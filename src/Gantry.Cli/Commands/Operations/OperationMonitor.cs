@@ -74,14 +74,10 @@ internal sealed class OperationMonitor(CommandContext context, int batch)
         {
             if (item.EventType == "list")
                 Apply(
-                    JsonSerializer
-                        .Deserialize(item.Data, ProvisioningJsonContext.Default.ListResponseNodeOperationItem)!
-                        .Items
+                    JsonSerializer.Deserialize(item.Data, ApiJsonContext.Default.ListResponseNodeOperationItem)!.Items
                 );
             else if (item.EventType == "change")
-                Apply(
-                    JsonSerializer.Deserialize(item.Data, ProvisioningJsonContext.Default.WatchEventNodeOperationItem)!
-                );
+                Apply(JsonSerializer.Deserialize(item.Data, ApiJsonContext.Default.WatchEventNodeOperationItem)!);
             else
                 continue;
 

@@ -90,7 +90,7 @@ internal static class K3sCommands
             {
                 var item = await context.Api.GetAsync(
                     ApiPathBuilder.Build("k3s-clusters", context.Get(name), "kubeconfig"),
-                    ProvisioningJsonContext.Default.KubeconfigItem,
+                    ApiJsonContext.Default.KubeconfigItem,
                     ct
                 );
                 context.Printer.WriteLine(item.Kubeconfig.TrimEnd());

@@ -15,7 +15,7 @@ internal sealed class ResourceClient(CommandContext context, ResourceKind kind)
         (
             await context.Api.GetAsync(
                 ApiPathBuilder.Build(_names.Path),
-                ProvisioningJsonContext.Default.ListResponseResourceItem,
+                ApiJsonContext.Default.ListResponseResourceItem,
                 ct
             )
         ).Items;
@@ -29,7 +29,7 @@ internal sealed class ResourceClient(CommandContext context, ResourceKind kind)
     {
         var current = await context.Api.GetAsync(
             ApiPathBuilder.Build(_names.Path, name),
-            ProvisioningJsonContext.Default.ResourceItem,
+            ApiJsonContext.Default.ResourceItem,
             ct
         );
         return await SendAsync(
@@ -47,7 +47,7 @@ internal sealed class ResourceClient(CommandContext context, ResourceKind kind)
 
     /// <summary>Returns the resource as it would be, or throws why the change would be refused.</summary>
     public Task<ResourceItem> PreviewAsync(string name, ResourceSpec spec, CancellationToken ct) =>
-        context.Api.CallAsync(CreatePut(name, spec, isDryRun: true), ProvisioningJsonContext.Default.ResourceItem, ct);
+        context.Api.CallAsync(CreatePut(name, spec, isDryRun: true), ApiJsonContext.Default.ResourceItem, ct);
 
     /// <param name="isConfirmed">False asks the user first.</param>
     public async Task<int> RemoveAsync(string name, bool deletesData, bool isConfirmed, CancellationToken ct)
@@ -55,7 +55,7 @@ internal sealed class ResourceClient(CommandContext context, ResourceKind kind)
         // The preview rejects an unknown resource, or one in use, before the confirmation prompt.
         var preview = await context.Api.CallAsync(
             CreateDelete(name, deletesData, isDryRun: true),
-            ProvisioningJsonContext.Default.ResourceItem,
+            ApiJsonContext.Default.ResourceItem,
             ct
         );
         var change =
@@ -78,7 +78,7 @@ internal sealed class ResourceClient(CommandContext context, ResourceKind kind)
                 ("dryRun", ApiPathBuilder.FormatFlag(isDryRun))
             ),
             spec,
-            ProvisioningJsonContext.Default.ResourceSpec
+            ApiJsonContext.Default.ResourceSpec
         );
 
     private ApiRequest CreateDelete(string name, bool deletesData, bool isDryRun) =>
@@ -92,7 +92,7 @@ internal sealed class ResourceClient(CommandContext context, ResourceKind kind)
 
     private async Task<int> SendAsync(ApiRequest request, CancellationToken ct)
     {
-        var item = await context.Api.CallAsync(request, ProvisioningJsonContext.Default.ResourceItem, ct);
+        var item = await context.Api.CallAsync(request, ApiJsonContext.Default.ResourceItem, ct);
         var (subject, nodes) = (_names.GetSubject(item.Name), string.Join(", ", item.Spec.Nodes));
         if (context.IsDryRun)
         {

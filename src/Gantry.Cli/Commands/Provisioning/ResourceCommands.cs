@@ -101,7 +101,7 @@ internal sealed class ResourceCommands(SharedArguments shared, ResourceKind kind
     private static ListCommandDefinition<ResourceItem> DefineList(ResourceKind kind) =>
         new(
             new TableDefinition<ResourceItem>(
-                ProvisioningJsonContext.Default.ResourceItem,
+                ApiJsonContext.Default.ResourceItem,
                 resource => resource.Name,
                 resource => resource.Name,
                 [
@@ -132,8 +132,8 @@ internal sealed class ResourceCommands(SharedArguments shared, ResourceKind kind
                     ["state"] = new(resource => [resource.State]),
                 }
             ),
-            ProvisioningJsonContext.Default.ListResponseResourceItem,
-            ProvisioningJsonContext.Default.WatchEventResourceItem
+            ApiJsonContext.Default.ListResponseResourceItem,
+            ApiJsonContext.Default.WatchEventResourceItem
         );
 
     private Command CreateMemberCommand(

@@ -80,14 +80,14 @@ internal static class S3Commands
                 var format = context.GetDocumentFormat();
                 var access = await context.Api.GetAsync(
                     ApiPathBuilder.Build("s3-stores", context.Get(name), "credentials"),
-                    ProvisioningJsonContext.Default.S3AccessItem,
+                    ApiJsonContext.Default.S3AccessItem,
                     ct
                 );
                 context.PrintDocument(
                     format,
                     access,
                     context.Get(name),
-                    static () => ProvisioningJsonContext.Default.S3AccessItem,
+                    static () => ApiJsonContext.Default.S3AccessItem,
                     _ =>
                         context.Printer.WriteLine(
                             $"""

@@ -43,9 +43,9 @@ internal static class RegistryCommands
                     ApiRequest.Put(
                         context.BuildChangePath("registries", context.Get(host)),
                         new RegistryLoginRequest(name, password) { Labels = LabelOption.Parse(context.GetAll(labels)) },
-                        RegistryJsonContext.Default.RegistryLoginRequest
+                        ApiJsonContext.Default.RegistryLoginRequest
                     ),
-                    RegistryJsonContext.Default.RegistryItem,
+                    ApiJsonContext.Default.RegistryItem,
                     ct
                 );
                 context.Printer.WriteLine(
@@ -68,8 +68,8 @@ internal static class RegistryCommands
                     static () =>
                         new ListCommandDefinition<RegistryItem>(
                             RegistryTableDefinition.Create(),
-                            RegistryJsonContext.Default.ListResponseRegistryItem,
-                            RegistryJsonContext.Default.WatchEventRegistryItem
+                            ApiJsonContext.Default.ListResponseRegistryItem,
+                            ApiJsonContext.Default.WatchEventRegistryItem
                         ),
                     ct
                 )

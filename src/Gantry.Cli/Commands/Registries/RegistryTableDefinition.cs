@@ -8,7 +8,7 @@ internal static class RegistryTableDefinition
 {
     public static TableDefinition<RegistryItem> Create() =>
         new(
-            RegistryJsonContext.Default.RegistryItem,
+            ApiJsonContext.Default.RegistryItem,
             registry => registry.Host,
             registry => registry.Host,
             [

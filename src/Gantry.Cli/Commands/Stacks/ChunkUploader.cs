@@ -29,9 +29,9 @@ internal static class ChunkUploader
                 ApiRequest.Post(
                     ApiPathBuilder.Build("stacks", plan.Stack, "chunks"),
                     new ChunkUploadRequest(batch),
-                    ProjectFileJsonContext.Default.ChunkUploadRequest
+                    ApiJsonContext.Default.ChunkUploadRequest
                 ),
-                ProjectFileJsonContext.Default.ChunkUploadResponse,
+                ApiJsonContext.Default.ChunkUploadResponse,
                 ct
             );
             (batch, sentBytes) = ([], bytes);

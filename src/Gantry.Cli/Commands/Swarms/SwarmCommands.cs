@@ -77,9 +77,9 @@ internal static class SwarmCommands
                     ApiRequest.Post(
                         context.BuildChangePath("swarms", context.Get(name), "stacks"),
                         new SwarmDeployRequest(context.Get(stack), gathered.Bundle with { RegistryLogins = [] }),
-                        ProvisioningJsonContext.Default.SwarmDeployRequest
+                        ApiJsonContext.Default.SwarmDeployRequest
                     ),
-                    ProvisioningJsonContext.Default.NodeOperationItem,
+                    ApiJsonContext.Default.NodeOperationItem,
                     ct
                 );
                 if (context.IsDryRun)

@@ -124,9 +124,7 @@ internal static class LoginCommands
     )
     {
         if (
-            !(
-                await api.GetAsync(ApiPathBuilder.Build("login", "methods"), LoginJsonContext.Default.LoginMethods, ct)
-            ).Sso
+            !(await api.GetAsync(ApiPathBuilder.Build("login", "methods"), ApiJsonContext.Default.LoginMethods, ct)).Sso
         )
             throw CliException.CreateUsageError($"{api.Target} has no single sign-on.", "Log in without --sso.");
         var verifier = RandomNumberGenerator.GetHexString(64);
@@ -144,7 +142,7 @@ internal static class LoginCommands
             ApiRequest.Post(
                 ApiPathBuilder.Build("login", "sso", "token"),
                 request,
-                LoginJsonContext.Default.SsoTokenRequest
+                ApiJsonContext.Default.SsoTokenRequest
             ),
             ApiJsonContext.Default.LoginResponse,
             ct

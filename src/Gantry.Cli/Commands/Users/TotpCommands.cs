@@ -44,7 +44,7 @@ internal static class TotpCommands
                 context.Printer.Flush();
                 var request = new TotpRequest(password, await ReadOtpAsync(context, fromInput, ct), secret);
                 await context.Api.SendAsync(
-                    ApiRequest.Post(ApiPathBuilder.Build("me", "totp"), request, LoginJsonContext.Default.TotpRequest),
+                    ApiRequest.Post(ApiPathBuilder.Build("me", "totp"), request, ApiJsonContext.Default.TotpRequest),
                     ct
                 );
                 context.Printer.WriteLine($"One-time passwords are {(isOn ? "on" : "off")}.");

@@ -64,7 +64,7 @@ internal static class VolumeCreateCommand
                     ApiRequest.Post(
                         context.BuildChangePath("volumes"),
                         request,
-                        StandaloneJsonContext.Default.CreateVolumeRequest
+                        ApiJsonContext.Default.CreateVolumeRequest
                     ),
                     ct
                 );

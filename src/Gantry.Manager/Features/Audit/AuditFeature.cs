@@ -1,7 +1,5 @@
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
-using Gantry.Manager.Transport.OpenApi;
-using Gantry.Model.Api;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Manager.Features.Audit;
@@ -11,7 +9,6 @@ internal static class AuditFeature
 {
     public static IServiceCollection AddAudit(this IServiceCollection services) =>
         services
-            .AddOpenApiSchemas(AuditJsonContext.Default)
             .AddSingleton<AuditLog>()
             .AddSingleton<LeaderLoop, SyslogForwardingLoop>()
             .AddSingleton<IApiRoutes, AuditRoutes>()

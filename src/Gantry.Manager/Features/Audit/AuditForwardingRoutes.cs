@@ -21,7 +21,7 @@ internal sealed class AuditForwardingRoutes(StateStore store, TimeProvider time)
             Path,
             "Returns the syslog server that gets the audit log.",
             (_, state) => (ToItem(FindActive(state)), null),
-            AuditJsonContext.Default.AuditForwardingItem
+            ApiJsonContext.Default.AuditForwardingItem
         );
         routes.MapMutation(
             HttpMethods.Put,
@@ -79,14 +79,14 @@ internal sealed class AuditForwardingRoutes(StateStore store, TimeProvider time)
     private async Task<ApiResponse> ChangeAsync(MutatingApiRequest request)
     {
         request.RejectPrecondition("The forwarding of the audit log");
-        var body = request.Read(AuditJsonContext.Default.AuditForwardingRequest);
+        var body = request.Read(ApiJsonContext.Default.AuditForwardingRequest);
         var address = ParseAddress(body);
         await store.UpdateAsync(
             tx => Apply(tx, address, body.CaCertificate, request.Actor),
             request.IsDryRun,
             request.Aborted
         );
-        return ApiResponse.FromJson(new AuditForwardingItem(address), AuditJsonContext.Default.AuditForwardingItem);
+        return ApiResponse.FromJson(new AuditForwardingItem(address), ApiJsonContext.Default.AuditForwardingItem);
     }
 
     private bool Apply(Transaction tx, string? address, string? ca, Actor actor)

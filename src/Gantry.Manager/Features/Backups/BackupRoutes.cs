@@ -91,7 +91,7 @@ internal sealed class BackupRoutes(
         await ApiRouteTable.WriteAsync(
             http,
             new ListResponse<BackupFileItem>(files, $"{state.Revision}"),
-            BackupJsonContext.Default.ListResponseBackupFileItem
+            ApiJsonContext.Default.ListResponseBackupFileItem
         );
     }
 
@@ -106,26 +106,26 @@ internal sealed class BackupRoutes(
     {
         request.RejectPrecondition("The recovery key");
         var key = request.IsDryRun ? "" : await backups.ExportKeyAsync(request.Actor, request.Aborted);
-        return ApiResponse.FromJson(new RecoveryKeyItem(key), BackupJsonContext.Default.RecoveryKeyItem);
+        return ApiResponse.FromJson(new RecoveryKeyItem(key), ApiJsonContext.Default.RecoveryKeyItem);
     }
 
     private async Task<ApiResponse> RunAsync(MutatingApiRequest request)
     {
         request.RejectPrecondition("A backup");
-        var name = request.Read(BackupJsonContext.Default.RunBackupRequest).Name;
+        var name = request.Read(ApiJsonContext.Default.RunBackupRequest).Name;
         return ToResponse(await backups.RequestAsync(name, request.Actor, request.IsDryRun, request.Aborted));
     }
 
     private async Task<ApiResponse> UpdateSettingsAsync(MutatingApiRequest request)
     {
         request.RejectPrecondition("The backup configuration");
-        var settings = request.Read(BackupJsonContext.Default.BackupSettingsRequest);
+        var settings = request.Read(ApiJsonContext.Default.BackupSettingsRequest);
         return ToResponse(await updateSettings.RunAsync(settings, request.Actor, request.IsDryRun, request.Aborted));
     }
 
     private ApiResponse ToResponse(ObjectChangeOutcome<BackupPlan> outcome) =>
         ApiResponse.FromJson(
             ChangeResponseMapper.GetResultOrThrow(outcome).ToItem(clock.Wall.GetUtcNow()),
-            BackupJsonContext.Default.BackupItem
+            ApiJsonContext.Default.BackupItem
         );
 }

@@ -18,7 +18,7 @@ internal sealed class BackupStorageProvider(FolderBackupStorage local, DataKeyCi
         state.GetBackupSettings() is { S3: { } location, SealedCredentials: { } credentials }
             ? new S3BackupStorage(
                 location,
-                JsonSerializer.Deserialize(cipher.Open(credentials), BackupJsonContext.Default.S3Credentials)!
+                JsonSerializer.Deserialize(cipher.Open(credentials), ApiJsonContext.Default.S3Credentials)!
             )
             : null;
 

@@ -1,7 +1,5 @@
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
-using Gantry.Manager.Transport.OpenApi;
-using Gantry.Model.Api;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Manager.Features.Backups;
@@ -11,7 +9,6 @@ internal static class BackupsFeature
 {
     public static IServiceCollection AddBackups(this IServiceCollection services) =>
         services
-            .AddOpenApiSchemas(BackupJsonContext.Default)
             .AddSingleton<BackupOperations>()
             .AddSingleton<BackupStorageProvider>()
             .AddSingleton<ClusterArchiveBuilder>()

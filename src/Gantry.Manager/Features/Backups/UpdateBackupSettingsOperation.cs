@@ -97,7 +97,7 @@ internal sealed class UpdateBackupSettingsOperation(StateStore store, DataKeyCip
             {
                 S3 = request.S3,
                 SealedCredentials = cipher.Seal(
-                    JsonSerializer.SerializeToUtf8Bytes(credentials, BackupJsonContext.Default.S3Credentials)
+                    JsonSerializer.SerializeToUtf8Bytes(credentials, ApiJsonContext.Default.S3Credentials)
                 ),
             };
         tx.Put(settings);

@@ -24,7 +24,7 @@ internal sealed class ClusterStatusRoutes(
             "/v1/cluster/status",
             "Returns the managers, the results of backups, and the progress of a restore.",
             (_, state) => (Read(state), null),
-            BackupJsonContext.Default.ClusterStatus
+            ApiJsonContext.Default.ClusterStatus
         );
 
     private ClusterStatus Read(Snapshot state)

@@ -22,7 +22,7 @@ internal sealed class ConditionRoutes(StateStore store, ConditionReader conditio
             (http, ct) =>
                 http.Response.WriteAsJsonAsync(
                     List(store.Current, http.Caller),
-                    NotificationJsonContext.Default.ListResponseCondition,
+                    ApiJsonContext.Default.ListResponseCondition,
                     cancellationToken: ct
                 )
         );

@@ -54,7 +54,7 @@ internal sealed class ImportHandler(
         await ChooseCopiesAsync(attempt, import, ct);
         var files = JsonSerializer.Deserialize(
             cipher.Open(attempt.Operation.SealedInput),
-            ProvisioningJsonContext.Default.ImportPlanGroup
+            ApiJsonContext.Default.ImportPlanGroup
         )!;
         await attempt.LogAsync($"Deploying {string.Join(", ", import.Stacks)}.", ct);
         await DeployAsync(attempt, files.Stacks, ct);
@@ -112,7 +112,7 @@ internal sealed class ImportHandler(
             );
 
         var files = cipher.Seal(
-            JsonSerializer.SerializeToUtf8Bytes(plan.Summary, ProvisioningJsonContext.Default.ImportPlanGroup)
+            JsonSerializer.SerializeToUtf8Bytes(plan.Summary, ApiJsonContext.Default.ImportPlanGroup)
         );
         await attempt.UpdateAsync(
             change =>

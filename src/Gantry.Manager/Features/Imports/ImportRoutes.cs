@@ -48,7 +48,7 @@ internal sealed class ImportRoutes(StateStore store, ImportPlanReader plans, IdG
     private static ImportRequest Read(MutatingApiRequest request)
     {
         request.RejectPrecondition("An import");
-        return request.Read(ProvisioningJsonContext.Default.ImportRequest);
+        return request.Read(ApiJsonContext.Default.ImportRequest);
     }
 
     private static void RequireIdle(Snapshot state, StackImport import)
@@ -158,7 +158,7 @@ internal sealed class ImportRoutes(StateStore store, ImportPlanReader plans, IdG
             StableHash.ComputeSha256Hex(string.Concat(groups.Select(group => group.ComputeFingerprint())))
         );
         if (request.IsDryRun)
-            return ApiResponse.FromJson(plan, ProvisioningJsonContext.Default.ImportPlan);
+            return ApiResponse.FromJson(plan, ApiJsonContext.Default.ImportPlan);
 
         if (plan.Groups.SelectMany(group => group.Problems).ToList() is { Count: > 0 } problems)
             throw problems is [var only]
@@ -178,7 +178,7 @@ internal sealed class ImportRoutes(StateStore store, ImportPlanReader plans, IdG
             dryRun: false,
             request.Aborted
         );
-        return ApiResponse.FromJson(plan with { Batch = batch }, ProvisioningJsonContext.Default.ImportPlan);
+        return ApiResponse.FromJson(plan with { Batch = batch }, ApiJsonContext.Default.ImportPlan);
     }
 
     private Task<List<PlannedImport>> ReadPlanAsync(ImportRequest request, CancellationToken ct) =>
@@ -197,7 +197,7 @@ internal sealed class ImportRoutes(StateStore store, ImportPlanReader plans, IdG
         );
         return ApiResponse.FromJson(
             request.IsDryRun ? plan with { Batch = null } : plan,
-            ProvisioningJsonContext.Default.ImportPlan
+            ApiJsonContext.Default.ImportPlan
         );
     }
 

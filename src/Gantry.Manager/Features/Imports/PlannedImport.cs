@@ -23,14 +23,14 @@ internal sealed record PlannedImport(
     /// <summary>Changes with the files, and with the containers and volumes that are taken over.</summary>
     public string ComputeFingerprint() =>
         StableHash.ComputeSha256Hex(
-            JsonSerializer.Serialize(Record, ProvisioningJsonContext.Default.StackImport)
+            JsonSerializer.Serialize(Record, ApiJsonContext.Default.StackImport)
                 + JsonSerializer.Serialize(
                     Summary with
                     {
                         Steps = [],
                         Warnings = [],
                     },
-                    ProvisioningJsonContext.Default.ImportPlanGroup
+                    ApiJsonContext.Default.ImportPlanGroup
                 )
         );
 }

@@ -89,7 +89,7 @@ internal sealed class ManagerRoutes(
     )
     {
         request.RejectPrecondition("The list of managers");
-        var names = request.Read(ManagerJsonContext.Default.ManagerSelection).Nodes;
+        var names = request.Read(ApiJsonContext.Default.ManagerSelection).Nodes;
         if (findProblem?.Invoke() is { } obstacle)
             throw ApiProblemFactory.CreateRefused(obstacle);
         await health.ConfirmFollowersAsync(request.Aborted);
@@ -112,6 +112,6 @@ internal sealed class ManagerRoutes(
             request.IsDryRun,
             request.Aborted
         );
-        return ApiResponse.FromJson(selection, ManagerJsonContext.Default.ManagerSelection);
+        return ApiResponse.FromJson(selection, ApiJsonContext.Default.ManagerSelection);
     }
 }

@@ -1,7 +1,5 @@
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
-using Gantry.Manager.Transport.OpenApi;
-using Gantry.Model.Api;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 
@@ -14,7 +12,6 @@ internal static class ManagersFeature
     {
         services.TryAddSingleton(new LocalManager());
         return services
-            .AddOpenApiSchemas(ManagerJsonContext.Default)
             .AddSingleton<ManagerHealthTracker>()
             .AddSingleton<LeaderLoop, MembershipLoop>()
             .AddSingleton<IApiRoutes, ManagerLinkRoutes>()

@@ -28,7 +28,7 @@ internal sealed class MonitorRoutes(
             "/v1/monitor",
             "Asks the Prometheus of the monitor stack whether each part of it works.",
             async (_, ct) => new MonitorStatus(await CheckAsync(ct), managers(), authority.CertificatePem),
-            MonitorJsonContext.Default.MonitorStatus
+            ApiJsonContext.Default.MonitorStatus
         );
 
     private async Task<IReadOnlyList<MonitorPart>> CheckAsync(CancellationToken ct)

@@ -1,6 +1,4 @@
 using Gantry.Manager.Transport;
-using Gantry.Manager.Transport.OpenApi;
-using Gantry.Model.Api;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Manager.Features.MonitorStackHealth;
@@ -9,5 +7,5 @@ namespace Gantry.Manager.Features.MonitorStackHealth;
 internal static class MonitoringFeature
 {
     public static IServiceCollection AddMonitoring(this IServiceCollection services) =>
-        services.AddOpenApiSchemas(MonitorJsonContext.Default).AddSingleton<IApiRoutes, MonitorRoutes>();
+        services.AddSingleton<IApiRoutes, MonitorRoutes>();
 }

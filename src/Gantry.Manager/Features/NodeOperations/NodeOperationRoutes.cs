@@ -28,7 +28,7 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
             "/v1/operations/{operation}",
             "Returns one node operation, with its output.",
             (http, state) => (state.ToItem(Get(state, http)), null),
-            ProvisioningJsonContext.Default.NodeOperationItem
+            ApiJsonContext.Default.NodeOperationItem
         );
         MapChange(
             routes,
@@ -59,7 +59,7 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
                     RebootHandler.Enqueue(
                         change,
                         change.Tx.State.ResolveNode(request.Http.GetRouteText("node")),
-                        request.Read(ProvisioningJsonContext.Default.RebootRequest).Force
+                        request.Read(ApiJsonContext.Default.RebootRequest).Force
                     )
                 )
         );
@@ -89,8 +89,8 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
                     ? state.ToItem(operation)
                     : null,
             FindTouched,
-            ProvisioningJsonContext.Default.ListResponseNodeOperationItem,
-            ProvisioningJsonContext.Default.WatchEventNodeOperationItem
+            ApiJsonContext.Default.ListResponseNodeOperationItem,
+            ApiJsonContext.Default.WatchEventNodeOperationItem
         );
 
     // What an operation waits for depends on its node and on other operations.
@@ -132,6 +132,6 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
             request.IsDryRun,
             request.Aborted
         );
-        return ApiResponse.FromJson(item, ProvisioningJsonContext.Default.NodeOperationItem);
+        return ApiResponse.FromJson(item, ApiJsonContext.Default.NodeOperationItem);
     }
 }

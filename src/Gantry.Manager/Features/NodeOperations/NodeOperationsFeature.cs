@@ -1,7 +1,5 @@
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
-using Gantry.Manager.Transport.OpenApi;
-using Gantry.Model.Api;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Manager.Features.NodeOperations;
@@ -11,7 +9,6 @@ internal static class NodeOperationsFeature
 {
     public static IServiceCollection AddNodeOperations(this IServiceCollection services) =>
         services
-            .AddOpenApiSchemas(ProvisioningJsonContext.Default)
             .AddSingleton<INodeOperationHandler, RebootHandler>()
             .AddSingleton<LeaderLoop, NodeOperationLoop>()
             .AddSingleton<IApiRoutes, NodeOperationRoutes>();

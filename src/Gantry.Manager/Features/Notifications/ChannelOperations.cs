@@ -61,7 +61,7 @@ internal sealed class ChannelOperations(StateStore store, DataKeyCipher cipher, 
             name,
             request.Type,
             new Uri(request.Url).Authority,
-            cipher.Seal(JsonSerializer.SerializeToUtf8Bytes(target, NotificationJsonContext.Default.ChannelTarget)),
+            cipher.Seal(JsonSerializer.SerializeToUtf8Bytes(target, ApiJsonContext.Default.ChannelTarget)),
             time.GetUtcNow()
         )
         {

@@ -22,7 +22,7 @@ internal sealed class NotificationRoutes(ChannelOperations channels) : IApiRoute
             "Returns a notification channel, without its URL.",
             (http, state) =>
                 (ChannelOperations.ToItem(ChannelOperations.Get(state, http.GetRouteText("channel"))), null),
-            NotificationJsonContext.Default.ChannelItem
+            ApiJsonContext.Default.ChannelItem
         );
         Map(
             HttpMethods.Put,
@@ -32,7 +32,7 @@ internal sealed class NotificationRoutes(ChannelOperations channels) : IApiRoute
             (name, request) =>
                 channels.AddAsync(
                     name,
-                    request.Read(NotificationJsonContext.Default.AddChannelRequest),
+                    request.Read(ApiJsonContext.Default.AddChannelRequest),
                     request.Actor,
                     request.IsDryRun,
                     request.Aborted
@@ -60,7 +60,7 @@ internal sealed class NotificationRoutes(ChannelOperations channels) : IApiRoute
                 {
                     request.RejectPrecondition("A notification channel");
                     var item = await change(request.Http.GetRouteText("channel"), request);
-                    return ApiResponse.FromJson(item, NotificationJsonContext.Default.ChannelItem);
+                    return ApiResponse.FromJson(item, ApiJsonContext.Default.ChannelItem);
                 }
             );
     }
@@ -72,7 +72,7 @@ internal sealed class NotificationRoutes(ChannelOperations channels) : IApiRoute
             (state, name) =>
                 state.FindByName<NotificationChannel>(name) is { } found ? ChannelOperations.ToItem(found) : null,
             (_, change) => change is ObjectChange.Of<NotificationChannel> { Latest: var channel } ? [channel.Name] : [],
-            NotificationJsonContext.Default.ListResponseChannelItem,
-            NotificationJsonContext.Default.WatchEventChannelItem
+            ApiJsonContext.Default.ListResponseChannelItem,
+            ApiJsonContext.Default.WatchEventChannelItem
         );
 }

@@ -32,7 +32,7 @@ internal sealed class NotificationSender(DataKeyCipher cipher, TimeProvider time
         {
             var target = JsonSerializer.Deserialize(
                 cipher.Open(channel.SealedTarget),
-                NotificationJsonContext.Default.ChannelTarget
+                ApiJsonContext.Default.ChannelTarget
             )!;
             if (channel.Type != ChannelTarget.Mail || message is null)
                 return await PostAsync(channel, target, message, linkedCts.Token);
@@ -92,7 +92,7 @@ internal sealed class NotificationSender(DataKeyCipher cipher, TimeProvider time
     // source: Standard Webhooks 1.0.0, "Signature scheme"
     private void WriteWebhook(HttpRequestMessage request, Notification message, byte[] key)
     {
-        var json = JsonSerializer.Serialize(message, NotificationJsonContext.Default.Notification);
+        var json = JsonSerializer.Serialize(message, ApiJsonContext.Default.Notification);
         var timestamp = time.GetUtcNow().ToUnixTimeSeconds();
         var signature = HMACSHA256.HashData(key, Encoding.UTF8.GetBytes($"{message.Id}.{timestamp}.{json}"));
         request.Headers.Add("webhook-id", message.Id);

@@ -1,7 +1,5 @@
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
-using Gantry.Manager.Transport.OpenApi;
-using Gantry.Model.Api;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Manager.Features.Notifications;
@@ -11,7 +9,6 @@ internal static class NotificationsFeature
 {
     public static IServiceCollection AddNotifications(this IServiceCollection services) =>
         services
-            .AddOpenApiSchemas(NotificationJsonContext.Default)
             .AddSingleton<ChannelOperations>()
             .AddSingleton<LeaderLoop, AlertLoop>()
             .AddSingleton<LeaderLoop, DeliveryLoop>()

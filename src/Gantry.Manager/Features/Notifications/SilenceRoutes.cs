@@ -20,8 +20,8 @@ internal sealed class SilenceRoutes(StateStore store, TimeProvider time) : IApiR
             silence => silence.Subject,
             (state, subject) => state.FindByName<Silence>(subject),
             (_, change) => change is ObjectChange.Of<Silence> { Latest: var silence } ? [silence.Subject] : [],
-            NotificationJsonContext.Default.ListResponseSilence,
-            NotificationJsonContext.Default.WatchEventSilence
+            ApiJsonContext.Default.ListResponseSilence,
+            ApiJsonContext.Default.WatchEventSilence
         ));
         routes.MapMutation(
             HttpMethods.Put,
@@ -52,12 +52,12 @@ internal sealed class SilenceRoutes(StateStore store, TimeProvider time) : IApiR
         request.RejectPrecondition("A silence");
         var subject = request.Http.GetRouteText("subject");
         var silence = await store.UpdateAsync(tx => change(tx, subject, request), request.IsDryRun, request.Aborted);
-        return ApiResponse.FromJson(silence, NotificationJsonContext.Default.Silence);
+        return ApiResponse.FromJson(silence, ApiJsonContext.Default.Silence);
     }
 
     private Silence Put(Transaction tx, string subject, MutatingApiRequest request)
     {
-        var (duration, now) = (request.Read(NotificationJsonContext.Default.SilenceRequest).Duration, time.GetUtcNow());
+        var (duration, now) = (request.Read(ApiJsonContext.Default.SilenceRequest).Duration, time.GetUtcNow());
         if (duration <= TimeSpan.Zero || duration > MaxDuration)
             throw ApiProblemFactory.CreateRefused("A silence must last longer than 0 s, and at most 30 days.");
 

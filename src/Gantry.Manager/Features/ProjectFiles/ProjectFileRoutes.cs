@@ -28,7 +28,7 @@ internal sealed class ProjectFileRoutes(ProjectFileStore files) : IApiRoutes
     private async Task<ApiResponse> UploadAsync(MutatingApiRequest request)
     {
         request.RejectPrecondition("A chunk");
-        var chunks = request.Read(ProjectFileJsonContext.Default.ChunkUploadRequest).Chunks;
+        var chunks = request.Read(ApiJsonContext.Default.ChunkUploadRequest).Chunks;
         if (
             chunks.Count is 0 or > ProjectTree.MaxFiles
             || chunks.Any(chunk => chunk?.Length is not (> 0 and <= ProjectFile.ChunkBytes))
@@ -44,9 +44,6 @@ internal sealed class ProjectFileRoutes(ProjectFileStore files) : IApiRoutes
                 ChunkPacks.CreatePack(digests.Zip(chunks)),
                 request.Aborted
             );
-        return ApiResponse.FromJson(
-            new ChunkUploadResponse(digests),
-            ProjectFileJsonContext.Default.ChunkUploadResponse
-        );
+        return ApiResponse.FromJson(new ChunkUploadResponse(digests), ApiJsonContext.Default.ChunkUploadResponse);
     }
 }

@@ -1,7 +1,5 @@
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
-using Gantry.Manager.Transport.OpenApi;
-using Gantry.Model.Api;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Manager.Features.ProjectFiles;
@@ -11,7 +9,6 @@ internal static class ProjectFilesFeature
 {
     public static IServiceCollection AddProjectFiles(this IServiceCollection services) =>
         services
-            .AddOpenApiSchemas(ProjectFileJsonContext.Default)
             .AddSingleton<ProjectFileStore>()
             .AddSingleton<LeaderLoop, ProjectTreeExpiryLoop>()
             .AddSingleton<IApiRoutes, ProjectFileRoutes>();

@@ -29,7 +29,7 @@ internal sealed class ResourceAccessRoutes(
             "/v1/s3-stores/{resource}/credentials",
             "Returns the endpoint and the access key of an S3 store. The request is recorded as an event.",
             GetS3AccessAsync,
-            ProvisioningJsonContext.Default.S3AccessItem
+            ApiJsonContext.Default.S3AccessItem
         );
         routes.MapRead(
             AccessLevel.Admin,
@@ -37,7 +37,7 @@ internal sealed class ResourceAccessRoutes(
             "/v1/k3s-clusters/{resource}/kubeconfig",
             "Returns the kubeconfig of a K3s cluster's administrator. The request is recorded as an event.",
             GetKubeconfigAsync,
-            ProvisioningJsonContext.Default.KubeconfigItem
+            ApiJsonContext.Default.KubeconfigItem
         );
         routes.MapMutation(
             HttpMethods.Post,
@@ -113,7 +113,7 @@ internal sealed class ResourceAccessRoutes(
     private async Task<ApiResponse> DeployAsync(MutatingApiRequest request)
     {
         request.RejectPrecondition("A Swarm stack");
-        var deploy = request.Read(ProvisioningJsonContext.Default.SwarmDeployRequest);
+        var deploy = request.Read(ApiJsonContext.Default.SwarmDeployRequest);
         var item = await store.UpdateAsync(
             tx =>
             {
@@ -128,6 +128,6 @@ internal sealed class ResourceAccessRoutes(
             request.IsDryRun,
             request.Aborted
         );
-        return ApiResponse.FromJson(item, ProvisioningJsonContext.Default.NodeOperationItem);
+        return ApiResponse.FromJson(item, ApiJsonContext.Default.NodeOperationItem);
     }
 }

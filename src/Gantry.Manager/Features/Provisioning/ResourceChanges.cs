@@ -90,7 +90,7 @@ internal static class ResourceChanges
     }
 
     private static string ToJson(ResourceSpec spec) =>
-        JsonSerializer.Serialize(spec, ProvisioningJsonContext.Default.ResourceSpec);
+        JsonSerializer.Serialize(spec, ApiJsonContext.Default.ResourceSpec);
 
     private static bool NeedsChange(Snapshot state, ProvisionedResource existing, ResourceSpec spec)
     {

@@ -11,7 +11,7 @@ internal sealed class ResourceCredentialsCipher(DataKeyCipher cipher)
     /// <returns>Empty credentials if the resource has none yet.</returns>
     public ResourceCredentials Open(ProvisionedResource resource) =>
         resource.SealedCredentials is { } ciphertext
-            ? JsonSerializer.Deserialize(cipher.Open(ciphertext), ProvisioningJsonContext.Default.ResourceCredentials)!
+            ? JsonSerializer.Deserialize(cipher.Open(ciphertext), ApiJsonContext.Default.ResourceCredentials)!
             : new ResourceCredentials();
 
     /// <param name="credentials">Null keeps those that the resource has.</param>
@@ -21,10 +21,7 @@ internal sealed class ResourceCredentialsCipher(DataKeyCipher cipher)
             : resource with
             {
                 SealedCredentials = cipher.Seal(
-                    JsonSerializer.SerializeToUtf8Bytes(
-                        credentials,
-                        ProvisioningJsonContext.Default.ResourceCredentials
-                    )
+                    JsonSerializer.SerializeToUtf8Bytes(credentials, ApiJsonContext.Default.ResourceCredentials)
                 ),
             };
 }

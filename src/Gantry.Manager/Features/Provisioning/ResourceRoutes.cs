@@ -28,7 +28,7 @@ internal sealed class ResourceRoutes(StateStore store, SharedVolumeHandler volum
                     var resource = Get(state, kind, http);
                     return (state.ToItem(resource), $"\"{resource.Version}\"");
                 },
-                ProvisioningJsonContext.Default.ResourceItem
+                ApiJsonContext.Default.ResourceItem
             );
             routes.MapMutation(
                 HttpMethods.Put,
@@ -81,8 +81,8 @@ internal sealed class ResourceRoutes(StateStore store, SharedVolumeHandler volum
                             && prefix == ResourceKindNames.Get(kind).Command => [name],
                     _ => [],
                 },
-            ProvisioningJsonContext.Default.ListResponseResourceItem,
-            ProvisioningJsonContext.Default.WatchEventResourceItem
+            ApiJsonContext.Default.ListResponseResourceItem,
+            ApiJsonContext.Default.WatchEventResourceItem
         );
 
     private static void CheckPreconditions(MutatingApiRequest request, ProvisionedResource? resource)
@@ -99,10 +99,7 @@ internal sealed class ResourceRoutes(StateStore store, SharedVolumeHandler volum
 
     private Task<ApiResponse> PutAsync(MutatingApiRequest request, ResourceKind kind)
     {
-        var (name, spec) = (
-            request.Http.GetRouteText("resource"),
-            request.Read(ProvisioningJsonContext.Default.ResourceSpec)
-        );
+        var (name, spec) = (request.Http.GetRouteText("resource"), request.Read(ApiJsonContext.Default.ResourceSpec));
         return ChangeAsync(request, change =>
         {
             CheckPreconditions(request, change.Tx.State.FindResource(kind, name));
@@ -150,6 +147,6 @@ internal sealed class ResourceRoutes(StateStore store, SharedVolumeHandler volum
                 request.IsDryRun,
                 request.Aborted
             ),
-            ProvisioningJsonContext.Default.ResourceItem
+            ApiJsonContext.Default.ResourceItem
         );
 }

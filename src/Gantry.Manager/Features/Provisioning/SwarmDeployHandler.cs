@@ -28,7 +28,7 @@ internal sealed class SwarmDeployHandler(DataKeyCipher cipher) : INodeOperationH
         if (ComposeReader.Read(request.Stack, request.Bundle) is ComposeReadResult.ValidationFailure failure)
             throw ApiProblemFactory.CreateInvalidCompose([.. failure.Problems.Select(problem => $"{problem}")]);
 
-        var input = JsonSerializer.SerializeToUtf8Bytes(request, ProvisioningJsonContext.Default.SwarmDeployRequest);
+        var input = JsonSerializer.SerializeToUtf8Bytes(request, ApiJsonContext.Default.SwarmDeployRequest);
         if (input.Length > MaxInputBytes)
             throw ApiProblemFactory.CreateTooLarge(
                 $"The files of a Swarm stack may have {MaxInputBytes >> 10} KiB together."
@@ -65,7 +65,7 @@ internal sealed class SwarmDeployHandler(DataKeyCipher cipher) : INodeOperationH
         var swarm = attempt.State.GetResource(ResourceKind.Swarm, attempt.Operation.Values[SwarmKey]);
         var request = JsonSerializer.Deserialize(
             cipher.Open(attempt.Operation.SealedInput),
-            ProvisioningJsonContext.Default.SwarmDeployRequest
+            ApiJsonContext.Default.SwarmDeployRequest
         )!;
         return attempt.SendAsync(new NodeCommand.DeploySwarmStack(swarm.Swarm!, request.Stack, request.Bundle), ct);
     }

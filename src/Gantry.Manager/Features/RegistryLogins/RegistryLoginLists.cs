@@ -15,7 +15,7 @@ internal static class RegistryLoginLists
             (state, host) => RegistryLoginItemMapper.GetAll(state).FirstOrDefault(r => r.Host == host),
             (_, change) =>
                 change is ObjectChange.Of<StoredRegistryLogin> { Latest: var registry } ? [registry.GetName()] : [],
-            RegistryJsonContext.Default.ListResponseRegistryItem,
-            RegistryJsonContext.Default.WatchEventRegistryItem
+            ApiJsonContext.Default.ListResponseRegistryItem,
+            ApiJsonContext.Default.WatchEventRegistryItem
         );
 }

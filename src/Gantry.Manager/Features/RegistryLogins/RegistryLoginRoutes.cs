@@ -23,7 +23,7 @@ internal sealed class RegistryLoginRoutes(
             "/v1/registries/{host}",
             "Returns the login for a registry, without its password.",
             Read,
-            RegistryJsonContext.Default.RegistryItem
+            ApiJsonContext.Default.RegistryItem
         );
         routes.MapMutation(
             HttpMethods.Put,
@@ -60,7 +60,7 @@ internal sealed class RegistryLoginRoutes(
 
     private async Task<ApiResponse> LogInAsync(MutatingApiRequest request)
     {
-        var body = request.Read(RegistryJsonContext.Default.RegistryLoginRequest);
+        var body = request.Read(ApiJsonContext.Default.RegistryLoginRequest);
         var login = new RegistryLogin(request.Http.GetRouteText("host"), body.Username, body.Password);
         return ToResponse(
             await loginRegistry.RunAsync(
@@ -88,7 +88,7 @@ internal sealed class RegistryLoginRoutes(
     private static ApiResponse ToResponse(ObjectChangeOutcome<StoredRegistryLogin> outcome) =>
         ApiResponse.FromJson(
             RegistryLoginItemMapper.ToItem(ChangeResponseMapper.GetResultOrThrow(outcome)),
-            RegistryJsonContext.Default.RegistryItem
+            ApiJsonContext.Default.RegistryItem
         );
 
     private static RegistryLoginEtagPrecondition GetPrecondition(MutatingApiRequest request) =>

@@ -1,6 +1,4 @@
 using Gantry.Manager.Transport;
-using Gantry.Manager.Transport.OpenApi;
-using Gantry.Model.Api;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Manager.Features.RegistryLogins;
@@ -10,7 +8,6 @@ internal static class RegistryLoginsFeature
 {
     public static IServiceCollection AddRegistries(this IServiceCollection services) =>
         services
-            .AddOpenApiSchemas(RegistryJsonContext.Default)
             .AddSingleton<EncryptedRegistryLoginWriter>()
             .AddSingleton<RemoveRegistryLoginOperation>()
             .AddSingleton<StoreRegistryLoginOperation>()

@@ -28,15 +28,12 @@ internal sealed class RestoreRoutes(StateStore store, BlobStore blobs, TimeProvi
     private async Task<ApiResponse> ConfirmAsync(MutatingApiRequest request)
     {
         request.RejectPrecondition("A restore");
-        var isForced = request.Read(BackupJsonContext.Default.ConfirmRestoreRequest).Force;
+        var isForced = request.Read(ApiJsonContext.Default.ConfirmRestoreRequest).Force;
         var outcome = await store.UpdateAsync(
             tx => RestoreTransitions.Confirm(tx, blobs.Contains, isForced, request.Actor, time.GetUtcNow()),
             request.IsDryRun,
             request.Aborted
         );
-        return ApiResponse.FromJson(
-            ChangeResponseMapper.GetResultOrThrow(outcome),
-            BackupJsonContext.Default.RestoreItem
-        );
+        return ApiResponse.FromJson(ChangeResponseMapper.GetResultOrThrow(outcome), ApiJsonContext.Default.RestoreItem);
     }
 }

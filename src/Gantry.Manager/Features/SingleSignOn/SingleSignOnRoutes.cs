@@ -17,7 +17,7 @@ internal sealed class SingleSignOnRoutes(OidcLogin login) : IApiRoutes
             "/v1/login/methods",
             "Returns whether single sign-on is set up.",
             (_, _) => Task.FromResult(new LoginMethods(login.IsEnabled)),
-            LoginJsonContext.Default.LoginMethods
+            ApiJsonContext.Default.LoginMethods
         );
         routes.MapStream(
             "/v1/login/sso",
@@ -52,7 +52,7 @@ internal sealed class SingleSignOnRoutes(OidcLogin login) : IApiRoutes
             },
             async (http, ct) =>
             {
-                var request = (await MutatingApiRequest.ReadAsync(http)).Read(LoginJsonContext.Default.SsoTokenRequest);
+                var request = (await MutatingApiRequest.ReadAsync(http)).Read(ApiJsonContext.Default.SsoTokenRequest);
                 await ApiRouteTable.WriteAsync(
                     http,
                     await login.RedeemAsync(request, RouteAccessCheck.GetClientAddress(http), ct),

@@ -1,6 +1,4 @@
 using Gantry.Manager.Transport;
-using Gantry.Manager.Transport.OpenApi;
-using Gantry.Model.Api;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Manager.Features.Standalone;
@@ -10,7 +8,6 @@ internal static class StandaloneFeature
 {
     public static IServiceCollection AddStandalone(this IServiceCollection services) =>
         services
-            .AddOpenApiSchemas(StandaloneJsonContext.Default)
             .AddSingleton<IApiRoutes, StandaloneIngressRoutes>()
             .AddSingleton<IApiRoutes, StandaloneNetworkRoutes>()
             .AddSingleton<IApiRoutes, StandaloneTaskRoutes>()

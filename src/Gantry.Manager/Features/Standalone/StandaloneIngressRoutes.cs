@@ -27,7 +27,7 @@ internal sealed class StandaloneIngressRoutes(StateStore store, DeployStackOpera
             async request =>
             {
                 request.RejectPrecondition("A route");
-                var body = request.Read(StandaloneJsonContext.Default.IngressRouteRequest);
+                var body = request.Read(ApiJsonContext.Default.IngressRouteRequest);
                 var service = store.Current.ResolveService(request.Http.GetRouteText("service"), request.Caller);
                 var current = await StackConfigReader.ReadAsync(
                     store,

@@ -24,7 +24,7 @@ internal sealed class StandaloneNetworkRoutes(StateStore store, TimeProvider tim
             },
             request =>
                 ChangeAsync(request, change =>
-                    NetworkChanges.Create(change, request.Read(StandaloneJsonContext.Default.CreateNetworkRequest))
+                    NetworkChanges.Create(change, request.Read(ApiJsonContext.Default.CreateNetworkRequest))
                 )
         );
         routes.MapMutation(

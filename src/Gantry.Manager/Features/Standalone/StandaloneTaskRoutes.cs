@@ -127,7 +127,7 @@ internal sealed class StandaloneTaskRoutes(
     private async Task<ApiResponse> RunAsync(MutatingApiRequest request, Caller caller, NodeId? node)
     {
         request.RejectPrecondition("A new task");
-        var file = TaskFileBuilder.Build(request.Read(StandaloneJsonContext.Default.RunTaskRequest), node);
+        var file = TaskFileBuilder.Build(request.Read(ApiJsonContext.Default.RunTaskRequest), node);
         var report = await deploy.RunAsync(
             file.StackName,
             new DeployRequest(file.ToBundle()) { Origin = StackOrigin.Task },

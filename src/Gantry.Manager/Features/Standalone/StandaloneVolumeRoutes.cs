@@ -29,7 +29,7 @@ internal sealed partial class StandaloneVolumeRoutes(StateStore store, TimeProvi
             async request =>
             {
                 request.RejectPrecondition("A new volume");
-                var spec = ToSpec(request.Read(StandaloneJsonContext.Default.CreateVolumeRequest));
+                var spec = ToSpec(request.Read(ApiJsonContext.Default.CreateVolumeRequest));
                 var item = await store.UpdateAsync(
                     tx => Create(new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids), spec),
                     request.IsDryRun,

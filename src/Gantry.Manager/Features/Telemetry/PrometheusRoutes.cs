@@ -25,7 +25,7 @@ internal sealed class PrometheusRoutes(StateStore store, LocalManager local) : I
             "/v1/prometheus/targets",
             "Returns the leader, and the tasks with the label prometheus.io/scrape=true, for the HTTP service discovery of Prometheus.",
             ListTargets,
-            MonitorJsonContext.Default.IReadOnlyListPrometheusTargetGroup,
+            ApiJsonContext.Default.IReadOnlyListPrometheusTargetGroup,
             (
                 "networks",
                 "The networks that Prometheus is on, separated by commas. A task's address on one of them is preferred."

@@ -30,7 +30,7 @@ internal sealed class UpgradeRoutes(
             "/v1/cluster/upgrade",
             "Returns the running upgrade, or the last one.",
             (_, state) => (ToStatus(state, state.FindByName<ClusterUpgrade>(ClusterUpgrade.Name)), null),
-            UpgradeJsonContext.Default.UpgradeStatus
+            ApiJsonContext.Default.UpgradeStatus
         );
         routes.MapStream(
             "/v1/cluster/upgrade/binary",
@@ -85,7 +85,7 @@ internal sealed class UpgradeRoutes(
     private async Task<ApiResponse> StartAsync(MutatingApiRequest request)
     {
         request.RejectPrecondition("An upgrade");
-        var (checksum, seconds) = request.Read(UpgradeJsonContext.Default.StartUpgradeRequest);
+        var (checksum, seconds) = request.Read(ApiJsonContext.Default.StartUpgradeRequest);
         if (seconds is < MinTimeoutSeconds or > MaxTimeoutSeconds)
             throw ApiProblemFactory.CreateRefused(
                 $"The node timeout must be between {MinTimeoutSeconds} and {MaxTimeoutSeconds} seconds."
@@ -113,7 +113,7 @@ internal sealed class UpgradeRoutes(
         );
         return ApiResponse.FromJson(
             ToStatus(store.Current, ChangeResponseMapper.GetResultOrThrow(outcome)),
-            UpgradeJsonContext.Default.UpgradeStatus
+            ApiJsonContext.Default.UpgradeStatus
         );
     }
 

@@ -1,8 +1,6 @@
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
-using Gantry.Manager.Transport.OpenApi;
-using Gantry.Model.Api;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Manager.Features.Upgrades;
@@ -12,7 +10,6 @@ internal static class UpgradesFeature
 {
     public static IServiceCollection AddUpgrades(this IServiceCollection services) =>
         services
-            .AddOpenApiSchemas(UpgradeJsonContext.Default)
             .AddSingleton<NodeUpgradeClient>()
             .AddSingleton<INodeOperationHandler, UpgradeNodeHandler>()
             .AddSingleton<LeaderLoop, UpgradeLoop>()

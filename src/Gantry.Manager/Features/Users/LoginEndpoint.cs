@@ -81,7 +81,7 @@ internal sealed class LoginEndpoint(
     public async Task<User> ChangeTotpAsync(MutatingApiRequest request)
     {
         request.RejectPrecondition("A one-time password");
-        var (body, name) = (request.Read(LoginJsonContext.Default.TotpRequest), request.Caller.Name);
+        var (body, name) = (request.Read(ApiJsonContext.Default.TotpRequest), request.Caller.Name);
         Begin(request.Http, name);
         if (!await MatchesAsync(name, body.Password, request.Aborted))
             throw ApiProblemFactory.CreateWrongPassword("Wrong password.");

@@ -1,6 +1,4 @@
 using Gantry.Manager.Transport;
-using Gantry.Manager.Transport.OpenApi;
-using Gantry.Model.Api;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Manager.Features.Users;
@@ -13,7 +11,6 @@ internal static class UsersFeature
             .AddSingleton<CredentialOperations>()
             .AddSingleton<DeniedRequestRecorder>()
             .AddSingleton<LoginEndpoint>()
-            .AddOpenApiSchemas(LoginJsonContext.Default)
             .AddSingleton<TotpOperations>()
             .AddSingleton<UserOperations>()
             .AddSingleton<IApiRoutes, CredentialRoutes>()

@@ -161,7 +161,7 @@ internal static class ObjectTypeRegistry
                     ),
                 }
         ),
-        DescribeNamed<StoredRegistryLogin>(11, "registry", RegistryJsonContext.Default, login => login.GetName()),
+        DescribeNamed<StoredRegistryLogin>(11, "registry", ApiJsonContext.Default, login => login.GetName()),
         new ObjectTypeDescriptor<JoinToken>(
             StoredObjectKind.JoinToken,
             "join token",
@@ -209,21 +209,21 @@ internal static class ObjectTypeRegistry
             t => t.EventSeals,
             (t, change) => t with { EventSeals = change.GetTable<NameTable<EventSeal>>() }
         ),
-        DescribeNamed<BackupSettings>(21, "backup settings", BackupJsonContext.Default, _ => BackupSettings.Name),
-        DescribeNamed<BackupStatus>(22, "backup status", BackupJsonContext.Default, status => status.Name),
+        DescribeNamed<BackupSettings>(21, "backup settings", ApiJsonContext.Default, _ => BackupSettings.Name),
+        DescribeNamed<BackupStatus>(22, "backup status", ApiJsonContext.Default, status => status.Name),
         DescribeNamed<ManagerMember>(23, "manager", ModelJsonContext.Default, member => $"{member.NodeId}"),
         DescribeNamed<SharedKeyFiles>(24, "shared keys", ModelJsonContext.Default, _ => SharedKeyFiles.Name),
-        DescribeNamed<ClusterUpgrade>(25, "upgrade", UpgradeJsonContext.Default, _ => ClusterUpgrade.Name),
-        DescribeNamed<IdempotencyRecord>(26, "idempotency key", IdempotencyJsonContext.Default, key => key.Name),
+        DescribeNamed<ClusterUpgrade>(25, "upgrade", ApiJsonContext.Default, _ => ClusterUpgrade.Name),
+        DescribeNamed<IdempotencyRecord>(26, "idempotency key", ApiJsonContext.Default, key => key.Name),
         DescribeNamed<RegistryManifest>(27, "image", RegistryManifestJsonContext.Default, image => image.GetIdentity()),
-        DescribeNamed<NotificationChannel>(28, "notification channel", NotificationJsonContext.Default, c => c.Name),
-        DescribeNamed<Silence>(29, "silence", NotificationJsonContext.Default, silence => silence.Subject),
-        DescribeNamed<AuditArchive>(30, "audit archive", AuditJsonContext.Default, archive => $"{archive.After:D19}"),
-        DescribeNamed<AuditForwarding>(31, "audit forwarding", AuditJsonContext.Default, _ => AuditForwarding.Name),
-        DescribeNamed<NodeOperation>(32, "operation", ProvisioningJsonContext.Default, o => NodeOperation.GetKey(o.Id)),
-        DescribeNamed<ProvisionedResource>(33, "resource", ProvisioningJsonContext.Default, r => r.Subject),
-        DescribeNamed<StackImport>(34, "import", ProvisioningJsonContext.Default, import => import.Subject),
-        DescribeNamed<StoredProjectTree>(35, "project tree", ProjectFileJsonContext.Default, tree =>
+        DescribeNamed<NotificationChannel>(28, "notification channel", ApiJsonContext.Default, c => c.Name),
+        DescribeNamed<Silence>(29, "silence", ApiJsonContext.Default, silence => silence.Subject),
+        DescribeNamed<AuditArchive>(30, "audit archive", ApiJsonContext.Default, archive => $"{archive.After:D19}"),
+        DescribeNamed<AuditForwarding>(31, "audit forwarding", ApiJsonContext.Default, _ => AuditForwarding.Name),
+        DescribeNamed<NodeOperation>(32, "operation", ApiJsonContext.Default, o => NodeOperation.GetKey(o.Id)),
+        DescribeNamed<ProvisionedResource>(33, "resource", ApiJsonContext.Default, r => r.Subject),
+        DescribeNamed<StackImport>(34, "import", ApiJsonContext.Default, import => import.Subject),
+        DescribeNamed<StoredProjectTree>(35, "project tree", ApiJsonContext.Default, tree =>
             StoredProjectTree.FormatName(tree.Stack, tree.Digest)
         ),
     ];

@@ -40,10 +40,11 @@ internal static class OpenApiDocumentBuilder
     /// <summary>Registers the services that build the document.</summary>
     public static IServiceCollection AddOpenApiDocument(this IServiceCollection services)
     {
-        services.AddOpenApiSchemas(ApiJsonContext.Default);
         services.ConfigureHttpJsonOptions(options =>
-            options.SerializerOptions.NumberHandling = JsonNumberHandling.Strict
-        );
+        {
+            options.SerializerOptions.TypeInfoResolverChain.Insert(0, ApiJsonContext.Default);
+            options.SerializerOptions.NumberHandling = JsonNumberHandling.Strict;
+        });
         services.AddOpenApi(Name, options =>
         {
             options.CreateSchemaReferenceId = ConvertedTypeTransformer.CreateReferenceId;
@@ -91,10 +92,6 @@ internal static class OpenApiDocumentBuilder
         });
         return services;
     }
-
-    /// <summary>Makes the types of a JSON context available as schemas for requests and responses.</summary>
-    public static IServiceCollection AddOpenApiSchemas(this IServiceCollection services, JsonSerializerContext types) =>
-        services.ConfigureHttpJsonOptions(options => options.SerializerOptions.TypeInfoResolverChain.Insert(0, types));
 
     public static async Task<byte[]> WriteAsync(IServiceProvider services, CancellationToken ct)
     {

@@ -18,7 +18,7 @@ internal sealed class ClusterChecker(TestCluster cluster, Workload workload, Ale
             if (
                 await cluster.TryRunAsync("cluster status -o json", node) is { ExitCode: ExitCode.Ok, Out: var json }
                 && JsonSerializer
-                    .Deserialize(json, BackupJsonContext.Default.ClusterStatus)!
+                    .Deserialize(json, ApiJsonContext.Default.ClusterStatus)!
                     .Managers.FirstOrDefault(manager => manager.Role == ManagerItem.Leader)
                     is { } leader
             )

@@ -21,12 +21,7 @@ internal sealed class AlertReceiver : IAsyncDisposable
         _app = builder.Build();
         _app.Run(async http =>
             _received.Enqueue(
-                (
-                    await http.Request.ReadFromJsonAsync(
-                        NotificationJsonContext.Default.Notification,
-                        http.RequestAborted
-                    )
-                )!
+                (await http.Request.ReadFromJsonAsync(ApiJsonContext.Default.Notification, http.RequestAborted))!
             )
         );
     }

@@ -162,14 +162,7 @@ internal sealed partial class TestCluster : IAsyncDisposable
 
     /// <summary>Runs a command with <c>-o json</c>, and reads its output.</summary>
     public async Task<T> GetAsync<T>(string command, TestNode? on = null) =>
-        (T)
-            JsonSerializer.Deserialize(
-                (await RunAsync($"{command} -o json", on: on)).Out,
-                ApiJsonContext.Default.GetTypeInfo(typeof(T))
-                    ?? NotificationJsonContext.Default.GetTypeInfo(typeof(T))
-                    ?? RegistryJsonContext.Default.GetTypeInfo(typeof(T))
-                    ?? BackupJsonContext.Default.GetTypeInfo(typeof(T))!
-            )!;
+        JsonSerializer.Deserialize((await RunAsync($"{command} -o json", on: on)).Out, ApiJsonContext.Get<T>())!;
 
     /// <inheritdoc cref="GetAsync"/>
     public async Task<IReadOnlyList<T>> ListAsync<T>(string command) =>

@@ -78,7 +78,7 @@ public sealed partial class DryRunTests
         ["DELETE /v1/swarms/{resource}"] = "",
         ["POST /v1/swarms/{resource}/stacks"] = JsonSerializer.Serialize(
             new SwarmDeployRequest("demo", ApiRig.Compose("services: {}").Bundle),
-            ProvisioningJsonContext.Default.SwarmDeployRequest
+            ApiJsonContext.Default.SwarmDeployRequest
         ),
         ["PUT /v1/k3s-clusters/{resource}"] =
             $$$"""{"nodes":["n1"],"release":{"version":"v1.34.3+k3s1","checksums":["{{{new string('0', 64)}}}"]}}""",
@@ -237,7 +237,7 @@ public sealed partial class DryRunTests
             """{"username":"ann","password":"new"}"""
         );
 
-        Assert.Equal("ann", (await ApiRig.ReadAsync(response, RegistryJsonContext.Default.RegistryItem)).Username);
+        Assert.Equal("ann", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.RegistryItem)).Username);
         Assert.Equal(HttpStatusCode.UnprocessableEntity, invalid.StatusCode);
         Assert.Equal(0, tries);
     }

@@ -27,7 +27,7 @@ public sealed class SingleItemTests
         );
         Assert.Equal(
             "ann",
-            (await rig.GetAsync("/v1/registries/localhost:5000", RegistryJsonContext.Default.RegistryItem)).Username
+            (await rig.GetAsync("/v1/registries/localhost:5000", ApiJsonContext.Default.RegistryItem)).Username
         );
     }
 

@@ -32,16 +32,13 @@ public sealed class NodeOperationTests
         await SendAsync(rig, HttpMethod.Put, Volume, OnN1);
         await WaitAsync(rig, 1, NodeOperationState.Failed);
 
-        var failed = await rig.GetAsync(Volume, ProvisioningJsonContext.Default.ResourceItem);
+        var failed = await rig.GetAsync(Volume, ApiJsonContext.Default.ResourceItem);
         Assert.Equal(ResourceItem.Failed, failed.State);
         Assert.Contains("Node n1: A package is missing.", failed.Problem, StringComparison.Ordinal);
 
         await SendAsync(rig, HttpMethod.Post, "/v1/operations/1/retry");
         await WaitAsync(rig, 1, NodeOperationState.Succeeded);
-        Assert.Equal(
-            ResourceItem.Ready,
-            (await rig.GetAsync(Volume, ProvisioningJsonContext.Default.ResourceItem)).State
-        );
+        Assert.Equal(ResourceItem.Ready, (await rig.GetAsync(Volume, ApiJsonContext.Default.ResourceItem)).State);
     }
 
     [Fact]
@@ -68,7 +65,7 @@ public sealed class NodeOperationTests
         await SendAsync(rig, HttpMethod.Post, "/v1/operations/1/cancel");
         Assert.Contains(
             "cancelled",
-            (await rig.GetAsync(Volume, ProvisioningJsonContext.Default.ResourceItem)).Problem,
+            (await rig.GetAsync(Volume, ApiJsonContext.Default.ResourceItem)).Problem,
             StringComparison.Ordinal
         );
     }

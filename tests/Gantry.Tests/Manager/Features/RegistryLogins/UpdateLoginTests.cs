@@ -30,9 +30,7 @@ public sealed class UpdateLoginTests
             )
         ).Dispose();
 
-        var retained = (
-            await rig.GetAsync("/v1/registries", RegistryJsonContext.Default.ListResponseRegistryItem)
-        ).Items;
+        var retained = (await rig.GetAsync("/v1/registries", ApiJsonContext.Default.ListResponseRegistryItem)).Items;
         Assert.Equal(
             username,
             string.Join(',', retained.Where(r => r.Host == "shop@r.example").Select(r => r.Username))

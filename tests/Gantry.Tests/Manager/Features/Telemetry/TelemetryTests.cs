@@ -165,7 +165,7 @@ public sealed partial class TelemetryTests : IAsyncLifetime
 
         var groups = await _rig.GetAsync(
             "/v1/prometheus/targets",
-            MonitorJsonContext.Default.IReadOnlyListPrometheusTargetGroup
+            ApiJsonContext.Default.IReadOnlyListPrometheusTargetGroup
         );
 
         Assert.Equal(["leader", "task"], groups.Select(group => group.Labels["__meta_gantry_role"]));
