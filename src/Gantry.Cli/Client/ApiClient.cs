@@ -1,11 +1,10 @@
 using System.Net.ServerSentEvents;
 using System.Net.WebSockets;
 using System.Runtime.CompilerServices;
-using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
 using Gantry.Cli.Output;
+using Gantry.Client;
 using Gantry.Model.Api;
 using Gantry.Model.Threading;
 using Gantry.Model.Users;
@@ -19,8 +18,6 @@ namespace Gantry.Cli.Client;
 /// <param name="warn">Prints a warning.</param>
 internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time, Action<string>? warn = null)
 {
-    public const string ExecProtocol = "gantry.exec.v1";
-
     /// <summary>The <see cref="CliException.Code"/> of a request that must be signed again.</summary>
     public const string SignatureTooOld = "signature_too_old";
 
@@ -37,22 +34,20 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
 
     /// <summary>Sends a call and reads the complete response.</summary>
     /// <exception cref="CliException">The server cannot be reached or has returned an error.</exception>
-    public Task<T> CallAsync<T>(ApiRequest request, JsonTypeInfo<T> type, CancellationToken ct)
-        where T : class => SendWithTimeoutAsync(request, (answer, token) => ReadAsync(answer.Body, type, token), ct);
+    public Task<T> CallAsync<T>(ApiRequest<T> request, CancellationToken ct) => CallAsync(request, CallTimeout, ct);
+
+    /// <summary>Sends a call that may take longer than a minute.</summary>
+    public Task<T> CallAsync<T>(ApiRequest<T> request, TimeSpan timeout, CancellationToken ct) =>
+        SendWithTimeoutAsync(request, static (answer, token) => ReadAsync<T>(answer.Body, token), ct, timeout);
 
     /// <summary>Reads the complete response as raw bytes: JSON that is only printed need not be parsed.</summary>
-    public Task<ReadOnlyMemory<byte>> GetBytesAsync(string path, CancellationToken ct) =>
-        SendWithTimeoutAsync(ApiRequest.Get(path), static (answer, token) => ReadAllAsync(answer.Body, token), ct);
+    public Task<ReadOnlyMemory<byte>> GetBytesAsync(ApiRequest request, CancellationToken ct) =>
+        SendWithTimeoutAsync(request, static (answer, token) => ReadAllAsync(answer.Body, token), ct);
 
-    public Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken ct)
-        where T : class => CallAsync(ApiRequest.Get(path), type, ct);
-
-    /// <summary>
-    /// Like <see cref="GetAsync{T}(string, JsonTypeInfo{T}, CancellationToken)"/>, for long-running calls.
-    /// </summary>
-    public Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, TimeSpan timeout, CancellationToken ct)
-        where T : class =>
-        SendWithTimeoutAsync(ApiRequest.Get(path), (answer, token) => ReadAsync(answer.Body, type, token), ct, timeout);
+    /// <summary>Yields the whole list, then each change. It reconnects if the connection breaks.</summary>
+    /// <exception cref="CliException">The server returned an error, or could not be reached for a minute.</exception>
+    public IAsyncEnumerable<ListUpdate<T>> WatchAsync<T>(ApiRequest<ListResponse<T>> list, CancellationToken ct)
+        where T : class => new ServerSentEventReader(this, time).ReadAsync<T>(list, ct);
 
     /// <summary>Sends a call and ignores the response body.</summary>
     public async Task SendAsync(ApiRequest request, CancellationToken ct)
@@ -74,7 +69,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
     /// <summary>Reads server-sent events until the server ends the stream.</summary>
     /// <exception cref="IOException">The connection broke: resume after the last id.</exception>
     public async IAsyncEnumerable<SseItem<string>> ReadEventsAsync(
-        string path,
+        ApiRequest request,
         string? afterId,
         [EnumeratorCancellation] CancellationToken ct
     )
@@ -82,22 +77,23 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         List<(string, string)> headers = [("Accept", EventStream)];
         if (afterId is not null)
             headers.Add(("Last-Event-ID", afterId));
-        await using var answer = await OpenAsync(ApiRequest.Get(path) with { Headers = headers }, ct);
+        await using var answer = await OpenAsync(request with { Headers = headers }, ct);
         if (!answer.ContentType.StartsWith(EventStream, StringComparison.OrdinalIgnoreCase))
-            throw CliException.CreateIncompatibleServerError($"{target} did not return {path} as an event stream.");
+            throw CliException.CreateIncompatibleServerError(
+                $"{target} did not return {request.Path} as an event stream."
+            );
         await foreach (var item in SseParser.Create(answer.Body).EnumerateAsync(ct))
             yield return item;
     }
 
     /// <summary>Reads one JSON object per line until the server ends the stream.</summary>
     public async IAsyncEnumerable<T> ReadLinesAsync<T>(
-        string path,
-        JsonTypeInfo<T> type,
+        ApiRequest<T> request,
         [EnumeratorCancellation] CancellationToken ct
     )
         where T : class
     {
-        var request = ApiRequest.Get(path);
+        var type = ApiJsonContext.Get<T>();
         await using var answer = await OpenAsync(request, ct);
         using var reader = new StreamReader(answer.Body, Encoding.UTF8);
         while (await TranslateErrorsAsync(request, reader.ReadLineAsync(ct).AsTask()) is { } line)
@@ -107,9 +103,13 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         }
     }
 
-    public async Task<WebSocket> ConnectWebSocketAsync(string path, string protocol, CancellationToken ct)
+    public async Task<WebSocket> ConnectWebSocketAsync(
+        ApiRequest<WebSocket> request,
+        string protocol,
+        CancellationToken ct
+    )
     {
-        using var invoker = new HttpMessageInvoker(new WebSocketUpgradeHandler(this, path));
+        using var invoker = new HttpMessageInvoker(new WebSocketUpgradeHandler(this, request));
         var socket = new ClientWebSocket { Options = { KeepAliveInterval = TimeSpan.FromSeconds(20) } };
         socket.Options.AddSubProtocol(protocol);
         try
@@ -121,7 +121,10 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         catch (WebSocketException ex)
         {
             throw ex.InnerException as CliException
-                ?? CliException.CreateIncompatibleServerError($"{target} did not open {path} as a WebSocket.", ex);
+                ?? CliException.CreateIncompatibleServerError(
+                    $"{target} did not open {request.Path} as a WebSocket.",
+                    ex
+                );
         }
     }
 
@@ -169,11 +172,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         CancellationToken ct
     )
     {
-        if (!call.OnlyReads)
-        {
-            var key = RandomNumberGenerator.GetHexString(32, lowercase: true);
-            call = call with { Headers = [.. call.Headers ?? [], (FailoverProtocol.IdempotencyKeyHeader, key)] };
-        }
+        call = call.MakeRepeatable();
 
         var retries = new RequestRetryState(call, _servers);
         while (true)
@@ -252,12 +251,11 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
         return bytes.ToArray();
     }
 
-    private static async Task<T> ReadAsync<T>(Stream body, JsonTypeInfo<T> type, CancellationToken ct)
-        where T : class
+    private static async Task<T> ReadAsync<T>(Stream body, CancellationToken ct)
     {
         try
         {
-            return await JsonSerializer.DeserializeAsync(body, type, ct)
+            return await JsonSerializer.DeserializeAsync(body, ApiJsonContext.Get<T>(), ct)
                 ?? throw CliException.CreateIncompatibleServerError(
                     "The server sent an empty response where a body was expected."
                 );
@@ -270,23 +268,19 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
 
     private string BuildAuthorization(string token, ApiRequest request) =>
         EncodedCredential.TryParse(token, out var key) && key.Kind == CredentialKind.AccessKey
-            ? $"{RequestSignature.Sign(key, request.Method, request.Path, request.Body ?? [], GetSignatureTime())}"
+            ? $"{RequestSignature.Sign(key, request.Method.Method, request.Path, request.Body ?? [], GetSignatureTime())}"
             : $"Bearer {token}";
 
     private HttpRequestMessage CreateRequest(ApiRequest call, ApiAddress address)
     {
         var request = HttpExchange.CreateRequest(
-            call.Method,
-            address is ApiAddress.Https https ? https.Authority : "localhost",
-            call.Path
+            call,
+            address is ApiAddress.Https https ? https.Authority : "localhost"
         );
         request.Headers.TryAddWithoutValidation("User-Agent", $"gantry/{ProductVersion.Text}");
         if (target.Token is { } token && (address is ApiAddress.Https || target.IsTokenFromEnvironment))
             request.Headers.TryAddWithoutValidation("Authorization", BuildAuthorization(token, call));
-        if (call.Body is { } body)
-            request.Content = new ByteArrayContent(body) { Headers = { ContentType = new("application/json") } };
-        foreach (var (name, value) in call.Headers ?? [])
-            request.Headers.TryAddWithoutValidation(name, value);
+
         return request;
     }
 

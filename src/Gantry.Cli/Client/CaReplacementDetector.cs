@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Gantry.Client;
 using Gantry.Model.Certificates;
 
 namespace Gantry.Cli.Client;
@@ -39,7 +40,10 @@ internal static class CaReplacementDetector
     {
         try
         {
-            using var request = HttpExchange.CreateRequest("GET", host, "/v1/link/authority");
+            using var request = HttpExchange.CreateRequest(
+                new ApiRequest<Stream>(HttpMethod.Get, "/v1/link/authority"),
+                host
+            );
             await using var answer = await HttpExchange.SendAsync(connection, request, ct);
             var bytes = new byte[MaxCaBundleBytes];
             var length = await answer.Body.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);

@@ -1,4 +1,5 @@
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 
@@ -20,11 +21,7 @@ internal sealed class EventObjectNameResolver(ApiClient api)
             return;
 
         var nodes = await FetchNodesAsync(ct);
-        var tasks = await api.GetAsync(
-            ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("all", "true")),
-            ApiJsonContext.Default.ListResponseTaskItem,
-            ct
-        );
+        var tasks = await api.CallAsync(TaskApi.List.WithQuery("all", true), ct);
         _nodes = nodes.ToDictionary(n => n.Id.ToString(), n => n.Name);
         _tasks = tasks.Items.ToDictionary(t => t.Id.ToString(), t => t.Name);
         foreach (var gone in events.Select(e => e.Event.NodeId?.ToString()).OfType<string>())
@@ -35,9 +32,7 @@ internal sealed class EventObjectNameResolver(ApiClient api)
     {
         try
         {
-            return (
-                await api.GetAsync(ApiPathBuilder.Build("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct)
-            ).Items;
+            return (await api.CallAsync(NodeApi.List, ct)).Items;
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.Unauthorised)
         {

@@ -1,3 +1,5 @@
+using Gantry.Client;
+
 namespace Gantry.Cli.Client;
 
 /// <summary>One HTTP request and its response, on a connection that is already open. Owns the connection.</summary>
@@ -19,16 +21,9 @@ internal sealed class HttpExchange(HttpClient client, HttpResponseMessage respon
 
     /// <summary>Creates a request for <see cref="SendAsync"/>.</summary>
     /// <param name="host">The value of the Host header.</param>
-    /// <param name="path">The escaped path, with its query. It is sent unchanged, because access keys sign it.</param>
-    public static HttpRequestMessage CreateRequest(string method, string host, string path)
-    {
-        // The scheme is always http: the connection that HttpClient gets is already encrypted, if it has to be.
-        var url = new Uri(
-            $"http://{host}{path}",
-            new UriCreationOptions { DangerousDisablePathAndQueryCanonicalization = true }
-        );
-        return new HttpRequestMessage(HttpMethod.Parse(method), url);
-    }
+    /// <remarks>The scheme is always http: the connection that HttpClient gets is already encrypted, if it has to be.</remarks>
+    public static HttpRequestMessage CreateRequest(ApiRequest request, string host) =>
+        request.ToMessage($"http://{host}");
 
     /// <summary>Sends the request, at most once, and reads the response headers.</summary>
     /// <exception cref="IOException">The connection broke, or the response is not HTTP.</exception>

@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Net.WebSockets;
 using System.Text.Json;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
@@ -89,11 +90,7 @@ internal sealed class LocalImageUploader(ApiClient api, CliEnvironment environme
         var found = await FindAsync(environment, [.. images.Select(i => i.Key)], ct);
         if (found.Count == 0)
             return bundle;
-        var listed = await api.GetAsync(
-            ApiPathBuilder.Build("images"),
-            ApiJsonContext.Default.ListResponseImageItem,
-            ct
-        );
+        var listed = await api.CallAsync(ImageApi.List, ct);
         var (onNodes, pulled) = (GetImagesOnNodes(listed.Items), GetImagesOnNodes(listed.Items.Where(i => !i.IsLocal)));
         var ids = new SortedDictionary<string, string>(StringComparer.Ordinal);
         foreach (var users in images)
@@ -157,14 +154,7 @@ internal sealed class LocalImageUploader(ApiClient api, CliEnvironment environme
         // With containerd's image store, docker also lists a digest for what was only built here.
         if (!digests.Any(d => ImageReferenceParser.GetDigest(d) == image.Id) || pulled.Contains(image.Id))
             return false;
-        return (
-            await api.GetAsync(
-                ApiPathBuilder.With(ApiPathBuilder.Build("images", "digest"), ("name", name)),
-                ApiJsonContext.Default.ImageTagResolution,
-                ct
-            )
-        ).Digest
-            is null;
+        return (await api.CallAsync(ImageApi.GetDigest.WithQuery("name", name), ct)).Digest is null;
     }
 
     /// <summary>Sends an image of the local Docker Engine, without the layers that the receiver has.</summary>
@@ -214,13 +204,8 @@ internal sealed class LocalImageUploader(ApiClient api, CliEnvironment environme
         CancellationToken ct
     )
     {
-        var path = ApiPathBuilder.With(
-            ApiPathBuilder.Build("images", "upload"),
-            ("id", offer.Id),
-            ("name", name),
-            ("node", node)
-        );
-        using var socket = await api.ConnectWebSocketAsync(path, ImageOffer.Protocol, ct);
+        var request = ImageApi.Upload.WithQuery("id", offer.Id).WithQuery("name", name).WithQuery("node", node);
+        using var socket = await api.ConnectWebSocketAsync(request, ImageOffer.Protocol, ct);
         await using var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
         try
         {

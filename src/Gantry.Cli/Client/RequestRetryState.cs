@@ -1,4 +1,5 @@
 using Gantry.Cli.Output;
+using Gantry.Client;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Client;

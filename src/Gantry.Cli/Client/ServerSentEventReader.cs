@@ -1,6 +1,9 @@
 using System.Net.ServerSentEvents;
 using System.Runtime.CompilerServices;
+using System.Text.Json;
 using Gantry.Cli.Output;
+using Gantry.Client;
+using Gantry.Model.Api;
 
 namespace Gantry.Cli.Client;
 
@@ -15,11 +18,15 @@ internal sealed class ServerSentEventReader(ApiClient api, TimeProvider time)
 
     /// <summary>Reads events until the server ends the stream.</summary>
     /// <exception cref="CliException">The server returned an error, or could not be reached for a minute.</exception>
-    public async IAsyncEnumerable<SseItem<string>> ReadAsync(string path, [EnumeratorCancellation] CancellationToken ct)
+    public async IAsyncEnumerable<ListUpdate<T>> ReadAsync<T>(
+        ApiRequest request,
+        [EnumeratorCancellation] CancellationToken ct
+    )
+        where T : class
     {
         while (true)
         {
-            await using var events = api.ReadEventsAsync(path, _lastId, ct).GetAsyncEnumerator(ct);
+            await using var events = api.ReadEventsAsync(request, _lastId, ct).GetAsyncEnumerator(ct);
             while (true)
             {
                 var step = await ReadNextAsync(events);
@@ -31,10 +38,26 @@ internal sealed class ServerSentEventReader(ApiClient api, TimeProvider time)
                 _backoff.Reset();
                 if (events.Current.EventId is { Length: > 0 } id)
                     _lastId = id;
-                yield return events.Current;
+                if (events.Current.EventType == "list")
+                    yield return new(Parse<ListResponse<T>>(events.Current.Data), null);
+                else if (events.Current.EventType == "change")
+                    yield return new(null, Parse<WatchEvent<T>>(events.Current.Data));
             }
 
             await _backoff.WaitAsync(ct);
+        }
+    }
+
+    private static T Parse<T>(string json)
+    {
+        try
+        {
+            return JsonSerializer.Deserialize(json, ApiJsonContext.Get<T>())
+                ?? throw new JsonException("It has no data.");
+        }
+        catch (JsonException ex)
+        {
+            throw CliException.CreateIncompatibleServerError($"Cannot read an event from the server: {ex.Message}", ex);
         }
     }
 

@@ -1,5 +1,6 @@
 using System.Net.WebSockets;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 
@@ -17,12 +18,8 @@ internal sealed class VolumeBackupClient(ApiClient api)
     /// <exception cref="CliException">The copy is missing or incomplete.</exception>
     public async Task BackUpAsync(string volume, string? node, bool isPaused, Stream to, CancellationToken ct)
     {
-        var path = ApiPathBuilder.With(
-            ApiPathBuilder.Build("volumes", volume, "archive"),
-            ("node", node),
-            ("pause", ApiPathBuilder.FormatFlag(isPaused))
-        );
-        await using var answer = await api.OpenAsync(ApiRequest.Get(path), ct);
+        var request = VolumeApi.BackUp.For(volume).WithQuery("node", node).WithQuery("pause", isPaused);
+        await using var answer = await api.OpenAsync(request, ct);
         try
         {
             await VolumeArchiveChecksum.VerifyAsync(answer.Body, to, ct);
@@ -51,12 +48,8 @@ internal sealed class VolumeBackupClient(ApiClient api)
         CancellationToken ct
     )
     {
-        var path = ApiPathBuilder.With(
-            ApiPathBuilder.Build("volumes", volume, "restore"),
-            ("node", node),
-            ("force", ApiPathBuilder.FormatFlag(isForced))
-        );
-        using var socket = await api.ConnectWebSocketAsync(path, VolumeOperationResult.Protocol, ct);
+        var request = VolumeApi.Restore.For(volume).WithQuery("node", node).WithQuery("force", isForced);
+        using var socket = await api.ConnectWebSocketAsync(request, VolumeOperationResult.Protocol, ct);
         await using var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
         try
         {

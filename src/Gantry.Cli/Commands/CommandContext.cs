@@ -4,7 +4,9 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client;
 using Gantry.Compose.Writing;
+using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands;
 
@@ -32,9 +34,9 @@ internal sealed class CommandContext(ParseResult parseResult, SharedArguments sh
 
     public bool IsDryRun => Get(Common.DryRun);
 
-    /// <summary>Builds the path for changing a single object, with a dry run if <c>--dry-run</c> was given.</summary>
-    public string BuildChangePath(params ReadOnlySpan<string> segments) =>
-        ApiPathBuilder.With(ApiPathBuilder.Build(segments), ("dryRun", ApiPathBuilder.FormatFlag(IsDryRun)));
+    /// <summary>Sends a change, as a dry run if <c>--dry-run</c> was given.</summary>
+    public Task<T> ChangeAsync<T>(ApiRequest<T> change, CancellationToken ct) =>
+        Api.CallAsync(change.AsDryRun(IsDryRun), ct);
 
     public T? Get<T>(Option<T> option) => parseResult.GetValue(option);
 
@@ -65,46 +67,41 @@ internal sealed class CommandContext(ParseResult parseResult, SharedArguments sh
         new(Printer, table, GetOutputFormat(fallback), ItemFilter<T>.Parse(table, Filters), Get(Common.NoTrunc));
 
     /// <summary>Fetches and prints a list; with <c>--watch</c> also its changes.</summary>
-    /// <param name="listing">
+    /// <param name="defineTable">
     /// Called only if the records must be parsed, which takes longer than the rest of a short command.
     /// </param>
-    public async Task<int> ListAsync<T>(string path, Func<ListCommandDefinition<T>> listing, CancellationToken ct)
-        where T : class
-    {
-        if (Get(Common.Watch))
-        {
-            var (table, list, change) = listing();
-            return await new ListWatchPrinter<T>(
-                this,
-                table,
-                list,
-                change ?? throw CliException.CreateUsageError("This list does not support --watch.")
-            ).RunAsync(path, ct);
-        }
-
-        if (GetOutputFormat() is OutputFormat.Json && Filters.Count == 0)
-        {
-            Printer.WriteLine(JsonFormatter.Format(await Api.GetBytesAsync(path, ct)));
-            return ExitCode.Ok;
-        }
-
-        return await ListInStackAsync(path, owner: null, listing, ct);
-    }
-
-    /// <summary>Fetches and prints a list once. The list may also be empty because its owner does not exist.</summary>
-    /// <param name="owner">Path of the owner, fetched if the list is empty, so that a mistyped name is reported. Null
-    /// if the list has no owner.</param>
-    public async Task<int> ListInStackAsync<T>(
-        string path,
-        string? owner,
-        Func<ListCommandDefinition<T>> listing,
+    public async Task<int> ListAsync<T>(
+        ApiRequest<ListResponse<T>> request,
+        Func<TableDefinition<T>> defineTable,
         CancellationToken ct
     )
         where T : class
     {
-        var (table, type, _) = listing();
-        var listPrinter = CreateListPrinter(table);
-        var list = await Api.GetAsync(path, type, ct);
+        if (Get(Common.Watch))
+            return await new ListWatchPrinter<T>(this, defineTable()).RunAsync(request, ct);
+
+        if (GetOutputFormat() is OutputFormat.Json && Filters.Count == 0)
+        {
+            Printer.WriteLine(JsonFormatter.Format(await Api.GetBytesAsync(request, ct)));
+            return ExitCode.Ok;
+        }
+
+        return await ListInStackAsync(request, owner: null, defineTable, ct);
+    }
+
+    /// <summary>Fetches and prints a list once. The list may also be empty because its owner does not exist.</summary>
+    /// <param name="owner">Reads the owner. It is sent if the list is empty, so that a mistyped name is reported. Null
+    /// if the list has no owner.</param>
+    public async Task<int> ListInStackAsync<T>(
+        ApiRequest<ListResponse<T>> request,
+        ApiRequest? owner,
+        Func<TableDefinition<T>> defineTable,
+        CancellationToken ct
+    )
+        where T : class
+    {
+        var listPrinter = CreateListPrinter(defineTable());
+        var list = await Api.CallAsync(request, ct);
         if (owner is not null && list.Items.Count == 0)
             _ = await Api.GetBytesAsync(owner, ct);
         listPrinter.Print(list);
@@ -114,17 +111,17 @@ internal sealed class CommandContext(ParseResult parseResult, SharedArguments sh
     /// <summary>
     /// Fetches and prints objects of one kind, as JSON by default; with <c>--watch</c> also their changes.
     /// </summary>
-    /// <param name="kind">The kind of object, as in the API's path: <c>stacks</c>.</param>
+    /// <param name="list">The list that contains the objects.</param>
     public async Task<int> InspectAsync<T>(
-        string kind,
+        ApiRoute<T> route,
+        ApiRequest<ListResponse<T>> list,
         IReadOnlyList<string> names,
-        Func<ListCommandDefinition<T>> listing,
-        JsonTypeInfo<T> type,
+        Func<TableDefinition<T>> defineTable,
         CancellationToken ct
     )
         where T : class
     {
-        var (table, list, change) = listing();
+        var table = defineTable();
         var form = new OutputFormat.Json();
         var listPrinter = CreateListPrinter(table, form);
         var found = new HashSet<string>();
@@ -133,7 +130,7 @@ internal sealed class CommandContext(ParseResult parseResult, SharedArguments sh
             names,
             async name =>
             {
-                var item = await Api.GetAsync(ApiPathBuilder.Build(kind, name), type, ct);
+                var item = await Api.CallAsync(route.For(name), ct);
                 found.Add(table.Key(item));
                 if (!Get(Common.Watch))
                     listPrinter.PrintOne(item);
@@ -145,16 +142,9 @@ internal sealed class CommandContext(ParseResult parseResult, SharedArguments sh
             return code;
 
         // The API cannot watch single objects, so watch the list and show only these.
-        var path = ApiPathBuilder.With(ApiPathBuilder.Build(kind), ("all", kind == "tasks" ? "true" : null));
         var watched = table with { Scope = item => found.Contains(table.Key(item)) };
-        var watch = new ListWatchPrinter<T>(
-            this,
-            watched,
-            list,
-            change ?? throw new InvalidOperationException($"The list of {kind} does not support --watch."),
-            form
-        );
-        return await watch.RunAsync(path, ct) is not ExitCode.Ok and var ended ? ended : code;
+        var watch = new ListWatchPrinter<T>(this, watched, form);
+        return await watch.RunAsync(list, ct) is not ExitCode.Ok and var ended ? ended : code;
     }
 
     /// <summary>Returns the output format for a single document.</summary>

@@ -68,7 +68,11 @@ internal sealed class CompletionNameCache(CliEnvironment environment, ParseResul
         var folder = environment.Variable("XDG_CACHE_HOME") is { Length: > 0 } configured
             ? configured
             : Path.Combine(environment.Variable("HOME") ?? Path.GetTempPath(), ".cache");
-        return Path.Combine(folder, "gantry", $"names-{StableHash.ComputeSha256Hex($"{Target} {source.List}")[..16]}");
+        return Path.Combine(
+            folder,
+            "gantry",
+            $"names-{StableHash.ComputeSha256Hex($"{Target} {source.List?.Path}")[..16]}"
+        );
     }
 
     // Only one field of each item is needed. Initializing JSON for the full records takes longer than a completion may.
@@ -80,13 +84,13 @@ internal sealed class CompletionNameCache(CliEnvironment environment, ParseResul
     {
         try
         {
-            using var list = JsonDocument.Parse(await api.GetBytesAsync(ApiPathBuilder.Build(source.List), ct));
+            using var list = JsonDocument.Parse(await api.GetBytesAsync(source.List!, ct));
             return
             [
                 .. list
                     .RootElement.GetProperty("items")
                     .EnumerateArray()
-                    .Select(item => item.GetProperty(source.Member).GetString() ?? "")
+                    .Select(item => item.GetProperty(source.Member).ToString())
                     .Select(name => name[..Math.Min(name.Length, source.MaxLength)]),
             ];
         }
@@ -94,7 +98,7 @@ internal sealed class CompletionNameCache(CliEnvironment environment, ParseResul
         {
             throw new CliException(
                 ExitCode.Error,
-                $"Cannot read the server's list of {source.List}: {ex.Message}",
+                $"Cannot read the server's list {source.List?.Path}: {ex.Message}",
                 cause: ex
             );
         }

@@ -1,7 +1,5 @@
-using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands;
@@ -13,8 +11,6 @@ namespace Gantry.Cli.Commands;
 internal sealed class ListWatchPrinter<T>(
     CommandContext context,
     TableDefinition<T> table,
-    JsonTypeInfo<ListResponse<T>> listType,
-    JsonTypeInfo<WatchEvent<T>> changeType,
     OutputFormat? fallback = null
 )
     where T : class
@@ -31,24 +27,19 @@ internal sealed class ListWatchPrinter<T>(
 
     private bool IsJson => _format is OutputFormat.Json or OutputFormat.JsonLines;
 
-    public async Task<int> RunAsync(string path, CancellationToken ct)
+    public async Task<int> RunAsync(ApiRequest<ListResponse<T>> request, CancellationToken ct)
     {
-        var stream = new ServerSentEventReader(context.Api, context.Time);
-        await foreach (var item in stream.ReadAsync(ApiPathBuilder.With(path), ct))
+        await foreach (var update in context.Api.WatchAsync(request, ct))
         {
-            if (item.EventType == "list")
-                Apply(Parse(item.Data, listType));
-            else if (item.EventType == "change")
-                Apply(Parse(item.Data, changeType));
+            if (update.List is { } all)
+                Apply(all);
+            else if (update.Change is { } change)
+                Apply(change);
             context.Printer.Flush();
         }
 
         return ExitCode.Ok;
     }
-
-    private static TJson Parse<TJson>(string json, JsonTypeInfo<TJson> type) =>
-        JsonSerializer.Deserialize(json, type)
-        ?? throw new CliException(ExitCode.Error, "The server sent an event without data.");
 
     private void Apply(ListResponse<T> list)
     {
@@ -91,7 +82,7 @@ internal sealed class ListWatchPrinter<T>(
     }
 
     private void PrintChange(WatchEvent<T> change) =>
-        context.Printer.WriteLine(JsonFormatter.Format(change, changeType, isIndented: false));
+        context.Printer.WriteLine(JsonFormatter.Format(change, ApiJsonContext.Get<WatchEvent<T>>(), isIndented: false));
 
     private void Print()
     {

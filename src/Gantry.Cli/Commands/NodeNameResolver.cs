@@ -1,6 +1,5 @@
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
-using Gantry.Model.Api;
+using Gantry.Client.Routes;
 
 namespace Gantry.Cli.Commands;
 
@@ -17,11 +16,7 @@ internal static class NodeNameResolver
     {
         if (name != Self)
             return name;
-        var nodes = await context.Api.GetAsync(
-            ApiPathBuilder.Build("nodes"),
-            ApiJsonContext.Default.ListResponseNodeItem,
-            ct
-        );
+        var nodes = await context.Api.CallAsync(NodeApi.List, ct);
         return nodes.Items.FirstOrDefault(n => n.IsCurrent)?.Id.ToString()
             ?? throw new CliException(
                 ExitCode.NotFound,
@@ -36,11 +31,7 @@ internal static class NodeNameResolver
         CancellationToken ct
     )
     {
-        var nodes = await context.Api.GetAsync(
-            ApiPathBuilder.Build("nodes"),
-            ApiJsonContext.Default.ListResponseNodeItem,
-            ct
-        );
+        var nodes = await context.Api.CallAsync(NodeApi.List, ct);
         return nodes.Items.ToDictionary(n => n.Name, n => n.Id.ToString());
     }
 }

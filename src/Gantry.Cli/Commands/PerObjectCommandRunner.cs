@@ -1,5 +1,5 @@
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client;
 
 namespace Gantry.Cli.Commands;
 
@@ -43,12 +43,11 @@ internal static class PerObjectCommandRunner
     }
 
     /// <summary>Deletes objects of one kind and prints their names.</summary>
-    /// <param name="kind">The kind of object, as in the API's path: <c>registries</c>.</param>
     /// <param name="dryRunText">What <c>--dry-run</c> prints for a name.</param>
     /// <inheritdoc cref="RunAsync" path="/returns"/>
-    public static Task<int> DeleteAsync(
+    public static Task<int> DeleteAsync<T>(
         CommandContext context,
-        string kind,
+        ApiRoute<T> route,
         IReadOnlyList<string> names,
         Func<string, string> dryRunText,
         CancellationToken ct
@@ -58,7 +57,7 @@ internal static class PerObjectCommandRunner
             names,
             async name =>
             {
-                await context.Api.SendAsync(ApiRequest.Delete(context.BuildChangePath(kind, name)), ct);
+                await context.Api.SendAsync(route.For(name).AsDryRun(context.IsDryRun), ct);
                 context.Printer.WriteLine(context.IsDryRun ? dryRunText(name) : name);
                 return ExitCode.Ok;
             },

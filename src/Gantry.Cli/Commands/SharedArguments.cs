@@ -1,5 +1,6 @@
 using System.CommandLine;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 
 namespace Gantry.Cli.Commands;
 
@@ -49,7 +50,11 @@ internal sealed class SharedArguments(CliEnvironment environment, CompletionName
         CreateNameArgument("NAME", "Context name", CompletionSource.Contexts);
 
     public Argument<string> CreateVolumeArgument() =>
-        CreateNameArgument("VOLUME", "Full name of the volume, for example shop_data", new CompletionSource("volumes"));
+        CreateNameArgument(
+            "VOLUME",
+            "Full name of the volume, for example shop_data",
+            new CompletionSource(VolumeApi.List)
+        );
 
     public Argument<string> CreateSubjectArgument(string name, string description) =>
         CreateNameArgument(name, description, CompletionSource.Services, CompletionSource.Tasks);

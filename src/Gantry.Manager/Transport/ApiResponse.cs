@@ -1,5 +1,5 @@
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
+using Gantry.Model.Api;
 
 namespace Gantry.Manager.Transport;
 
@@ -7,6 +7,6 @@ namespace Gantry.Manager.Transport;
 internal sealed record ApiResponse(int Status, byte[] Body, string ContentType = "application/json")
 {
     /// <summary>Creates a response with status 200.</summary>
-    public static ApiResponse FromJson<T>(T value, JsonTypeInfo<T> type) =>
-        new(200, JsonSerializer.SerializeToUtf8Bytes(value, type));
+    public static ApiResponse FromJson<T>(T value) =>
+        new(200, JsonSerializer.SerializeToUtf8Bytes(value, ApiJsonContext.Get<T>()));
 }

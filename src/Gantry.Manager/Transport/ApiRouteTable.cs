@@ -1,6 +1,8 @@
 using System.Globalization;
+using System.Net.WebSockets;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Gantry.Client;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport.OpenApi;
@@ -62,6 +64,11 @@ internal sealed class ApiRouteTable(
         ("If-Match", "ETag from your last read; returns 412 if the object has changed since then."),
     ];
 
+    private static readonly (string, string) PreferHeader = (
+        "Prefer",
+        "return=minimal: the plan in the response only names the stack, which saves seconds for ten thousand tasks. A dry run ignores it."
+    );
+
     // Caused by names, the current state, the body, or the store.
     private static readonly int[] ChangeProblems = [404, 409, 412, 413, 422, 503, 507];
 
@@ -69,225 +76,175 @@ internal sealed class ApiRouteTable(
     /// <param name="getList">Creates the feed from the query.</param>
     /// <param name="problems">Statuses for errors in the query or the URL.</param>
     public void MapList<T>(
-        string pattern,
+        ApiRoute<ListResponse<T>> route,
         string summary,
         Func<HttpContext, WatchableList<T>> getList,
         int[] problems,
         params (string, string)[] query
     )
-        where T : class => MapList(AccessLevel.Read, pattern, summary, getList, problems, query);
+        where T : class => MapList(AccessLevel.Read, route, summary, getList, problems, query);
 
     /// <param name="access">
     /// Below <see cref="AccessLevel.Read"/>, the feed itself must contain only what the caller may see.
     /// </param>
     public void MapList<T>(
         AccessLevel access,
-        string pattern,
+        ApiRoute<ListResponse<T>> route,
         string summary,
         Func<HttpContext, WatchableList<T>> getList,
         int[] problems,
         params (string, string)[] query
     )
         where T : class =>
-        MapStream(pattern, CreateListMetadata<T>(summary, problems, query) with { Access = access }, (http, ct) =>
+        MapStream(route, CreateListMetadata(summary, problems, query) with { Access = access }, (http, ct) =>
         {
             var requested = access == AccessLevel.Read ? getList(http).FilterForCaller(http.Caller) : getList(http);
             if (http.WantsEvents)
                 return new ListWatchStream<T>(requested, store, time).RunAsync(http, http.ResumesAfter, ct);
             var state = store.Current;
-            return WriteAsync(
-                http,
-                new ListResponse<T>([.. requested.List(state)], state.Revision.ToString()),
-                requested.ListType
-            );
+            return WriteAsync(http, new ListResponse<T>([.. requested.List(state)], state.Revision.ToString()));
         });
 
-    public void MapList<T>(string pattern, string summary, Func<HttpContext, WatchableList<T>> getList)
-        where T : class => MapList(pattern, summary, getList, []);
+    public void MapList<T>(ApiRoute<ListResponse<T>> route, string summary, Func<HttpContext, WatchableList<T>> getList)
+        where T : class => MapList(route, summary, getList, []);
 
     /// <param name="read">
     /// Returns the item and its ETag; a null ETag is omitted. The ETag is only for conditional changes (If-Match):
     /// observed values, such as the number of running tasks, change without it, so it must never lead to a 304.
     /// </param>
     public void MapItem<T>(
-        string pattern,
+        ApiRoute<T> route,
         string summary,
-        Func<HttpContext, Snapshot, (T Item, string? ETag)> read,
-        JsonTypeInfo<T> type
-    ) => MapItem(AccessLevel.Read, pattern, summary, read, type);
+        Func<HttpContext, Snapshot, (T Item, string? ETag)> read
+    ) => MapItem(AccessLevel.Read, route, summary, read);
 
     public void MapItem<T>(
         AccessLevel access,
-        string pattern,
+        ApiRoute<T> route,
         string summary,
-        Func<HttpContext, Snapshot, (T Item, string? ETag)> read,
-        JsonTypeInfo<T> type
+        Func<HttpContext, Snapshot, (T Item, string? ETag)> read
     ) =>
         Map(
-            [HttpMethods.Get],
-            pattern,
+            route,
             new RouteMetadata(access, summary)
             {
                 IsServedWithoutLeader = true,
-                Response = typeof(T),
-                Problems = GetLookupErrorStatuses(pattern),
+                Problems = GetLookupErrorStatuses(route.Path),
             },
             http =>
             {
                 var (item, etag) = read(http, store.Current);
                 http.Response.Headers.ETag = etag;
-                return WriteAsync(http, item, type);
-            }
-        );
-
-    /// <summary>Like <c>MapItem</c>, for responses that are cached in serialized form.</summary>
-    public void MapCached(
-        string pattern,
-        string summary,
-        Type type,
-        Func<HttpContext, Snapshot, (byte[] Page, string ETag)> read
-    ) =>
-        Map(
-            [HttpMethods.Get],
-            pattern,
-            new RouteMetadata(AccessLevel.Read, summary)
-            {
-                IsServedWithoutLeader = true,
-                Response = type,
-                Problems = GetLookupErrorStatuses(pattern),
-            },
-            http =>
-            {
-                var (page, etag) = read(http, store.Current);
-                http.Response.Headers.ETag = etag;
-                return WriteAsync(http, new ApiResponse(StatusCodes.Status200OK, page));
+                return WriteAsync(http, item);
             }
         );
 
     public void MapRead<T>(
-        string pattern,
+        ApiRoute<T> route,
         string summary,
         Func<HttpContext, CancellationToken, Task<T>> read,
-        JsonTypeInfo<T> type,
         params (string, string)[] query
-    ) => MapRead(AccessLevel.Read, StackScopedRoleAccess.None, pattern, summary, read, type, query);
+    ) => MapRead(AccessLevel.Read, StackScopedRoleAccess.None, route, summary, read, query);
 
     public void MapRead<T>(
         AccessLevel access,
         StackScopedRoleAccess use,
-        string pattern,
+        ApiRoute<T> route,
         string summary,
         Func<HttpContext, CancellationToken, Task<T>> read,
-        JsonTypeInfo<T> type,
         params (string, string)[] query
     ) =>
         Map(
-            [HttpMethods.Get],
-            pattern,
+            route,
             new RouteMetadata(access, summary)
             {
                 ForStacks = use,
-                Response = typeof(T),
                 Query = query,
-                Problems = query.Length > 0 ? [404, 409] : GetLookupErrorStatuses(pattern),
+                Problems = query.Length > 0 ? [404, 409] : GetLookupErrorStatuses(route.Path),
             },
-            async http => await WriteAsync(http, await read(http, http.RequestAborted), type)
+            async http => await WriteAsync(http, await read(http, http.RequestAborted))
         );
 
     /// <summary>
     /// Maps a read whose query parameters name no objects, so only the path can cause a lookup error.
     /// </summary>
     public void MapRead<T>(
-        string pattern,
+        ApiRoute<T> route,
         string summary,
         Func<HttpContext, T> read,
-        JsonTypeInfo<T> type,
         params (string, string)[] query
     ) =>
         Map(
-            [HttpMethods.Get],
-            pattern,
+            route,
             new RouteMetadata(AccessLevel.Read, summary)
             {
-                Response = typeof(T),
                 Query = query,
-                Problems = GetLookupErrorStatuses(pattern),
+                Problems = GetLookupErrorStatuses(route.Path),
             },
-            http => WriteAsync(http, read(http), type)
+            http => WriteAsync(http, read(http))
         );
 
     /// <summary>Maps a change that creates a deployment.</summary>
     /// <param name="headers">The headers that this route reads in addition to the standard headers of a change.</param>
-    public void MapChange<TRequest>(
-        string method,
-        string pattern,
+    public void MapChange(
+        ApiRoute<StackChangeResponse> route,
         string summary,
         Func<MutatingApiRequest, ValueTask<StackChangeReport>> change,
         IReadOnlyList<(string, string)>? headers = null,
         params (string, string)[] query
-    ) =>
-        MapMutation(
-            method,
-            pattern,
-            new RouteMetadata(AccessLevel.Write, summary)
-            {
-                Query = query,
-                Headers =
-                [
-                    (
-                        "Prefer",
-                        "return=minimal: the plan in the response only names the stack, which saves seconds for ten thousand tasks. A dry run ignores it."
-                    ),
-                    .. headers ?? [],
-                ],
-                Request = typeof(TRequest) == typeof(EmptyRequestBody) ? null : typeof(TRequest),
-                Response = typeof(StackChangeResponse),
-            },
-            async request =>
-                ChangeResponseMapper.ToResponse(WarnIfRestoring(await change(request)), request.WantsMinimum)
-        );
+    ) => MapStackChange(route, summary, change, headers ?? [], query);
+
+    public void MapChange<TBody>(
+        ApiRoute<TBody, StackChangeResponse> route,
+        string summary,
+        Func<MutatingApiRequest<TBody>, ValueTask<StackChangeReport>> change,
+        IReadOnlyList<(string, string)>? headers = null
+    ) => MapStackChange(route, summary, request => change(new(request.Http, request.Body)), headers ?? [], query: []);
 
     /// <summary>
     /// Maps any other change. Like all changes, it must respect <see cref="MutatingApiRequest.IsDryRun"/> and
     /// <c>If-Match</c>.
     /// </summary>
-    public void MapMutation(
-        string method,
-        string pattern,
+    public void MapMutation<T>(ApiRoute<T> route, RouteMetadata metadata, Func<MutatingApiRequest, Task<T>> change) =>
+        MapRawMutation(route, metadata, async request => ApiResponse.FromJson(await change(request)));
+
+    public void MapMutation<TBody, T>(
+        ApiRoute<TBody, T> route,
+        RouteMetadata metadata,
+        Func<MutatingApiRequest<TBody>, Task<T>> change
+    ) =>
+        MapRawMutation(route, metadata, async request =>
+            ApiResponse.FromJson(await change(new(request.Http, request.Body)))
+        );
+
+    /// <summary>Maps a change that chooses the status of its response.</summary>
+    public void MapRawMutation(
+        IApiRoute route,
         RouteMetadata metadata,
         Func<MutatingApiRequest, Task<ApiResponse>> change
     ) =>
         Map(
-            [method],
-            pattern,
+            route,
             metadata with
             {
                 Query = [.. ChangeQuery, .. metadata.Query],
                 Headers = [.. ChangeHeaders, .. metadata.Headers],
                 Problems = ChangeProblems,
             },
-            http => HandleMutationAsync(http, metadata, change)
+            http => HandleMutationAsync(http, route, metadata, change)
         );
 
     /// <summary>Maps a response that may continue until the client disconnects.</summary>
-    public void MapStream(
+    public void MapStream(IApiRoute route, RouteMetadata metadata, Func<HttpContext, CancellationToken, Task> stream) =>
+        Map(route, metadata, http => StreamAsync(http, stream));
+
+    /// <summary>Maps a route of another protocol, which <c>Gantry.Client</c> does not declare.</summary>
+    public void MapUndeclared(
         string pattern,
         RouteMetadata metadata,
         Func<HttpContext, CancellationToken, Task> stream,
         params string[] methods
-    ) => Map(methods.Length > 0 ? methods : [HttpMethods.Get], pattern, metadata, async http =>
-        {
-            using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping);
-            try
-            {
-                await stream(http, stopCts.Token);
-            }
-            catch (OperationCanceledException) when (stopCts.IsCancellationRequested)
-            {
-                // Abort the connection, so that the client sees an incomplete stream and reconnects.
-                http.Abort();
-            }
-        });
+    ) => Map(methods, pattern, metadata with { IsLink = true }, http => StreamAsync(http, stream));
 
     /// <summary>
     /// Maps a route of the worker link. It is not part of the documented API: workers of one release talk to managers
@@ -299,15 +256,20 @@ internal sealed class ApiRouteTable(
         AccessLevel access,
         string summary,
         Func<HttpContext, CancellationToken, Task> answer
-    ) => MapStream(pattern, new RouteMetadata(access, summary) { IsLink = true }, answer, method);
+    ) => MapUndeclared(pattern, new RouteMetadata(access, summary), answer, method);
 
-    public static async Task WriteAsync<T>(HttpContext http, T value, JsonTypeInfo<T> type)
+    public static async Task WriteAsync<T>(HttpContext http, T value, JsonTypeInfo<T>? type = null)
     {
         http.Response.ContentType = "application/json";
-        await JsonSerializer.SerializeAsync(http.Response.BodyWriter, value, type, http.RequestAborted);
+        await JsonSerializer.SerializeAsync(
+            http.Response.BodyWriter,
+            value,
+            type ?? ApiJsonContext.Get<T>(),
+            http.RequestAborted
+        );
     }
 
-    private static RouteMetadata CreateListMetadata<T>(string summary, int[] problems, (string, string)[] query) =>
+    private static RouteMetadata CreateListMetadata(string summary, int[] problems, (string, string)[] query) =>
         new(AccessLevel.Read, summary)
         {
             Query = [.. query, .. WatchQuery],
@@ -316,7 +278,6 @@ internal sealed class ApiRouteTable(
             IsServedWithoutLeader = true,
             ForStacks = StackScopedRoleAccess.Filtered,
             Problems = [.. problems, 410],
-            Response = typeof(ListResponse<T>),
         };
 
     // A stack has one name; other objects can be given by part of their name, which may be ambiguous.
@@ -327,6 +288,34 @@ internal sealed class ApiRouteTable(
             ? [404, 409]
         : pattern.Contains('{') ? [404]
         : [];
+
+    private async Task StreamAsync(HttpContext http, Func<HttpContext, CancellationToken, Task> stream)
+    {
+        using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(http.RequestAborted, stopping);
+        try
+        {
+            await stream(http, stopCts.Token);
+        }
+        catch (OperationCanceledException) when (stopCts.IsCancellationRequested)
+        {
+            // Abort the connection, so that the client sees an incomplete stream and reconnects.
+            http.Abort();
+        }
+    }
+
+    private void MapStackChange(
+        IApiRoute route,
+        string summary,
+        Func<MutatingApiRequest, ValueTask<StackChangeReport>> change,
+        IReadOnlyList<(string, string)> headers,
+        (string, string)[] query
+    ) =>
+        MapRawMutation(
+            route,
+            new RouteMetadata(AccessLevel.Write, summary) { Query = query, Headers = [PreferHeader, .. headers] },
+            async request =>
+                ChangeResponseMapper.ToResponse(WarnIfRestoring(await change(request)), request.WantsMinimum)
+        );
 
     private StackChangeReport WarnIfRestoring(StackChangeReport report) =>
         store.Current.Settings.IsRestoring
@@ -342,6 +331,7 @@ internal sealed class ApiRouteTable(
 
     private async Task HandleMutationAsync(
         HttpContext http,
+        IApiRoute route,
         RouteMetadata metadata,
         Func<MutatingApiRequest, Task<ApiResponse>> change
     )
@@ -349,7 +339,7 @@ internal sealed class ApiRouteTable(
         var request = await MutatingApiRequest.ReadAsync(http);
         if (metadata.NeedsCurrentState)
             ApiProblemFactory.ThrowIfRestoring(store.Current);
-        if (metadata.Request is null)
+        if (route.BodyType is null)
             request.RejectBody();
         await WriteAsync(http, await idempotencyCache.ExecuteOnceAsync(request, async () =>
             {
@@ -367,6 +357,19 @@ internal sealed class ApiRouteTable(
         http.Response.Headers.ContentLength = response.Body.Length;
         return http.Response.Body.WriteAsync(response.Body, http.RequestAborted).AsTask();
     }
+
+    // Over HTTP/2, a WebSocket is opened with CONNECT.
+    private void Map(IApiRoute route, RouteMetadata metadata, RequestDelegate handler) =>
+        Map(
+            route is ApiRoute<WebSocket> ? [route.Method.Method, HttpMethods.Connect] : [route.Method.Method],
+            route.Path,
+            metadata with
+            {
+                Request = route.BodyType,
+                Response = route.ResponseType,
+            },
+            handler
+        );
 
     // OpenAPI looks for the method behind a route; a plain delegate avoids compiling forty handlers at startup.
     private void Map(string[] methods, string pattern, RouteMetadata metadata, RequestDelegate handler)

@@ -46,7 +46,7 @@ internal sealed class ListWatchStream<T>(WatchableList<T> list, StateStore store
         await events.SendListAsync(
             state.Revision,
             new ListResponse<T>(items, state.Revision.ToString()),
-            list.ListType,
+            ApiJsonContext.Get<ListResponse<T>>(),
             ct
         );
         return state.Revision;
@@ -72,7 +72,7 @@ internal sealed class ListWatchStream<T>(WatchableList<T> list, StateStore store
         revision = sets[^1].Revision;
         var touched = sets.SelectMany(s => s.Changes).SelectMany(c => list.Touched(state, c)).Distinct();
         var changes = touched.Select(id => ToWatchEvent(state, id, revision)).OfType<WatchEvent<T>>().ToList();
-        await events.SendChangesAsync(revision, changes, list.ChangeType, ct);
+        await events.SendChangesAsync(revision, changes, ApiJsonContext.Get<WatchEvent<T>>(), ct);
         await events.FlushAsync(ct);
         return revision;
     }

@@ -1,6 +1,5 @@
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json.Serialization.Metadata;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
@@ -15,7 +14,7 @@ namespace Gantry.Manager.Transport;
 /// A request that changes something. Its body is read completely, because repeated requests are recognized by their
 /// bytes.
 /// </summary>
-internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte> Body)
+internal record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte> Body)
 {
     private const int MaxKeyLength = 255;
     private const int BufferBytes = 64 * 1024;
@@ -96,7 +95,7 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
             );
     }
 
-    public T Read<T>(JsonTypeInfo<T> type) => RequestParser.Read(Body, type);
+    public T Read<T>() => RequestParser.Read(Body, ApiJsonContext.Get<T>());
 
     /// <summary>Refuses a body on routes that take none, instead of silently ignoring it.</summary>
     public void RejectBody()
@@ -161,4 +160,12 @@ internal sealed record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte>
             );
         return header is "" or "*" ? null : header.Replace("W/", "", StringComparison.Ordinal).Trim('"', ' ');
     }
+}
+
+/// <summary>A request to a route that takes a <typeparamref name="TBody"/>.</summary>
+internal sealed record MutatingApiRequest<TBody>(HttpContext Http, ReadOnlyMemory<byte> Body)
+    : MutatingApiRequest(Http, Body)
+{
+    /// <exception cref="ApiProblemException">The body is not valid.</exception>
+    public TBody ReadBody() => Read<TBody>();
 }

@@ -1,7 +1,5 @@
-using System.Text.Json.Serialization.Metadata;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
-using Gantry.Model.Api;
 
 namespace Gantry.Manager.Transport;
 
@@ -12,9 +10,7 @@ internal sealed record WatchableList<T>(
     Func<Snapshot, IEnumerable<T>> List,
     Func<T, string> IdOf,
     Func<Snapshot, string, T?> Find,
-    Func<Snapshot, ObjectChange, IEnumerable<string>> Touched,
-    JsonTypeInfo<ListResponse<T>> ListType,
-    JsonTypeInfo<WatchEvent<T>> ChangeType
+    Func<Snapshot, ObjectChange, IEnumerable<string>> Touched
 )
     where T : class
 {

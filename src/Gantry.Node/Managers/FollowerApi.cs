@@ -1,5 +1,5 @@
 using System.Diagnostics.Metrics;
-using Gantry.Manager.Features.Managers;
+using Gantry.Client.Routes;
 using Gantry.Manager.Features.Telemetry;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.State;
@@ -105,7 +105,7 @@ internal sealed class FollowerApi : IAsyncDisposable
     private async Task<bool> TryServeWithoutLeaderAsync(HttpContext http, LeaderTracker tracker)
     {
         var (request, isLocalAdmin) = (http.Request, RequestAuthenticator.IsLocalAdministrator(http));
-        if (isLocalAdmin && HttpMethods.IsPost(request.Method) && request.Path == ManagerRoutes.RecoverPath)
+        if (isLocalAdmin && HttpMethods.IsPost(request.Method) && request.Path == ClusterApi.Recover.Path)
         {
             await _recovery.ServeAsync(http);
             return true;

@@ -1,4 +1,4 @@
-using Gantry.Manager.Features.Managers;
+using Gantry.Client.Routes;
 using Gantry.Manager.Transport;
 using Gantry.Nodes.Http;
 using Microsoft.AspNetCore.Http;
@@ -56,7 +56,7 @@ internal sealed class RequestRouter(TimeProvider time)
         await Task.Delay(RetryDelay, time, CancellationToken.None);
         if (_isClosed || http.RequestAborted.IsCancellationRequested)
             http.Abort();
-        else if (time.GetElapsedTime(start) > MaxHold && http.Request.Path != ManagerRoutes.RecoverPath)
+        else if (time.GetElapsedTime(start) > MaxHold && http.Request.Path != ClusterApi.Recover.Path)
             await ProblemResponseMiddleware.WriteAsync(http, ApiProblemFactory.CreateNoLeader().Problem);
         else
             return true;

@@ -33,16 +33,11 @@ internal sealed class WorkerApi(
             await worker.Status.ListTasksAsync(http.RequestAborted)
                 ?? throw ApiProblemFactory.CreateWorkerUnreachable(
                     worker.Engine.Problem ?? "The engine of this node did not respond."
-                ),
-            ApiJsonContext.Default.IReadOnlyListLocalTaskItem
+                )
         );
 
     private async Task GetStatsAsync(HttpContext http) =>
-        await ApiRouteTable.WriteAsync(
-            http,
-            await worker.Status.GetStatsAsync(worker.Identity, http.RequestAborted),
-            ApiJsonContext.Default.LocalNodeStats
-        );
+        await ApiRouteTable.WriteAsync(http, await worker.Status.GetStatsAsync(worker.Identity, http.RequestAborted));
 
     private async Task GetStatusAsync(HttpContext http)
     {
@@ -59,8 +54,7 @@ internal sealed class WorkerApi(
                 engine,
                 StoreBackend: "none",
                 checks
-            ),
-            ApiJsonContext.Default.ServerStatus
+            )
         );
     }
 

@@ -1,4 +1,6 @@
 using System.Net;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Tasks;
@@ -142,7 +144,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
         if (Me?.Role is null)
             return;
         _ = FollowAsync(Nodes, _stopCts.Token);
-        System = await api.GetAsync("v1/system", ApiJsonContext.Default.ServerStatus);
+        System = await api.CallAsync(ClusterApi.GetServer);
     }
 
     public void Dispose()
@@ -231,7 +233,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
         _open++;
         if (!_wasLost || System is not { } before)
             return;
-        IsOutdated |= (await api.GetAsync("v1/system", ApiJsonContext.Default.ServerStatus)).Version != before.Version;
+        IsOutdated |= (await api.CallAsync(ClusterApi.GetServer)).Version != before.Version;
         _wasLost = false;
     }
 
@@ -239,7 +241,7 @@ public sealed class ClusterStateCache(GantryApiClient api, TimeProvider time) : 
     {
         try
         {
-            Me = await api.GetAsync("v1/me", ApiJsonContext.Default.CallerItem);
+            Me = await api.CallAsync(LoginApi.GetCaller);
         }
         catch (ApiException ex)
         {

@@ -1,3 +1,5 @@
+using Gantry.Model.Api;
+
 namespace Gantry.Web.Client;
 
 /// <summary>A list of the API that follows its changes.</summary>
@@ -20,7 +22,7 @@ public sealed class LiveList<T>(WatchableApiList<T> resource)
     public T? FindShort(string start) =>
         Find(start) ?? _items.FirstOrDefault(i => i.Key.StartsWith(start, StringComparison.Ordinal)).Value;
 
-    public void Apply(ListUpdate<T> change)
+    public void Apply((Dictionary<string, T>? List, WatchEvent<T>? Change) change)
     {
         if (change.List is { } all)
         {

@@ -1,8 +1,10 @@
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Jobs;
 using Gantry.Model.Notifications;
 using Gantry.Model.Provisioning;
+using Gantry.Model.Secrets;
 
 namespace Gantry.Web.Client;
 
@@ -11,214 +13,87 @@ public static class WatchableApiLists
 {
     public const int InitialEventCount = 200;
 
-    public static WatchableApiList<StackItem> Stacks { get; } =
-        new(
-            "v1/stacks",
-            s => s.Name,
-            () => ApiJsonContext.Default.ListResponseStackItem,
-            () => ApiJsonContext.Default.WatchEventStackItem
-        );
+    public static WatchableApiList<StackItem> Stacks { get; } = new(StackApi.List, s => s.Name);
 
-    public static WatchableApiList<ChannelItem> Channels { get; } =
-        new(
-            "v1/notifications",
-            c => c.Name,
-            () => ApiJsonContext.Default.ListResponseChannelItem,
-            () => ApiJsonContext.Default.WatchEventChannelItem
-        );
+    public static WatchableApiList<ChannelItem> Channels { get; } = new(NotificationApi.ListChannels, c => c.Name);
 
     public static WatchableApiList<NodeOperationItem> Operations { get; } =
-        new(
-            "v1/operations",
-            operation => $"{operation.Id}",
-            () => ApiJsonContext.Default.ListResponseNodeOperationItem,
-            () => ApiJsonContext.Default.WatchEventNodeOperationItem
-        );
+        new(OperationApi.List, operation => $"{operation.Id}");
 
     /// <summary>One list for each kind of provisioned resource.</summary>
     public static IReadOnlyList<WatchableApiList<ResourceItem>> Resources { get; } =
     [
         .. ResourceKindNames.All.Select(names => new WatchableApiList<ResourceItem>(
-            $"v1/{names.Path}",
-            resource => resource.Name,
-            () => ApiJsonContext.Default.ListResponseResourceItem,
-            () => ApiJsonContext.Default.WatchEventResourceItem
+            ResourceApi.List(names.Kind),
+            resource => resource.Name
         )),
     ];
 
-    public static WatchableApiList<Silence> Silences { get; } =
-        new(
-            "v1/silences",
-            s => s.Subject,
-            () => ApiJsonContext.Default.ListResponseSilence,
-            () => ApiJsonContext.Default.WatchEventSilence
-        );
+    public static WatchableApiList<Silence> Silences { get; } = new(NotificationApi.ListSilences, s => s.Subject);
 
     public static WatchableApiList<ServiceSummary> Services { get; } =
-        new(
-            "v1/services",
-            s => $"{s.Id}",
-            () => WebUiJsonContext.Default.ListResponseServiceSummary,
-            () => WebUiJsonContext.Default.WatchEventServiceSummary
-        );
+        new(new(HttpMethod.Get, ServiceApi.List.Path), s => $"{s.Id}");
 
     /// <summary>The services including their specs, which only a few pages need.</summary>
     public static WatchableApiList<ServiceItem> ListStackServices(string stack) =>
-        new(
-            $"v1/stacks/{stack}/services",
-            s => $"{s.Id}",
-            () => ApiJsonContext.Default.ListResponseServiceItem,
-            () => ApiJsonContext.Default.WatchEventServiceItem
-        );
+        new(StackApi.ListServices.For(stack), s => $"{s.Id}");
 
-    public static WatchableApiList<TaskItem> Tasks { get; } =
-        new(
-            "v1/tasks",
-            t => $"{t.Id}",
-            () => ApiJsonContext.Default.ListResponseTaskItem,
-            () => ApiJsonContext.Default.WatchEventTaskItem
-        );
+    public static WatchableApiList<TaskItem> Tasks { get; } = new(TaskApi.List, t => $"{t.Id}");
 
-    public static WatchableApiList<NodeItem> Nodes { get; } =
-        new(
-            "v1/nodes",
-            n => $"{n.Id}",
-            () => ApiJsonContext.Default.ListResponseNodeItem,
-            () => ApiJsonContext.Default.WatchEventNodeItem
-        );
+    public static WatchableApiList<NodeItem> Nodes { get; } = new(NodeApi.List, n => $"{n.Id}");
 
     /// <summary>
     /// The deployments, without <see cref="Deployment.Tasks"/>: every page follows this list, and they would make it
     /// megabytes.
     /// </summary>
     public static WatchableApiList<Deployment> Deployments { get; } =
-        new(
-            "v1/deployments?brief=true",
-            d => $"{d.Id}",
-            () => ApiJsonContext.Default.ListResponseDeployment,
-            () => ApiJsonContext.Default.WatchEventDeployment
-        );
+        new(DeploymentApi.List.WithQuery("brief", true), d => $"{d.Id}");
 
-    public static WatchableApiList<JobItem> Jobs { get; } =
-        new(
-            "v1/jobs",
-            j => $"{j.Id}",
-            () => ApiJsonContext.Default.ListResponseJobItem,
-            () => ApiJsonContext.Default.WatchEventJobItem
-        );
+    public static WatchableApiList<JobItem> Jobs { get; } = new(JobApi.List, j => $"{j.Id}");
 
-    public static WatchableApiList<VolumeItem> Volumes { get; } =
-        new(
-            "v1/volumes",
-            v => v.Name,
-            () => ApiJsonContext.Default.ListResponseVolumeItem,
-            () => ApiJsonContext.Default.WatchEventVolumeItem
-        );
+    public static WatchableApiList<VolumeItem> Volumes { get; } = new(VolumeApi.List, v => v.Name);
 
-    public static WatchableApiList<NetworkItem> Networks { get; } =
-        new(
-            "v1/networks",
-            n => n.Name,
-            () => ApiJsonContext.Default.ListResponseNetworkItem,
-            () => ApiJsonContext.Default.WatchEventNetworkItem
-        );
+    public static WatchableApiList<NetworkItem> Networks { get; } = new(NetworkApi.List, n => n.Name);
 
     public static WatchableApiList<ImageItem> Images { get; } =
-        new(
-            "v1/images",
-            i => i.Identity is null ? i.Reference : $"{i.Reference} {i.Identity}",
-            () => ApiJsonContext.Default.ListResponseImageItem,
-            () => ApiJsonContext.Default.WatchEventImageItem
-        );
+        new(ImageApi.List, i => i.Identity is null ? i.Reference : $"{i.Reference} {i.Identity}");
 
-    public static WatchableApiList<IngressRouteItem> Routes { get; } =
-        new(
-            "v1/ingress-routes",
-            r => r.Route,
-            () => ApiJsonContext.Default.ListResponseIngressRouteItem,
-            () => ApiJsonContext.Default.WatchEventIngressRouteItem
-        );
+    public static WatchableApiList<IngressRouteItem> Routes { get; } = new(IngressApi.ListRoutes, r => r.Route);
 
     public static WatchableApiList<IngressCertificateItem> Certificates { get; } =
-        new(
-            "v1/certificates",
-            c => c.Name,
-            () => ApiJsonContext.Default.ListResponseIngressCertificateItem,
-            () => ApiJsonContext.Default.WatchEventIngressCertificateItem
-        );
+        new(IngressApi.ListCertificates, c => c.Name);
 
     public static WatchableApiList<UserCredentialItem> Credentials { get; } =
-        new(
-            "v1/credentials",
-            c => $"{c.Id}",
-            () => ApiJsonContext.Default.ListResponseUserCredentialItem,
-            () => ApiJsonContext.Default.WatchEventUserCredentialItem
-        );
+        new(UserApi.ListCredentials, c => $"{c.Id}");
 
-    public static WatchableApiList<UserItem> Users { get; } =
-        new(
-            "v1/users",
-            u => u.Name,
-            () => ApiJsonContext.Default.ListResponseUserItem,
-            () => ApiJsonContext.Default.WatchEventUserItem
-        );
+    public static WatchableApiList<UserItem> Users { get; } = new(UserApi.List, u => u.Name);
 
-    /// <param name="kind"><c>secrets</c> or <c>configs</c>.</param>
-    public static WatchableApiList<SecretItem> ListSecrets(string kind) =>
-        new(
-            $"v1/{kind}",
-            s => s.Name,
-            () => ApiJsonContext.Default.ListResponseSecretItem,
-            () => ApiJsonContext.Default.WatchEventSecretItem
-        );
+    public static WatchableApiList<SecretItem> ListSecrets(SecretKind kind) => new(SecretApi.List(kind), s => s.Name);
 
-    public static WatchableApiList<SecretVersionItem> ListSecretVersions(string kind, string name) =>
-        new(
-            $"v1/{kind}/{Uri.EscapeDataString(name)}/versions",
-            v => $"{v.Version}",
-            () => ApiJsonContext.Default.ListResponseSecretVersionItem,
-            () => ApiJsonContext.Default.WatchEventSecretVersionItem
-        );
+    public static WatchableApiList<SecretVersionItem> ListSecretVersions(SecretKind kind, string name) =>
+        new(SecretApi.ListVersions(kind).For(name), v => $"{v.Version}");
 
     public static WatchableApiList<StackRevisionItem> ListRevisions(string stack) =>
-        new(
-            $"v1/stacks/{stack}/revisions",
-            r => $"{r.Revision}",
-            () => ApiJsonContext.Default.ListResponseStackRevisionItem,
-            () => ApiJsonContext.Default.WatchEventStackRevisionItem
-        );
+        new(StackApi.ListRevisions.For(stack), r => $"{r.Revision}");
 
     public static WatchableApiList<JobRun> ListRuns(string service) =>
-        new(
-            $"v1/services/{service}/runs",
-            r => $"{r.Number}",
-            () => ApiJsonContext.Default.ListResponseJobRun,
-            () => ApiJsonContext.Default.WatchEventJobRun
-        );
+        new(JobApi.ListRuns.For(service), r => $"{r.Number}");
 
     /// <summary>The current tasks of a service's slots, and those before them.</summary>
     public static WatchableApiList<TaskItem> ListServiceTasks(string service) =>
         Tasks with
         {
-            Path = $"v1/tasks?service={service}&previous=true",
+            Request = TaskApi.List.WithQuery("service", service).WithQuery("previous", true),
         };
 
     public static WatchableApiList<DrainBlockingTask> ListDrainBlockers(string node) =>
-        new(
-            $"v1/nodes/{node}/leaving",
-            t => $"{t.Id}",
-            () => ApiJsonContext.Default.ListResponseDrainBlockingTask,
-            () => ApiJsonContext.Default.WatchEventDrainBlockingTask
-        );
+        new(NodeApi.ListDrainBlockers.For(node), t => $"{t.Id}");
 
     /// <summary>The newest <see cref="InitialEventCount"/>, and all that follow.</summary>
     /// <param name="stack">The stack, or null for the whole cluster.</param>
     public static WatchableApiList<EventItem> ListEvents(string? stack) =>
-        new(
-            $"v1/events?limit={InitialEventCount}{(stack is null ? "" : $"&stack={stack}")}",
-            e => $"{e.Revision} {e.Event.At:O} {e.Event.Message}",
-            () => ApiJsonContext.Default.ListResponseEventItem,
-            () => ApiJsonContext.Default.WatchEventEventItem
+        new(EventApi.List.WithQuery("limit", InitialEventCount).WithQuery("stack", stack), e =>
+            $"{e.Revision} {e.Event.At:O} {e.Event.Message}"
         )
         {
             TimeOf = e => e.Event.At,

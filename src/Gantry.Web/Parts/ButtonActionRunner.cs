@@ -1,3 +1,5 @@
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Web.Client;
 using MudBlazor;
 
@@ -54,8 +56,7 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
             $"gantry stack rollback {stack} {revision}{(runsJobs ? " --run-jobs" : "")}",
             () =>
                 api.SendAsync(
-                    HttpMethod.Post,
-                    $"v1/stacks/{stack}/rollback?revision={revision}{(runsJobs ? "&runJobs=true" : "")}"
+                    StackApi.RollBack.For(stack).WithQuery("revision", revision).WithQuery("runJobs", runsJobs)
                 )
         );
 

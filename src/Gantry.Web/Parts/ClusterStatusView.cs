@@ -1,3 +1,5 @@
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Web.Client;
 
@@ -27,7 +29,7 @@ public abstract class ClusterStatusView : LivePage
     {
         try
         {
-            Status = await Api.GetAsync("v1/cluster/status", ApiJsonContext.Default.ClusterStatus, Leaving);
+            Status = await Api.CallAsync(ClusterApi.GetStatus, Leaving);
             Render();
         }
         catch (Exception ex) when (ex is ApiException or OperationCanceledException or ObjectDisposedException)

@@ -56,7 +56,7 @@ public abstract class LivePage : ComponentBase, IDisposable
         if (
             _followed.TryGetValue((typeof(T), key), out var known)
             && known.List is LiveList<T> followed
-            && followed.Resource.Path == resource.Path
+            && followed.Resource.Request.Path == resource.Request.Path
         )
             return followed;
         known.Ending?.Cancel();

@@ -2,7 +2,7 @@ using Gantry.Cli.Client;
 using Gantry.Cli.Commands;
 using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Output;
-using Gantry.Model.Api;
+using Gantry.Client.Routes;
 using Gantry.Model.Conditions;
 using Gantry.Model.Nodes;
 
@@ -132,13 +132,9 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
     {
         try
         {
-            await using (var answer = await context.Api.OpenAsync(ApiRequest.Get(ApiPathBuilder.Build("system")), ct))
+            await using (var answer = await context.Api.OpenAsync(ClusterApi.GetServer, ct))
                 CheckClock(answer);
-            var system = await context.Api.GetAsync(
-                ApiPathBuilder.Build("system"),
-                ApiJsonContext.Default.ServerStatus,
-                ct
-            );
+            var system = await context.Api.CallAsync(ClusterApi.GetServer, ct);
             AddPassed(
                 "server",
                 system.Version == ProductVersion.Text
@@ -207,11 +203,7 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
 
     private async Task CheckNodesAsync(CancellationToken ct)
     {
-        var nodes = await context.Api.GetAsync(
-            ApiPathBuilder.Build("nodes"),
-            ApiJsonContext.Default.ListResponseNodeItem,
-            ct
-        );
+        var nodes = await context.Api.CallAsync(NodeApi.List, ct);
         foreach (var node in nodes.Items)
         {
             // Conditions are listed with the status of the cluster. An older server has none.

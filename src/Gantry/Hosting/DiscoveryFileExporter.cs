@@ -1,5 +1,6 @@
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Worker.Dns;
 using Microsoft.Extensions.Hosting;
@@ -45,11 +46,11 @@ internal sealed partial class DiscoveryFileExporter(
 
     private async Task ExportAsync(CancellationToken ct)
     {
-        var status = await api.GetAsync("/v1/system", ApiJsonContext.Default.ServerStatus, ct);
+        var status = await api.CallAsync(ClusterApi.GetServer, ct);
         if (status.Revision == _revision)
             return;
-        var tasks = await api.GetAsync("/v1/tasks", ApiJsonContext.Default.ListResponseTaskItem, ct);
-        var routes = await api.GetAsync("/v1/ingress-routes", ApiJsonContext.Default.ListResponseIngressRouteItem, ct);
+        var tasks = await api.CallAsync(TaskApi.List, ct);
+        var routes = await api.CallAsync(IngressApi.ListRoutes, ct);
         await WriteAsync("hosts", string.Concat(tasks.Items.Where(task => task.InService).Select(FormatHost)), ct);
         await WriteAsync("Caddyfile", CaddyfileWriter.Write(routes.Items), ct);
         var warning = CaddyfileWriter.DescribeRefusedRoutes(routes.Items);

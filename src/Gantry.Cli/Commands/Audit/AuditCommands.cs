@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text;
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Events;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Audit;
@@ -32,11 +32,7 @@ internal static class AuditCommands
             .AddTo(SharedArguments.CreateListCommand("List the newest events of the audit log"))
             .With(limit, shared.Common.Output, shared.Common.Format, shared.Common.Quiet)
             .WithAction(shared, (context, ct) =>
-                context.ListAsync(
-                    filters.BuildPath(context, ApiPathBuilder.Build("audit"), context.Get(limit)),
-                    DefineList,
-                    ct
-                )
+                context.ListAsync(filters.Apply(context, AuditApi.List, context.Get(limit)), DefineTable, ct)
             );
     }
 
@@ -47,8 +43,8 @@ internal static class AuditCommands
             .AddTo(new Command("export", "Print the whole audit log, with one JSON object per line"))
             .WithAction(shared, async (context, ct) =>
             {
-                var path = filters.BuildPath(context, ApiPathBuilder.Build("audit", "export"), limit: null);
-                await foreach (var item in context.Api.ReadLinesAsync(path, ApiJsonContext.Default.EventItem, ct))
+                var request = filters.Apply(context, AuditApi.Export, limit: null);
+                await foreach (var item in context.Api.ReadLinesAsync(request, ct))
                     context.Printer.WriteLine(
                         JsonFormatter.Format(item, ApiJsonContext.Default.EventItem, isIndented: false)
                     );
@@ -74,21 +70,15 @@ internal static class AuditCommands
             {
                 if (context.Get(address) is null && (context.IsGiven(ca) || context.IsDryRun))
                     throw CliException.CreateUsageError("--ca and --dry-run need an ADDRESS.");
-                var path = context.BuildChangePath("audit", "forwarding");
                 var pem = context.Get(ca) is { } file
                     ? Encoding.UTF8.GetString(await InputFile.ReadAsync(context, file, ct))
                     : null;
                 var request = context.Get(address) is { } text
-                    ? ApiRequest.Put(
-                        path,
-                        new AuditForwardingRequest(text == Off ? null : text, pem),
-                        ApiJsonContext.Default.AuditForwardingRequest
-                    )
-                    : ApiRequest.Get(path);
-                return Print(
-                    context,
-                    await context.Api.CallAsync(request, ApiJsonContext.Default.AuditForwardingItem, ct)
-                );
+                    ? AuditApi
+                        .SetForwarding.For(new AuditForwardingRequest(text == Off ? null : text, pem))
+                        .AsDryRun(context.IsDryRun)
+                    : AuditApi.GetForwarding.AsDryRun(context.IsDryRun);
+                return Print(context, await context.Api.CallAsync(request, ct));
             });
     }
 
@@ -106,21 +96,18 @@ internal static class AuditCommands
         return ExitCode.Ok;
     }
 
-    private static ListCommandDefinition<EventItem> DefineList() =>
+    private static TableDefinition<EventItem> DefineTable() =>
         new(
-            new TableDefinition<EventItem>(
-                ApiJsonContext.Default.EventItem,
-                item => item.Revision,
-                item => item.Event.Type,
-                [
-                    new("TIME", (item, _) => EventTableDefinition.FormatTime(item.Event.At)),
-                    new("USER", (item, _) => item.Event.Actor ?? ""),
-                    new("FROM", (item, _) => item.Event.Address ?? ""),
-                    new("TYPE", (item, _) => item.Event.Type),
-                    new("MESSAGE", (item, _) => item.Event.Message),
-                ],
-                new Dictionary<string, FilterKeyDefinition<EventItem>>()
-            ),
-            ApiJsonContext.Default.ListResponseEventItem
+            ApiJsonContext.Default.EventItem,
+            item => item.Revision,
+            item => item.Event.Type,
+            [
+                new("TIME", (item, _) => EventTableDefinition.FormatTime(item.Event.At)),
+                new("USER", (item, _) => item.Event.Actor ?? ""),
+                new("FROM", (item, _) => item.Event.Address ?? ""),
+                new("TYPE", (item, _) => item.Event.Type),
+                new("MESSAGE", (item, _) => item.Event.Message),
+            ],
+            new Dictionary<string, FilterKeyDefinition<EventItem>>()
         );
 }

@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
+using Gantry.Client;
 
 namespace Gantry.Cli.Commands.Audit;
 
@@ -36,16 +36,20 @@ internal sealed class AuditFilterOptions(SharedArguments shared)
 
     public Command AddTo(Command command) => command.With(_since, _until, _user, _address, _stack, _type, _refused);
 
-    public string BuildPath(CommandContext context, string path, int? limit) =>
-        ApiPathBuilder.With(
-            path,
-            ("since", TimeOptionParser.ParsePointInTime(_since.Name, context.Get(_since), context.Time.GetUtcNow())),
-            ("until", TimeOptionParser.ParsePointInTime(_until.Name, context.Get(_until), context.Time.GetUtcNow())),
-            ("user", context.Get(_user)),
-            ("address", context.Get(_address)),
-            ("stack", context.Get(_stack)),
-            ("type", context.Get(_type)),
-            ("refused", ApiPathBuilder.FormatFlag(context.Get(_refused))),
-            ("limit", limit?.ToString())
-        );
+    public ApiRequest<T> Apply<T>(CommandContext context, ApiRequest<T> request, int? limit) =>
+        request
+            .WithQuery(
+                "since",
+                TimeOptionParser.ParsePointInTime(_since.Name, context.Get(_since), context.Time.GetUtcNow())
+            )
+            .WithQuery(
+                "until",
+                TimeOptionParser.ParsePointInTime(_until.Name, context.Get(_until), context.Time.GetUtcNow())
+            )
+            .WithQuery("user", context.Get(_user))
+            .WithQuery("address", context.Get(_address))
+            .WithQuery("stack", context.Get(_stack))
+            .WithQuery("type", context.Get(_type))
+            .WithQuery("refused", context.Get(_refused))
+            .WithQuery("limit", limit);
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Stacks;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Images;
 using Gantry.Model.Services;
@@ -134,9 +135,8 @@ internal sealed class BundleCreateCommand(CommandContext context, DeployRequestB
         var local = await FindLocalAsync(name, ct);
         if (local is null && ClusterRegistry.Contains(name))
         {
-            var path = ApiPathBuilder.Build("images", "export");
             await using var export = await context.Api.OpenAsync(
-                ApiRequest.Get(ApiPathBuilder.With(path, ("name", name), ("architecture", architecture))),
+                ImageApi.Export.WithQuery("name", name).WithQuery("architecture", architecture),
                 ct
             );
             await export.Body.CopyToAsync(archive, ct);

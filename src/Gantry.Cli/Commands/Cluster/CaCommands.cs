@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Cluster;
@@ -21,7 +21,7 @@ internal static class CaCommands
             .WithAction(shared, async (context, ct) =>
             {
                 var format = context.GetDocumentFormat();
-                var ca = await context.Api.GetAsync(ApiPathBuilder.Build("ca"), ApiJsonContext.Default.CaItem, ct);
+                var ca = await context.Api.CallAsync(ClusterApi.GetCa, ct);
                 context.PrintDocument(
                     format,
                     ca,
@@ -49,15 +49,7 @@ internal static class CaCommands
             {
                 var limit = timeout.GetTimeout(context);
                 var request = new CaRotateRequest(context.Get(finish));
-                var ca = await context.Api.CallAsync(
-                    ApiRequest.Post(
-                        context.BuildChangePath("ca", "rotate"),
-                        request,
-                        ApiJsonContext.Default.CaRotateRequest
-                    ),
-                    ApiJsonContext.Default.CaItem,
-                    ct
-                );
+                var ca = await context.ChangeAsync(ClusterApi.RotateCa.For(request), ct);
                 if (context.IsDryRun)
                     context.Printer.WriteLine(
                         request.Finish

@@ -1,4 +1,4 @@
-using Gantry.Cli.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Cluster;
@@ -21,11 +21,7 @@ internal sealed class CaRotationMonitor(CommandContext context, CaItem begun)
     /// <returns>The CA after the replacement has finished.</returns>
     public async Task<CaItem> RunAsync(CancellationToken ct)
     {
-        for (
-            var ca = begun;
-            ;
-            ca = await context.Api.GetAsync(ApiPathBuilder.Build("ca"), ApiJsonContext.Default.CaItem, ct)
-        )
+        for (var ca = begun; ; ca = await context.Api.CallAsync(ClusterApi.GetCa, ct))
         {
             if (ca.Rotation is not { } rotation)
                 return ca;

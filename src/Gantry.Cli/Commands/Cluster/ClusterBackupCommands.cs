@@ -3,7 +3,7 @@ using Gantry.Backup.Archive;
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Volumes;
 using Gantry.Cli.Output;
-using Gantry.Model.Api;
+using Gantry.Client.Routes;
 
 namespace Gantry.Cli.Commands.Cluster;
 
@@ -40,7 +40,7 @@ internal static class ClusterBackupCommands
                 await location.WriteAsync(
                     async to =>
                     {
-                        var bytes = await context.Api.GetBytesAsync(ApiPathBuilder.Build("backups", "archive"), ct);
+                        var bytes = await context.Api.GetBytesAsync(BackupApi.Download, ct);
                         var archive = await ClusterArchive.ReadAsync(new MemoryStream(bytes.ToArray()), ct);
                         await to.WriteAsync(archive.Bytes, ct);
                     },
@@ -65,10 +65,8 @@ internal static class ClusterBackupCommands
             "Print the recovery key, which decrypts all backups of the cluster. Keep it outside the cluster, and apart from the backups"
         ).WithAction(shared, async (context, ct) =>
         {
-            var request = ApiRequest.Post(ApiPathBuilder.Build("backups", "recovery-key"));
-            context.Printer.WriteLine(
-                (await context.Api.CallAsync(request, ApiJsonContext.Default.RecoveryKeyItem, ct)).Key
-            );
+            var request = BackupApi.ExportRecoveryKey;
+            context.Printer.WriteLine((await context.Api.CallAsync(request, ct)).Key);
             return ExitCode.Ok;
         });
 

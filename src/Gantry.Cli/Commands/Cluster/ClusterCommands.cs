@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Compose.Values;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
@@ -30,11 +30,7 @@ internal static class ClusterCommands
             .WithAction(shared, async (context, ct) =>
             {
                 var format = context.GetDocumentFormat();
-                var cluster = await context.Api.GetAsync(
-                    ApiPathBuilder.Build("cluster"),
-                    ApiJsonContext.Default.ClusterItem,
-                    ct
-                );
+                var cluster = await context.Api.CallAsync(ClusterApi.Get, ct);
                 context.PrintDocument(
                     format,
                     cluster,
@@ -168,18 +164,7 @@ internal static class ClusterCommands
                         "No changes given.",
                         "Run gantry cluster update --help to see the options."
                     );
-                Print(
-                    context.Printer,
-                    await context.Api.CallAsync(
-                        ApiRequest.Post(
-                            context.BuildChangePath("cluster", "update"),
-                            request,
-                            ApiJsonContext.Default.ClusterUpdateRequest
-                        ),
-                        ApiJsonContext.Default.ClusterItem,
-                        ct
-                    )
-                );
+                Print(context.Printer, await context.ChangeAsync(ClusterApi.Update.For(request), ct));
                 return ExitCode.Ok;
             });
     }

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 
@@ -34,7 +34,7 @@ internal static class ClusterStatusCommand
             });
 
     public static Task<ClusterStatus> ReadAsync(CommandContext context, CancellationToken ct) =>
-        context.Api.GetAsync(ApiPathBuilder.Build("cluster", "status"), ApiJsonContext.Default.ClusterStatus, ct);
+        context.Api.CallAsync(ClusterApi.GetStatus, ct);
 
     /// <returns>The first status that meets the condition.</returns>
     public static async Task<ClusterStatus> WaitAsync(

@@ -3,6 +3,7 @@ using System.Net.WebSockets;
 using System.Security.Cryptography;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Threading;
 using Gantry.Model.Wire;
@@ -63,12 +64,10 @@ internal static class ClusterUpgradeCommand
         var checksum = Convert.ToHexStringLower(await SHA256.HashDataAsync(file, ct));
         file.Position = 0;
         await UploadAsync(context.Api, file, ct);
-        var request = ApiRequest.Post(
-            context.BuildChangePath("cluster", "upgrade"),
-            new StartUpgradeRequest(checksum, (int)nodeTimeout.TotalSeconds),
-            ApiJsonContext.Default.StartUpgradeRequest
-        );
-        return await context.Api.CallAsync(request, ApiJsonContext.Default.UpgradeStatus, ct);
+        var request = ClusterApi
+            .StartUpgrade.For(new StartUpgradeRequest(checksum, (int)nodeTimeout.TotalSeconds))
+            .AsDryRun(context.IsDryRun);
+        return await context.Api.CallAsync(request, ct);
     }
 
     private static FileStream Open(string path)
@@ -85,11 +84,7 @@ internal static class ClusterUpgradeCommand
 
     private static async Task UploadAsync(ApiClient api, Stream file, CancellationToken ct)
     {
-        using var socket = await api.ConnectWebSocketAsync(
-            ApiPathBuilder.Build("cluster", "upgrade", "binary"),
-            NodeUpgradeResult.Protocol,
-            ct
-        );
+        using var socket = await api.ConnectWebSocketAsync(ClusterApi.UploadBinary, NodeUpgradeResult.Protocol, ct);
         await using var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
         try
         {
@@ -181,5 +176,5 @@ internal static class ClusterUpgradeCommand
     }
 
     private static Task<UpgradeStatus> ReadAsync(CommandContext context, CancellationToken ct) =>
-        context.Api.GetAsync(ApiPathBuilder.Build("cluster", "upgrade"), ApiJsonContext.Default.UpgradeStatus, ct);
+        context.Api.CallAsync(ClusterApi.GetUpgrade, ct);
 }

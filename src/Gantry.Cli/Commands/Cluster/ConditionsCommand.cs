@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 
@@ -12,37 +12,34 @@ internal static class ConditionsCommand
     public static Command Create(SharedArguments shared) =>
         new Command("conditions", "List what is wrong in the cluster. With -o wide, also how to fix it")
             .WithListOptions(shared, canWatch: false)
-            .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("conditions"), DefineList, ct));
+            .WithAction(shared, (context, ct) => context.ListAsync(ClusterApi.ListConditions, DefineTable, ct));
 
     /// <summary>Returns for example <c>node three</c>.</summary>
     public static string FormatSubject(Condition condition) =>
         condition.Kind == Condition.OfCluster ? condition.Kind : $"{condition.Kind} {condition.Subject}";
 
-    private static ListCommandDefinition<Condition> DefineList() =>
+    private static TableDefinition<Condition> DefineTable() =>
         new(
-            new TableDefinition<Condition>(
-                ApiJsonContext.Default.Condition,
-                condition => condition.Subject,
-                condition => condition.Subject,
-                [
-                    new("OBJECT", (condition, _) => FormatSubject(condition)),
-                    new("TYPE", (condition, _) => condition.Type),
-                    new("STATUS", (condition, _) => $"{condition.Status}"),
-                    new("REASON", (condition, _) => condition.Reason),
-                    new("SINCE", (condition, cell) =>
-                        condition.Since is { } since ? AgeFormatter.FormatAgo(cell.Now, since) : ""
-                    ),
-                    new("MESSAGE", (condition, cell) => cell.Truncate(condition.Message, 80)),
-                    new("FIX", (condition, _) => condition.Fix, IsWide: true),
-                ],
-                new Dictionary<string, FilterKeyDefinition<Condition>>
-                {
-                    ["kind"] = new(condition => [condition.Kind]),
-                    ["subject"] = new(condition => [condition.Subject]),
-                    ["type"] = new(condition => [condition.Type]),
-                    ["stack"] = new(condition => [condition.Stack ?? ""]),
-                }
-            ),
-            ApiJsonContext.Default.ListResponseCondition
+            ApiJsonContext.Default.Condition,
+            condition => condition.Subject,
+            condition => condition.Subject,
+            [
+                new("OBJECT", (condition, _) => FormatSubject(condition)),
+                new("TYPE", (condition, _) => condition.Type),
+                new("STATUS", (condition, _) => $"{condition.Status}"),
+                new("REASON", (condition, _) => condition.Reason),
+                new("SINCE", (condition, cell) =>
+                    condition.Since is { } since ? AgeFormatter.FormatAgo(cell.Now, since) : ""
+                ),
+                new("MESSAGE", (condition, cell) => cell.Truncate(condition.Message, 80)),
+                new("FIX", (condition, _) => condition.Fix, IsWide: true),
+            ],
+            new Dictionary<string, FilterKeyDefinition<Condition>>
+            {
+                ["kind"] = new(condition => [condition.Kind]),
+                ["subject"] = new(condition => [condition.Subject]),
+                ["type"] = new(condition => [condition.Type]),
+                ["stack"] = new(condition => [condition.Stack ?? ""]),
+            }
         );
 }

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Cluster;
@@ -39,16 +39,10 @@ internal static class ConfirmRestoreCommand
 
                 Task<RestoreItem> ConfirmAsync(bool isDryRun)
                 {
-                    var path = ApiPathBuilder.With(
-                        ApiPathBuilder.Build("cluster", "restore", "confirm"),
-                        ("dryRun", ApiPathBuilder.FormatFlag(isDryRun))
-                    );
-                    var request = ApiRequest.Post(
-                        path,
-                        new ConfirmRestoreRequest(context.Get(force)),
-                        ApiJsonContext.Default.ConfirmRestoreRequest
-                    );
-                    return context.Api.CallAsync(request, ApiJsonContext.Default.RestoreItem, ct);
+                    var request = BackupApi
+                        .ConfirmRestore.For(new ConfirmRestoreRequest(context.Get(force)))
+                        .AsDryRun(isDryRun);
+                    return context.Api.CallAsync(request, ct);
                 }
             });
     }

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Threading;
 
@@ -64,7 +65,7 @@ internal static class HealthCommand
             var system = await TimeoutRunner.RunAsync(
                 RequestTimeout,
                 context.Time,
-                token => api.GetAsync(ApiPathBuilder.Build("system"), ApiJsonContext.Default.ServerStatus, token),
+                token => api.CallAsync(ClusterApi.GetServer, token),
                 ct
             );
             var problems = system

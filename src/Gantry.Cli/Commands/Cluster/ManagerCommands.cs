@@ -1,6 +1,7 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 
@@ -16,6 +17,7 @@ internal static class ManagerCommands
         CreateChange(
             shared,
             "promote",
+            ClusterApi.Promote,
             "Turn workers into managers, without restarting containers. Three managers tolerate the loss of one",
             WaitUntilPromotedAsync
         );
@@ -24,6 +26,7 @@ internal static class ManagerCommands
         CreateChange(
             shared,
             "demote",
+            ClusterApi.Demote,
             "Turn managers into workers, without restarting containers. Also works for a manager that is lost",
             WaitUntilDemotedAsync
         );
@@ -35,7 +38,7 @@ internal static class ManagerCommands
             .With(node, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var name = (await SendAsync(context, "transfer-leader", [context.Get(node)], ct))[0];
+                var name = (await SendAsync(context, ClusterApi.TransferLeader, [context.Get(node)], ct))[0];
                 var start = context.Time.GetTimestamp();
                 if (
                     !context.IsDryRun
@@ -69,8 +72,7 @@ internal static class ManagerCommands
             .With(shared.Common.Yes)
             .WithAction(shared, async (context, ct) =>
             {
-                var path = ApiPathBuilder.Build("cluster", "recover");
-                await context.Api.SendAsync(ApiRequest.Post(ApiPathBuilder.With(path, ("dryRun", "true"))), ct);
+                await context.Api.SendAsync(ClusterApi.Recover.AsDryRun(), ct);
                 if (
                     !context.Get(shared.Common.Yes)
                     && !await ConfirmationPrompt.ConfirmAsync(
@@ -80,7 +82,7 @@ internal static class ManagerCommands
                     )
                 )
                     return ExitCode.Error;
-                await context.Api.SendAsync(ApiRequest.Post(path), ct);
+                await context.Api.SendAsync(ClusterApi.Recover, ct);
 
                 // The next step is a confirmation with --force, which must not overlook nodes that are still reconnecting.
                 context.Printer.WriteLine("This is now the only manager. Waiting for the nodes to report.");
@@ -103,16 +105,22 @@ internal static class ManagerCommands
     /// <returns>Whether it was one.</returns>
     public static async Task<bool> DemoteIfLostAsync(CommandContext context, string name, CancellationToken ct)
     {
-        var node = await context.Api.GetAsync(ApiPathBuilder.Build("nodes", name), ApiJsonContext.Default.NodeItem, ct);
+        var node = await context.Api.CallAsync(NodeApi.Get.For(name), ct);
         if (context.IsDryRun || node is not { IsManager: true, State: NodeState.Down })
             return false;
-        await WaitAsync(context, await SendAsync(context, "demote", [name], ct), manager => manager is null, ct);
+        await WaitAsync(
+            context,
+            await SendAsync(context, ClusterApi.Demote, [name], ct),
+            manager => manager is null,
+            ct
+        );
         return true;
     }
 
     private static Command CreateChange(
         SharedArguments shared,
         string verb,
+        ApiRoute<ManagerSelection, ManagerSelection> route,
         string description,
         Func<CommandContext, IReadOnlyList<string>, CancellationToken, Task<int>> wait
     )
@@ -122,7 +130,7 @@ internal static class ManagerCommands
             .With(nodes, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var names = await SendAsync(context, verb, context.Get(nodes), ct);
+                var names = await SendAsync(context, route, context.Get(nodes), ct);
                 if (!context.IsDryRun)
                     return await wait(context, names, ct);
                 context.Printer.WriteLine($"Would {verb} {string.Join(", ", names)}.");
@@ -132,7 +140,7 @@ internal static class ManagerCommands
 
     private static async Task<IReadOnlyList<string>> SendAsync(
         CommandContext context,
-        string verb,
+        ApiRoute<ManagerSelection, ManagerSelection> route,
         IEnumerable<string> names,
         CancellationToken ct
     )
@@ -140,18 +148,11 @@ internal static class ManagerCommands
         List<string> nodes = [];
         foreach (var name in names)
             nodes.Add(await NodeNameResolver.ResolveAsync(context, name, ct));
-        var type = ApiJsonContext.Default.ManagerSelection;
-        var request = ApiRequest.Post(ApiPathBuilder.Build("cluster", verb), new ManagerSelection(nodes), type);
+
+        var request = route.For(new ManagerSelection(nodes));
 
         // The names come from a dry run, because the change may end the term before its response is saved.
-        var selection = await context.Api.CallAsync(
-            request with
-            {
-                Path = ApiPathBuilder.With(request.Path, ("dryRun", "true")),
-            },
-            type,
-            ct
-        );
+        var selection = await context.Api.CallAsync(request.AsDryRun(), ct);
         foreach (var warning in selection.Warnings ?? [])
             context.Printer.WriteWarning(warning);
         if (!context.IsDryRun)

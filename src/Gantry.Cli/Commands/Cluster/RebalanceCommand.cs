@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Cluster;
@@ -30,15 +30,7 @@ internal static class RebalanceCommand
             {
                 var listPrinter = context.CreateListPrinter(TaskMoveTableDefinition.Create());
                 var request = new RebalanceRequest(context.Get(moves), context.Get(perService));
-                var (items, revision, warnings) = await context.Api.CallAsync(
-                    ApiRequest.Post(
-                        context.BuildChangePath("rebalance"),
-                        request,
-                        ApiJsonContext.Default.RebalanceRequest
-                    ),
-                    ApiJsonContext.Default.RebalanceResponse,
-                    ct
-                );
+                var (items, revision, warnings) = await context.ChangeAsync(ClusterApi.Rebalance.For(request), ct);
                 foreach (var warning in warnings ?? [])
                     context.Printer.WriteWarning(warning);
                 if (items.Count == 0 && context.GetOutputFormat() is OutputFormat.Table)

@@ -2,6 +2,7 @@ using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Volumes;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 
@@ -14,18 +15,7 @@ internal static class ScheduledBackupCommands
         SharedArguments
             .CreateListCommand("List the scheduled backups of the cluster and of volumes, oldest first")
             .WithListOptions(shared, canTruncate: false)
-            .WithAction(shared, (context, ct) =>
-                context.ListAsync(
-                    ApiPathBuilder.Build("backups"),
-                    () =>
-                        new ListCommandDefinition<BackupFileItem>(
-                            DefineTable(),
-                            ApiJsonContext.Default.ListResponseBackupFileItem,
-                            null
-                        ),
-                    ct
-                )
-            );
+            .WithAction(shared, (context, ct) => context.ListAsync(BackupApi.List, DefineTable, ct));
 
     public static Command CreateRun(SharedArguments shared)
     {
@@ -39,14 +29,7 @@ internal static class ScheduledBackupCommands
             .WithAction(shared, async (context, ct) =>
             {
                 var name = context.Get(service) ?? BackupStatus.Cluster;
-                await context.Api.SendAsync(
-                    ApiRequest.Post(
-                        ApiPathBuilder.Build("backups", "run"),
-                        new RunBackupRequest(name),
-                        ApiJsonContext.Default.RunBackupRequest
-                    ),
-                    ct
-                );
+                await context.Api.SendAsync(BackupApi.Run.For(new RunBackupRequest(name)), ct);
                 var status = await ClusterStatusCommand.WaitAsync(
                     context,
                     s => !s.Backups.Any(b => b.Name == name && b.IsInProgress),
@@ -111,14 +94,7 @@ internal static class ScheduledBackupCommands
                         "No changes given.",
                         "Run gantry cluster backup configure --help to see the options."
                     );
-                await context.Api.SendAsync(
-                    ApiRequest.Post(
-                        ApiPathBuilder.Build("backups", "settings"),
-                        request,
-                        ApiJsonContext.Default.BackupSettingsRequest
-                    ),
-                    ct
-                );
+                await context.Api.SendAsync(BackupApi.Configure.For(request), ct);
                 ClusterStatusCommand.Print(context, await ClusterStatusCommand.ReadAsync(context, ct));
                 return ExitCode.Ok;
             });

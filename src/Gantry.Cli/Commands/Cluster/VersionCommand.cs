@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Threading;
 
 namespace Gantry.Cli.Commands.Cluster;
@@ -44,7 +45,7 @@ internal static class VersionCommand
             var response = await TimeoutRunner.RunAsync(
                 RequestTimeout,
                 context.Time,
-                token => context.Api.GetBytesAsync(ApiPathBuilder.Build("system"), token),
+                token => context.Api.GetBytesAsync(ClusterApi.GetServer, token),
                 ct
             );
             return ReadJsonString(response.Span, "version"u8) is { } version

@@ -1,6 +1,7 @@
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Cli.Output.Progress;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
@@ -11,26 +12,19 @@ namespace Gantry.Cli.Commands.Deployments;
 /// <summary>Sends a change and waits until the resulting deployment has finished.</summary>
 internal sealed class ChangeSubmitter(CommandContext context)
 {
-    /// <param name="call">Creates the request; its argument is the value of the query parameter <c>dryRun</c>.</param>
-    public async Task<int> RunAsync(Func<string?, ApiRequest> call, CancellationToken ct)
+    /// <summary>With <c>--dry-run</c>, only prints the plan.</summary>
+    public async Task<int> RunAsync(ApiRequest<StackChangeResponse> change, CancellationToken ct)
     {
         // Report invalid options before anything is changed.
         CheckOptions();
         if (!context.IsDryRun)
-            return await FollowAsync(await SendAsync(call(null), ct), isDeploy: false, ct);
-        StackChangePlanFormatter.PrintAs(
-            context,
-            await context.Api.CallAsync(
-                call(ApiPathBuilder.FormatFlag(true)),
-                ApiJsonContext.Default.StackChangeResponse,
-                ct
-            )
-        );
+            return await FollowAsync(await SendAsync(change, ct), isDeploy: false, ct);
+        StackChangePlanFormatter.PrintAs(context, await context.Api.CallAsync(change.AsDryRun(), ct));
         return ExitCode.Ok;
     }
 
     /// <summary>Sends a deploy and follows its deployment.</summary>
-    public async Task<int> DeployAsync(ApiRequest deploy, CancellationToken ct) =>
+    public async Task<int> DeployAsync(ApiRequest<StackChangeResponse> deploy, CancellationToken ct) =>
         await FollowAsync(await SendAsync(deploy, ct), isDeploy: true, ct);
 
     /// <exception cref="CliException">An option that is otherwise used only after the change is invalid.</exception>
@@ -42,15 +36,9 @@ internal sealed class ChangeSubmitter(CommandContext context)
     }
 
     // The response's plan is only printed with -o. Otherwise the server need not simulate the change once more.
-    private Task<StackChangeResponse> SendAsync(ApiRequest change, CancellationToken ct) =>
+    private Task<StackChangeResponse> SendAsync(ApiRequest<StackChangeResponse> change, CancellationToken ct) =>
         context.Api.CallAsync(
-            context.IsGiven(context.Common.Output)
-                ? change
-                : change with
-                {
-                    Headers = [.. change.Headers ?? [], ("Prefer", "return=minimal")],
-                },
-            ApiJsonContext.Default.StackChangeResponse,
+            context.IsGiven(context.Common.Output) ? change : change.WithHeader("Prefer", "return=minimal"),
             ct
         );
 
@@ -226,11 +214,7 @@ internal sealed class ChangeSubmitter(CommandContext context)
     {
         try
         {
-            var tasks = await context.Api.GetAsync(
-                ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("stack", stack)),
-                ApiJsonContext.Default.ListResponseTaskItem,
-                ct
-            );
+            var tasks = await context.Api.CallAsync(TaskApi.List.WithQuery("stack", stack), ct);
             return
             [
                 .. tasks.Items.Where(t =>

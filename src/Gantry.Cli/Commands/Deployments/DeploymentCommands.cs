@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
-using Gantry.Model.Api;
+using Gantry.Client.Routes;
+using Gantry.Model.Deployments;
 
 namespace Gantry.Cli.Commands.Deployments;
 
@@ -16,16 +16,19 @@ internal static class DeploymentCommands
             CreateLs(shared),
             CreateInspect(shared),
             CreateWatch(shared),
-            CreateAction(shared, "pause", "Pause a deployment, so that no more tasks are replaced", id =>
+            CreateAction(shared, RolloutAction.Pause, "Pause a deployment, so that no more tasks are replaced", id =>
                 $"Paused. Resume it with: gantry deployment resume {id}"
             ),
-            CreateAction(shared, "resume", "Resume a paused deployment", id =>
+            CreateAction(shared, RolloutAction.Resume, "Resume a paused deployment", id =>
                 $"The deployment continues. Follow it with: gantry deployment watch {id}"
             ),
-            CreateAction(shared, "promote", "Promote a canary: let the deployment continue with its next step", id =>
-                $"The deployment continues. Follow it with: gantry deployment watch {id}"
+            CreateAction(
+                shared,
+                RolloutAction.Promote,
+                "Promote a canary: let the deployment continue with its next step",
+                id => $"The deployment continues. Follow it with: gantry deployment watch {id}"
             ),
-            CreateAction(shared, "abort", "Abort a deployment and restore the previous version", id =>
+            CreateAction(shared, RolloutAction.Abort, "Abort a deployment and restore the previous version", id =>
                 $"Restoring the previous version. Follow it with: gantry deployment watch {id}"
             )
         );
@@ -39,19 +42,12 @@ internal static class DeploymentCommands
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, (context, ct) =>
                 context.ListAsync(
-                    ApiPathBuilder.With(ApiPathBuilder.Build("deployments"), ("stack", context.Get(stack))),
-                    DefineList,
+                    DeploymentApi.List.WithQuery("stack", context.Get(stack)),
+                    DeploymentTableDefinition.Create,
                     ct
                 )
             );
     }
-
-    private static ListCommandDefinition<Model.Deployments.Deployment> DefineList() =>
-        new(
-            DeploymentTableDefinition.Create(),
-            ApiJsonContext.Default.ListResponseDeployment,
-            ApiJsonContext.Default.WatchEventDeployment
-        );
 
     private static Command CreateInspect(SharedArguments shared)
     {
@@ -61,10 +57,10 @@ internal static class DeploymentCommands
             .WithInspectOptions(shared)
             .WithAction(shared, (context, ct) =>
                 context.InspectAsync(
-                    "deployments",
+                    DeploymentApi.Get,
+                    DeploymentApi.List,
                     context.Get(deployments),
-                    DefineList,
-                    ApiJsonContext.Default.Deployment,
+                    DeploymentTableDefinition.Create,
                     ct
                 )
             );
@@ -72,21 +68,18 @@ internal static class DeploymentCommands
 
     private static Command CreateAction(
         SharedArguments shared,
-        string verb,
+        RolloutAction action,
         string description,
         Func<string, string> done
     )
     {
+        var verb = action.ToString().ToLowerInvariant();
         var deployment = shared.CreateDeploymentArgument();
         return new Command(verb, description)
             .With(deployment, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var path = ApiPathBuilder.With(
-                    ApiPathBuilder.Build("deployments", context.Get(deployment), verb),
-                    ("dryRun", ApiPathBuilder.FormatFlag(context.IsDryRun))
-                );
-                var changed = await context.Api.CallAsync(ApiRequest.Post(path), ApiJsonContext.Default.Deployment, ct);
+                var changed = await context.ChangeAsync(DeploymentApi.Control(action).For(context.Get(deployment)), ct);
                 context.Printer.WriteLine(
                     context.IsDryRun
                         ? $"Would {verb} deployment {changed.Id.Value.Shown} of {changed.Stack}."
@@ -106,8 +99,8 @@ internal static class DeploymentCommands
             .With(deployment, shared.Common.Timeout.Option, shared.Common.Progress, shared.Common.Quiet)
             .WithAction(shared, async (context, ct) =>
             {
-                var path = ApiPathBuilder.Build("deployments", context.Get(deployment));
-                var found = await context.Api.GetAsync(path, ApiJsonContext.Default.Deployment, ct);
+                var request = DeploymentApi.Get.For(context.Get(deployment));
+                var found = await context.Api.CallAsync(request, ct);
                 return await new ChangeSubmitter(context).FollowAsync(found.Id, found.Stack, ct);
             });
     }

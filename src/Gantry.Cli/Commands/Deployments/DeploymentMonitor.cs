@@ -1,8 +1,6 @@
-using System.Text.Json;
 using Gantry.Cli.Client;
-using Gantry.Cli.Output;
 using Gantry.Cli.Output.Progress;
-using Gantry.Model.Api;
+using Gantry.Client.Routes;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 
@@ -23,19 +21,19 @@ internal sealed class DeploymentMonitor(ApiClient api, TimeProvider time)
     )
     {
         Deployment? last = null;
-        var path = ApiPathBuilder.Build("deployments", id.ToString());
+        var request = DeploymentApi.Get.For(id.ToString());
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var events = new ServerSentEventReader(api, time)
-            .ReadAsync(path, reading.Token)
+            .ReadAsync<Deployment>(request, reading.Token)
             .GetAsyncEnumerator(reading.Token);
         var step = events.MoveNextAsync().AsTask();
         try
         {
             while (await WaitForNextEventAsync(step, view, ct))
             {
-                var item = events.Current;
+                var update = events.Current;
                 step = events.MoveNextAsync().AsTask();
-                if (Read(item.EventType, item.Data) is not { } deployment)
+                if (update.Change?.Item is not { } deployment)
                     continue;
                 last = deployment;
                 onSeen(deployment);
@@ -59,21 +57,7 @@ internal sealed class DeploymentMonitor(ApiClient api, TimeProvider time)
             await events.DisposeAsync();
         }
 
-        return last ?? await api.GetAsync(path, ApiJsonContext.Default.Deployment, ct);
-    }
-
-    private static Deployment? Read(string type, string json)
-    {
-        try
-        {
-            return type == "change"
-                ? JsonSerializer.Deserialize(json, ApiJsonContext.Default.WatchEventDeployment)?.Item
-                : null;
-        }
-        catch (JsonException ex)
-        {
-            throw CliException.CreateIncompatibleServerError($"Cannot read an event from the server: {ex.Message}", ex);
-        }
+        return last ?? await api.CallAsync(request, ct);
     }
 
     // Between events only the elapsed time changes.

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Events;
@@ -18,11 +18,7 @@ internal static class EventLogIntegrityCommand
             .WithAction(shared, async (context, ct) =>
             {
                 var format = context.GetDocumentFormat();
-                var found = await context.Api.GetAsync(
-                    ApiPathBuilder.Build(log, "verification"),
-                    ApiJsonContext.Default.EventIntegrityReport,
-                    ct
-                );
+                var found = await context.Api.CallAsync(log == "audit" ? AuditApi.Verify : EventApi.Verify, ct);
                 context.PrintDocument(
                     format,
                     found,

@@ -1,7 +1,8 @@
 using System.CommandLine;
-using System.Text.Json;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Events;
@@ -42,36 +43,31 @@ internal static class EventsCommand
             .WithAction(shared, (context, ct) =>
             {
                 var now = context.Time.GetUtcNow();
-                var path = ApiPathBuilder.With(
-                    ApiPathBuilder.Build("events"),
-                    ("since", TimeOptionParser.ParsePointInTime("--since", context.Get(since), now)),
-                    ("until", TimeOptionParser.ParsePointInTime("--until", context.Get(until), now)),
-                    ("stack", context.Get(stack)),
-                    ("type", GetTypeFilter(context)),
-                    ("limit", GetLimit(context, context.Get(limit)))
-                );
+                var request = EventApi
+                    .List.WithQuery("since", TimeOptionParser.ParsePointInTime("--since", context.Get(since), now))
+                    .WithQuery("until", TimeOptionParser.ParsePointInTime("--until", context.Get(until), now))
+                    .WithQuery("stack", context.Get(stack))
+                    .WithQuery("type", GetTypeFilter(context))
+                    .WithQuery("limit", GetLimit(context, context.Get(limit)));
                 return context.Get(follow) || context.Get(context.Common.Watch)
-                    ? FollowAsync(context, path, context.Get(limit), ct)
-                    : ListAsync(context, path, context.Get(limit), ct);
+                    ? FollowAsync(context, request, context.Get(limit), ct)
+                    : ListAsync(context, request, context.Get(limit), ct);
             });
     }
 
-    private static async Task<int> ListAsync(CommandContext context, string path, int? limit, CancellationToken ct)
+    private static async Task<int> ListAsync(
+        CommandContext context,
+        ApiRequest<ListResponse<EventItem>> request,
+        int? limit,
+        CancellationToken ct
+    )
     {
         if (context.Filters.Count == 0)
-            return await context.ListAsync(
-                path,
-                static () =>
-                    new ListCommandDefinition<EventItem>(
-                        EventTableDefinition.Create(),
-                        ApiJsonContext.Default.ListResponseEventItem
-                    ),
-                ct
-            );
+            return await context.ListAsync(request, () => EventTableDefinition.Create(), ct);
 
         var names = CreateNameResolver(context);
         var listPrinter = context.CreateListPrinter(EventTableDefinition.Create(names));
-        var all = await context.Api.GetAsync(path, ApiJsonContext.Default.ListResponseEventItem, ct);
+        var all = await context.Api.CallAsync(request, ct);
         if (names is not null)
             await names.LoadNamesAsync(all.Items, ct);
         listPrinter.Print(TakeNewest(listPrinter, all, limit));
@@ -110,7 +106,12 @@ internal static class EventsCommand
     ) => list with { Items = [.. list.Items.Where(listPrinter.IsVisible).TakeLast(limit ?? DefaultLimit)] };
 
     // Events are only ever added, so print one row each, on a terminal too.
-    private static async Task<int> FollowAsync(CommandContext context, string path, int? limit, CancellationToken ct)
+    private static async Task<int> FollowAsync(
+        CommandContext context,
+        ApiRequest<ListResponse<EventItem>> request,
+        int? limit,
+        CancellationToken ct
+    )
     {
         var names = CreateNameResolver(context);
         var listPrinter = context.CreateListPrinter(
@@ -118,12 +119,9 @@ internal static class EventsCommand
             new OutputFormat.Table(IsWide: false)
         );
         var isJson = context.GetOutputFormat() is OutputFormat.Json;
-        await foreach (var item in new ServerSentEventReader(context.Api, context.Time).ReadAsync(path, ct))
+        await foreach (var update in context.Api.WatchAsync(request, ct))
         {
-            if (
-                item.EventType == "list"
-                && JsonSerializer.Deserialize(item.Data, ApiJsonContext.Default.ListResponseEventItem) is { } all
-            )
+            if (update.List is { } all)
             {
                 if (names is not null)
                     await names.LoadNamesAsync(all.Items, ct);
@@ -133,10 +131,7 @@ internal static class EventsCommand
                 else
                     list.Items.ToList().ForEach(e => PrintJson(context, e));
             }
-            else if (
-                item.EventType == "change"
-                && JsonSerializer.Deserialize(item.Data, ApiJsonContext.Default.WatchEventEventItem)?.Item is { } added
-            )
+            else if (update.Change?.Item is { } added)
             {
                 if (names is not null)
                     await names.LoadNamesAsync([added], ct);

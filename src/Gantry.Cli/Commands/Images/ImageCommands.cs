@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Images;
@@ -16,30 +17,26 @@ internal static class ImageCommands
             ImagePruneCommand.Create(shared)
         );
 
-    private static ListCommandDefinition<ImageItem> DefineList() =>
+    private static TableDefinition<ImageItem> DefineTable() =>
         new(
-            new TableDefinition<ImageItem>(
-                ApiJsonContext.Default.ImageItem,
-                image => image.Identity ?? image.Reference,
-                image => image.Reference,
-                [
-                    new("IMAGE", (image, _) => image.Reference),
-                    new("DIGEST", (image, _) => image.Identity ?? ""),
-                    new("SIZE", (image, _) => image.Bytes == 0 ? "-" : ByteSizeFormatter.Format(image.Bytes)),
-                    new("REGISTRY", (image, _) => image.IsIncomplete ? "layers missing"
-                        : image.IsInRegistry ? "yes"
-                        : "-"),
-                    new("NODES", (image, _) => string.Join(", ", image.Nodes)),
-                    new("USED BY", (image, _) => string.Join(", ", image.UsedBy)),
-                ],
-                new Dictionary<string, FilterKeyDefinition<ImageItem>>
-                {
-                    ["reference"] = new(image => [image.Reference]),
-                    ["node"] = new(image => image.Nodes),
-                }
-            ),
-            ApiJsonContext.Default.ListResponseImageItem,
-            ApiJsonContext.Default.WatchEventImageItem
+            ApiJsonContext.Default.ImageItem,
+            image => image.Identity ?? image.Reference,
+            image => image.Reference,
+            [
+                new("IMAGE", (image, _) => image.Reference),
+                new("DIGEST", (image, _) => image.Identity ?? ""),
+                new("SIZE", (image, _) => image.Bytes == 0 ? "-" : ByteSizeFormatter.Format(image.Bytes)),
+                new("REGISTRY", (image, _) => image.IsIncomplete ? "layers missing"
+                    : image.IsInRegistry ? "yes"
+                    : "-"),
+                new("NODES", (image, _) => string.Join(", ", image.Nodes)),
+                new("USED BY", (image, _) => string.Join(", ", image.UsedBy)),
+            ],
+            new Dictionary<string, FilterKeyDefinition<ImageItem>>
+            {
+                ["reference"] = new(image => [image.Reference]),
+                ["node"] = new(image => image.Nodes),
+            }
         );
 
     private static Command CreateLs(SharedArguments shared)
@@ -47,7 +44,7 @@ internal static class ImageCommands
         return SharedArguments
             .CreateListCommand("List the images on the nodes and in the cluster's registry")
             .WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("images"), DefineList, ct));
+            .WithAction(shared, (context, ct) => context.ListAsync(ImageApi.List, DefineTable, ct));
     }
 
     private static Command CreateRm(SharedArguments shared)
@@ -56,7 +53,7 @@ internal static class ImageCommands
             shared.CreateNameArgument(
                 "IMAGE",
                 "Name with a tag or a digest",
-                new CompletionSource("images", "reference")
+                new CompletionSource(ImageApi.List, "reference")
             )
         );
         return new Command(
@@ -69,12 +66,7 @@ internal static class ImageCommands
                     context.Get(images),
                     async name =>
                     {
-                        var path = context.BuildChangePath("images", "remove");
-                        var removal = await context.Api.CallAsync(
-                            ApiRequest.Post(path, new ImageSelection(name), ApiJsonContext.Default.ImageSelection),
-                            ApiJsonContext.Default.ImageRemoval,
-                            ct
-                        );
+                        var removal = await context.ChangeAsync(ImageApi.Remove.For(new ImageSelection(name)), ct);
                         context.Printer.WriteLine(context.IsDryRun ? $"Would remove {name}." : name);
                         if (!removal.IsDeleted)
                             context.Printer.WriteNote(

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Images;
@@ -50,15 +50,5 @@ internal static class ImagePruneCommand
         $"{image.Name} ({ByteSizeFormatter.Format(image.Bytes)}) from {image.Node}";
 
     private static Task<ImagePruneResponse> PruneAsync(CommandContext context, bool isDryRun, CancellationToken ct) =>
-        context.Api.CallAsync(
-            new ApiRequest(
-                "POST",
-                ApiPathBuilder.With(
-                    ApiPathBuilder.Build("images", "prune"),
-                    ("dryRun", ApiPathBuilder.FormatFlag(isDryRun))
-                )
-            ),
-            ApiJsonContext.Default.ImagePruneResponse,
-            ct
-        );
+        context.Api.CallAsync(ImageApi.Prune.AsDryRun(isDryRun), ct);
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Operations;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Importing;
 
@@ -62,7 +62,7 @@ internal static class ImportCommands
         CancellationToken ct
     )
     {
-        var plan = await SendAsync(context, ["imports"], request, isDryRun: true, ct);
+        var plan = await context.Api.CallAsync(ImportApi.Start.For(request).AsDryRun(), ct);
         var stacks = plan.Groups.SelectMany(group => group.Stacks).ToList();
         ImportedFileWriter.Write(folder, stacks);
         foreach (var group in plan.Groups)
@@ -78,7 +78,7 @@ internal static class ImportCommands
         return await ConfirmAndRunAsync(
             context,
             $"Import {names}? The services are down while they move.",
-            () => SendAsync(context, ["imports"], request with { Fingerprint = plan.Fingerprint }, isDryRun: false, ct),
+            () => context.Api.CallAsync(ImportApi.Start.For(request with { Fingerprint = plan.Fingerprint }), ct),
             $"Gantry runs {names}. To hand back: gantry import {$"{request.Source}".ToLowerInvariant()} --undo --node {request.Node} {string.Join(' ', stacks.Select(stack => stack.Name))}",
             ct
         );
@@ -86,12 +86,12 @@ internal static class ImportCommands
 
     private static async Task<int> UndoAsync(CommandContext context, ImportRequest request, CancellationToken ct)
     {
-        foreach (var group in (await SendAsync(context, ["imports", "undo"], request, isDryRun: true, ct)).Groups)
+        foreach (var group in (await context.Api.CallAsync(ImportApi.Undo.For(request).AsDryRun(), ct)).Groups)
             Print(context.Printer, "Hand back:", group);
         return await ConfirmAndRunAsync(
             context,
             $"Hand back to {request.Source}? The services are down while they move.",
-            () => SendAsync(context, ["imports", "undo"], request, isDryRun: false, ct),
+            () => context.Api.CallAsync(ImportApi.Undo.For(request), ct),
             $"{request.Source} runs the services again.",
             ct
         );
@@ -115,23 +115,6 @@ internal static class ImportCommands
             context.Printer.WriteLine(done);
         return ExitCode.Ok;
     }
-
-    private static Task<ImportPlan> SendAsync(
-        CommandContext context,
-        string[] path,
-        ImportRequest request,
-        bool isDryRun,
-        CancellationToken ct
-    ) =>
-        context.Api.CallAsync(
-            ApiRequest.Post(
-                ApiPathBuilder.With(ApiPathBuilder.Build(path), ("dryRun", ApiPathBuilder.FormatFlag(isDryRun))),
-                request,
-                ApiJsonContext.Default.ImportRequest
-            ),
-            ApiJsonContext.Default.ImportPlan,
-            ct
-        );
 
     private static void Print(Printer printer, string heading, ImportPlanGroup group)
     {

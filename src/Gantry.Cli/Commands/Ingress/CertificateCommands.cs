@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Ingress;
@@ -23,9 +24,7 @@ internal static class CertificateCommands
         const string Description = "List certificates with their expiry dates and problems";
         return (name == "ls" ? SharedArguments.CreateListCommand(Description) : new Command(name, Description))
             .WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) =>
-                context.ListAsync(ApiPathBuilder.Build("certificates"), DefineList, ct)
-            );
+            .WithAction(shared, (context, ct) => context.ListAsync(IngressApi.ListCertificates, DefineTable, ct));
     }
 
     private static Command CreateStore(SharedArguments shared, bool isNew)
@@ -61,15 +60,8 @@ internal static class CertificateCommands
                 {
                     Labels = LabelOption.Parse(context.GetAll(labels)),
                 };
-                var item = await context.Api.CallAsync(
-                    ApiRequest
-                        .Put(
-                            context.BuildChangePath("certificates", context.Get(name)),
-                            request,
-                            ApiJsonContext.Default.PutCertificateRequest
-                        )
-                        .Expect(isNew),
-                    ApiJsonContext.Default.IngressCertificateItem,
+                var item = await context.ChangeAsync(
+                    IngressApi.PutCertificate.For(context.Get(name), request).Expect(isNew),
                     ct
                 );
                 context.Printer.WriteLine(
@@ -106,23 +98,17 @@ internal static class CertificateCommands
                         async name =>
                         {
                             context.Printer.WriteLine(
-                                (
-                                    await context.Api.GetAsync(
-                                        ApiPathBuilder.Build("certificates", name),
-                                        ApiJsonContext.Default.IngressCertificateItem,
-                                        ct
-                                    )
-                                ).Chain.TrimEnd()
+                                (await context.Api.CallAsync(IngressApi.GetCertificate.For(name), ct)).Chain.TrimEnd()
                             );
                             return ExitCode.Ok;
                         },
                         ct
                     )
                     : context.InspectAsync(
-                        "certificates",
+                        IngressApi.GetCertificate,
+                        IngressApi.ListCertificates,
                         context.Get(names),
-                        DefineList,
-                        ApiJsonContext.Default.IngressCertificateItem,
+                        DefineTable,
                         ct
                     ));
     }
@@ -135,7 +121,7 @@ internal static class CertificateCommands
             .WithAction(shared, (context, ct) =>
                 PerObjectCommandRunner.DeleteAsync(
                     context,
-                    "certificates",
+                    IngressApi.RemoveCertificate,
                     context.Get(names),
                     name => $"Would remove {name}.",
                     ct
@@ -143,37 +129,33 @@ internal static class CertificateCommands
             );
     }
 
-    private static ListCommandDefinition<IngressCertificateItem> DefineList() =>
+    private static TableDefinition<IngressCertificateItem> DefineTable() =>
         new(
-            new TableDefinition<IngressCertificateItem>(
-                ApiJsonContext.Default.IngressCertificateItem,
-                certificate => certificate.Name,
-                certificate => certificate.Name,
-                [
-                    new("NAME", (certificate, _) => certificate.Name),
-                    new("SOURCE", (certificate, _) => $"{certificate.Source}".ToLowerInvariant()),
-                    new("HOSTS", (certificate, cell) => cell.Truncate(string.Join(", ", certificate.Hosts), 60)),
-                    new("VALID UNTIL", (certificate, _) =>
-                        certificate.ValidUntil is { } until ? $"{until:yyyy-MM-dd}" : ""
-                    ),
-                    new("RETRY", (certificate, cell) =>
-                        certificate.RetryAt is { } timestamp && timestamp > cell.Now
-                            ? $"in {AgeFormatter.Format(timestamp - cell.Now)}".ToLowerInvariant()
-                            : ""
-                    ),
-                    new("PROBLEM", (certificate, cell) => cell.Truncate(certificate.Problem ?? "", 100)),
-                ],
-                new Dictionary<string, FilterKeyDefinition<IngressCertificateItem>>
-                {
-                    ["name"] = new(certificate => [certificate.Name]),
-                    ["host"] = new(certificate => certificate.Hosts),
-                    ["label"] = new(certificate => LabelFormatter.GetFilterValues(certificate.Labels)),
-                }
-            ),
-            ApiJsonContext.Default.ListResponseIngressCertificateItem,
-            ApiJsonContext.Default.WatchEventIngressCertificateItem
+            ApiJsonContext.Default.IngressCertificateItem,
+            certificate => certificate.Name,
+            certificate => certificate.Name,
+            [
+                new("NAME", (certificate, _) => certificate.Name),
+                new("SOURCE", (certificate, _) => $"{certificate.Source}".ToLowerInvariant()),
+                new("HOSTS", (certificate, cell) => cell.Truncate(string.Join(", ", certificate.Hosts), 60)),
+                new("VALID UNTIL", (certificate, _) =>
+                    certificate.ValidUntil is { } until ? $"{until:yyyy-MM-dd}" : ""
+                ),
+                new("RETRY", (certificate, cell) =>
+                    certificate.RetryAt is { } timestamp && timestamp > cell.Now
+                        ? $"in {AgeFormatter.Format(timestamp - cell.Now)}".ToLowerInvariant()
+                        : ""
+                ),
+                new("PROBLEM", (certificate, cell) => cell.Truncate(certificate.Problem ?? "", 100)),
+            ],
+            new Dictionary<string, FilterKeyDefinition<IngressCertificateItem>>
+            {
+                ["name"] = new(certificate => [certificate.Name]),
+                ["host"] = new(certificate => certificate.Hosts),
+                ["label"] = new(certificate => LabelFormatter.GetFilterValues(certificate.Labels)),
+            }
         );
 
     private static Argument<string> CreateCertificateArgument(SharedArguments shared) =>
-        shared.CreateNameArgument("NAME", "Name of the certificate", new CompletionSource("certificates"));
+        shared.CreateNameArgument("NAME", "Name of the certificate", new CompletionSource(IngressApi.ListCertificates));
 }

@@ -1,6 +1,7 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 
@@ -20,11 +21,13 @@ internal static class IngressCommands
             CreatePause(
                 shared,
                 "pause",
+                IngressApi.Pause,
                 "Pause the ingress of one or more services, for example during a migration. Requests wait up to 30 s for 'resume', then fail with status 503"
             ),
             CreatePause(
                 shared,
                 "resume",
+                IngressApi.Resume,
                 "Forward requests to one or more services again, after 'gantry ingress pause'"
             ),
             new Command("export", "Export the routes for another reverse proxy").With(CreateCaddyfile(shared))
@@ -34,18 +37,7 @@ internal static class IngressCommands
         SharedArguments
             .CreateListCommand("Show the status of the ingress proxy on each node")
             .WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) =>
-                context.ListAsync(
-                    ApiPathBuilder.Build("nodes"),
-                    static () =>
-                        new ListCommandDefinition<NodeItem>(
-                            DefineNodeTable(),
-                            ApiJsonContext.Default.ListResponseNodeItem,
-                            ApiJsonContext.Default.WatchEventNodeItem
-                        ),
-                    ct
-                )
-            );
+            .WithAction(shared, (context, ct) => context.ListAsync(NodeApi.List, DefineNodeTable, ct));
 
     private static TableDefinition<NodeItem> DefineNodeTable() =>
         new(
@@ -70,38 +62,37 @@ internal static class IngressCommands
     private static Command CreateRoutes(SharedArguments shared) =>
         new Command("routes", "List the hosts and paths of the ingress, with the services that receive their requests")
             .WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) =>
-                context.ListAsync(ApiPathBuilder.Build("ingress-routes"), DefineRouteList, ct)
-            );
+            .WithAction(shared, (context, ct) => context.ListAsync(IngressApi.ListRoutes, DefineRouteTable, ct));
 
-    private static ListCommandDefinition<IngressRouteItem> DefineRouteList() =>
+    private static TableDefinition<IngressRouteItem> DefineRouteTable() =>
         new(
-            new TableDefinition<IngressRouteItem>(
-                ApiJsonContext.Default.IngressRouteItem,
-                route => route.Route,
-                route => route.Route,
-                [
-                    new("ROUTE", (route, _) => route.Route),
-                    new("SERVICE", (route, _) => route.Service),
-                    new("PORT", (route, _) => $"{route.Options.Port}"),
-                    new("TLS", (route, _) => route.Options.Tls ?? ""),
-                    new("READY", (route, _) => $"{route.Backends.Count}"),
-                    new("STATE", (route, _) => route.IsPaused ? "paused"
-                        : route.Options.Maintenance is not null ? "maintenance"
-                        : route.Backends.Count == 0 ? "no ready task"
-                        : "answering"),
-                ],
-                new Dictionary<string, FilterKeyDefinition<IngressRouteItem>>
-                {
-                    ["label"] = new(route => LabelFormatter.GetFilterValues(route.Labels)),
-                    ["service"] = new(route => [route.Service]),
-                }
-            ),
-            ApiJsonContext.Default.ListResponseIngressRouteItem,
-            ApiJsonContext.Default.WatchEventIngressRouteItem
+            ApiJsonContext.Default.IngressRouteItem,
+            route => route.Route,
+            route => route.Route,
+            [
+                new("ROUTE", (route, _) => route.Route),
+                new("SERVICE", (route, _) => route.Service),
+                new("PORT", (route, _) => $"{route.Options.Port}"),
+                new("TLS", (route, _) => route.Options.Tls ?? ""),
+                new("READY", (route, _) => $"{route.Backends.Count}"),
+                new("STATE", (route, _) => route.IsPaused ? "paused"
+                    : route.Options.Maintenance is not null ? "maintenance"
+                    : route.Backends.Count == 0 ? "no ready task"
+                    : "answering"),
+            ],
+            new Dictionary<string, FilterKeyDefinition<IngressRouteItem>>
+            {
+                ["label"] = new(route => LabelFormatter.GetFilterValues(route.Labels)),
+                ["service"] = new(route => [route.Service]),
+            }
         );
 
-    private static Command CreatePause(SharedArguments shared, string verb, string description)
+    private static Command CreatePause(
+        SharedArguments shared,
+        string verb,
+        ApiRoute<ServiceItem> route,
+        string description
+    )
     {
         var services = SharedArguments.ToVariadic(shared.CreateServiceArgument());
         return new Command(verb, description)
@@ -111,11 +102,7 @@ internal static class IngressCommands
                     context.Get(services),
                     async name =>
                     {
-                        var service = await context.Api.CallAsync(
-                            ApiRequest.Post(context.BuildChangePath("services", name, "ingress", verb)),
-                            ApiJsonContext.Default.ServiceItem,
-                            ct
-                        );
+                        var service = await context.ChangeAsync(route.For(name), ct);
                         context.Printer.WriteLine(
                             context.IsDryRun ? $"Would {verb} {service.FullName}." : service.FullName
                         );
@@ -131,11 +118,7 @@ internal static class IngressCommands
             "Print a Caddyfile that routes requests to the tasks that are currently ready"
         ).WithAction(shared, async (context, ct) =>
         {
-            var routes = await context.Api.GetAsync(
-                ApiPathBuilder.Build("ingress-routes"),
-                ApiJsonContext.Default.ListResponseIngressRouteItem,
-                ct
-            );
+            var routes = await context.Api.CallAsync(IngressApi.ListRoutes, ct);
             context.Printer.WriteLine(CaddyfileWriter.Write(routes.Items).TrimEnd());
             if (CaddyfileWriter.DescribeRefusedRoutes(routes.Items) is { } warning)
                 context.Printer.WriteWarning(warning);

@@ -1,7 +1,8 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Output;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Ingress;
@@ -20,7 +21,8 @@ internal static class IngressRouteCommands
         return WithSettings(
             new Command("create", "Route a host and path to a service of 'gantry service create'").With(service),
             shared,
-            (context, request, ct) => SubmitAsync(context, context.Get(service) ?? "", "create", request, ct)
+            (context, request, ct) =>
+                SubmitAsync(context, context.Get(service) ?? "", IngressApi.CreateRoute, request, ct)
         );
     }
 
@@ -31,7 +33,7 @@ internal static class IngressRouteCommands
             (context, request, ct) =>
                 request == new IngressRouteRequest(request.Route)
                     ? throw CliException.CreateUsageError("No changes given.", "Use --port, --tls or --strip-prefix.")
-                    : ChangeAsync(context, "update", request, ct)
+                    : ChangeAsync(context, IngressApi.UpdateRoute, request, ct)
         );
 
     public static Command CreateRm(SharedArguments shared)
@@ -40,7 +42,9 @@ internal static class IngressRouteCommands
         return new Command("rm", "Remove a route from a service that has no compose file") { Aliases = { "remove" } }
             .With(route)
             .WithChangeOptions(shared)
-            .WithAction(shared, (context, ct) => ChangeAsync(context, "remove", new(context.Get(route)), ct));
+            .WithAction(shared, (context, ct) =>
+                ChangeAsync(context, IngressApi.RemoveRoute, new(context.Get(route)), ct)
+            );
     }
 
     private static Argument<string> CreateRouteArgument() =>
@@ -73,39 +77,26 @@ internal static class IngressRouteCommands
 
     private static async Task<int> ChangeAsync(
         CommandContext context,
-        string verb,
+        ApiRoute<IngressRouteRequest, StackChangeResponse> edit,
         IngressRouteRequest request,
         CancellationToken ct
     )
     {
-        var routes = await context.Api.GetAsync(
-            ApiPathBuilder.Build("ingress-routes"),
-            ApiJsonContext.Default.ListResponseIngressRouteItem,
-            ct
-        );
+        var routes = await context.Api.CallAsync(IngressApi.ListRoutes, ct);
         var found = routes.Items.FirstOrDefault(item => item.Route.TrimEnd('/') == request.Route.TrimEnd('/'))
             ?? throw new CliException(
                 ExitCode.NotFound,
                 $"Route '{request.Route}' not found.",
                 "List routes with 'gantry ingress routes'."
             );
-        return await SubmitAsync(context, found.Service, verb, request, ct);
+        return await SubmitAsync(context, found.Service, edit, request, ct);
     }
 
     private static Task<int> SubmitAsync(
         CommandContext context,
         string service,
-        string verb,
+        ApiRoute<IngressRouteRequest, StackChangeResponse> edit,
         IngressRouteRequest request,
         CancellationToken ct
-    ) =>
-        new ChangeSubmitter(context).RunAsync(
-            dryRun =>
-                ApiRequest.Post(
-                    ApiPathBuilder.With(ApiPathBuilder.Build("services", service, "ingress", verb), ("dryRun", dryRun)),
-                    request,
-                    ApiJsonContext.Default.IngressRouteRequest
-                ),
-            ct
-        );
+    ) => new ChangeSubmitter(context).RunAsync(edit.For(service, request), ct);
 }

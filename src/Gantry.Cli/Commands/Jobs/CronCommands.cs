@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Jobs;
@@ -20,11 +21,13 @@ internal static class CronCommands
             CreateSuspend(
                 shared,
                 "suspend",
+                JobApi.Suspend,
                 "Suspend the schedules of one or more jobs, until you resume them with 'gantry cron resume'"
             ),
             CreateSuspend(
                 shared,
                 "resume",
+                JobApi.Resume,
                 "Resume the suspended schedules of one or more jobs. Runs that were missed in the meantime are skipped"
             ),
             JobCommands.CreateHistory(shared)
@@ -39,17 +42,8 @@ internal static class CronCommands
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, (context, ct) =>
                 context.ListAsync(
-                    ApiPathBuilder.With(
-                        ApiPathBuilder.Build("jobs"),
-                        ("stack", context.Get(stack)),
-                        ("scheduled", "true")
-                    ),
-                    () =>
-                        new ListCommandDefinition<JobItem>(
-                            DefineTable(),
-                            ApiJsonContext.Default.ListResponseJobItem,
-                            ApiJsonContext.Default.WatchEventJobItem
-                        ),
+                    JobApi.List.WithQuery("stack", context.Get(stack)).WithQuery("scheduled", true),
+                    DefineTable,
                     ct
                 )
             );
@@ -93,7 +87,12 @@ internal static class CronCommands
             )
             : "";
 
-    private static Command CreateSuspend(SharedArguments shared, string verb, string description)
+    private static Command CreateSuspend(
+        SharedArguments shared,
+        string verb,
+        ApiRoute<JobItem> route,
+        string description
+    )
     {
         var services = SharedArguments.ToVariadic(shared.CreateServiceArgument());
         return new Command(verb, description)
@@ -103,11 +102,7 @@ internal static class CronCommands
                     context.Get(services),
                     async service =>
                     {
-                        var job = await context.Api.CallAsync(
-                            ApiRequest.Post(context.BuildChangePath("services", service, verb)),
-                            ApiJsonContext.Default.JobItem,
-                            ct
-                        );
+                        var job = await context.ChangeAsync(route.For(service), ct);
                         context.Printer.WriteLine(context.IsDryRun ? $"Would {verb} {job.FullName}." : job.FullName);
                         return ExitCode.Ok;
                     },

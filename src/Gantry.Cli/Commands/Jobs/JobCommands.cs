@@ -1,9 +1,8 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Tasks;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
-using Gantry.Model.Jobs;
 
 namespace Gantry.Cli.Commands.Jobs;
 
@@ -27,11 +26,7 @@ internal static class JobCommands
             .With(service, shared.Common.Detach, shared.Common.Timeout.Option, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var run = await context.Api.CallAsync(
-                    ApiRequest.Post(context.BuildChangePath("services", context.Get(service), "runs")),
-                    ApiJsonContext.Default.JobRun,
-                    ct
-                );
+                var run = await context.ChangeAsync(JobApi.Run.For(context.Get(service)), ct);
                 if (context.IsDryRun)
                 {
                     context.Printer.WriteLine($"Would start {run.Name}.");
@@ -52,16 +47,7 @@ internal static class JobCommands
             .With(service)
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, (context, ct) =>
-                context.ListAsync(
-                    ApiPathBuilder.Build("services", context.Get(service), "runs"),
-                    () =>
-                        new ListCommandDefinition<JobRun>(
-                            JobRunTableDefinition.Create(),
-                            ApiJsonContext.Default.ListResponseJobRun,
-                            ApiJsonContext.Default.WatchEventJobRun
-                        ),
-                    ct
-                )
+                context.ListAsync(JobApi.ListRuns.For(context.Get(service)), JobRunTableDefinition.Create, ct)
             );
     }
 
@@ -73,16 +59,7 @@ internal static class JobCommands
             .With(stack)
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, (context, ct) =>
-                context.ListAsync(
-                    ApiPathBuilder.With(ApiPathBuilder.Build("jobs"), ("stack", context.Get(stack))),
-                    () =>
-                        new ListCommandDefinition<JobItem>(
-                            JobTableDefinition.Create(),
-                            ApiJsonContext.Default.ListResponseJobItem,
-                            ApiJsonContext.Default.WatchEventJobItem
-                        ),
-                    ct
-                )
+                context.ListAsync(JobApi.List.WithQuery("stack", context.Get(stack)), JobTableDefinition.Create, ct)
             );
     }
 
@@ -98,15 +75,7 @@ internal static class JobCommands
                     async service =>
                     {
                         var request = new CancelJobRunsRequest(context.Get(run));
-                        var job = await context.Api.CallAsync(
-                            ApiRequest.Post(
-                                context.BuildChangePath("services", service, "runs", "cancel"),
-                                request,
-                                ApiJsonContext.Default.CancelJobRunsRequest
-                            ),
-                            ApiJsonContext.Default.JobItem,
-                            ct
-                        );
+                        var job = await context.ChangeAsync(JobApi.Cancel.For(service, request), ct);
                         context.Printer.WriteLine(
                             context.IsDryRun ? $"Would cancel runs of {job.FullName}." : job.FullName
                         );

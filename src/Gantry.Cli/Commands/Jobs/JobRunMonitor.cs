@@ -1,7 +1,5 @@
-using System.Text.Json;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
-using Gantry.Model.Api;
+using Gantry.Client.Routes;
 using Gantry.Model.Jobs;
 
 namespace Gantry.Cli.Commands.Jobs;
@@ -41,14 +39,9 @@ internal sealed class JobRunMonitor(CommandContext context)
     private async Task<JobRun> WaitForCompletionAsync(JobRun run, CancellationToken ct)
     {
         var message = run.Reason;
-        await foreach (
-            var item in new ServerSentEventReader(context.Api, context.Time).ReadAsync(
-                ApiPathBuilder.Build("services", run.ServiceId.ToString(), "runs"),
-                ct
-            )
-        )
+        await foreach (var update in context.Api.WatchAsync(JobApi.ListRuns.For(run.ServiceId.ToString()), ct))
         {
-            if (Read(item.EventType, item.Data).FirstOrDefault(r => r.Number == run.Number) is not { } now)
+            if (update.Items.FirstOrDefault(r => r.Number == run.Number) is not { } now)
                 continue;
             if (now.HasFinished)
                 return now;
@@ -63,17 +56,6 @@ internal sealed class JobRunMonitor(CommandContext context)
             $"Check its state with: gantry job history {run.Stack}_{run.Service}"
         );
     }
-
-    private static IReadOnlyList<JobRun> Read(string type, string json) =>
-        type switch
-        {
-            "list" => JsonSerializer.Deserialize(json, ApiJsonContext.Default.ListResponseJobRun)?.Items ?? [],
-            "change" when JsonSerializer.Deserialize(json, ApiJsonContext.Default.WatchEventJobRun)?.Item is { } run =>
-            [
-                run,
-            ],
-            _ => [],
-        };
 
     private int ToExitCode(JobRun run, string service)
     {

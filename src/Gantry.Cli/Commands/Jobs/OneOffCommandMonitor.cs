@@ -1,7 +1,6 @@
-using System.Text.Json;
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Tasks;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Jobs;
 using Gantry.Model.Tasks;
@@ -60,10 +59,10 @@ internal sealed class OneOffCommandMonitor(CommandContext context, JobRun run)
     private async Task<TaskItem> WaitUntilAsync(Func<ObservedTaskStatus, bool> isReached, CancellationToken ct)
     {
         string? reported = null;
-        var path = ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("service", run.ServiceId.ToString()));
-        await foreach (var item in new ServerSentEventReader(context.Api, context.Time).ReadAsync(path, ct))
+        var request = TaskApi.List.WithQuery("service", run.ServiceId.ToString());
+        await foreach (var update in context.Api.WatchAsync(request, ct))
         {
-            if (Read(item.EventType, item.Data) is not { } task)
+            if (update.Items is not [.., var task])
                 continue;
             if (task.Observed.StartedAt is null && task.Observed.State.IsTerminal())
                 throw CreateFailureError(task);
@@ -83,25 +82,12 @@ internal sealed class OneOffCommandMonitor(CommandContext context, JobRun run)
     private static CliException CreateFailureError(TaskItem task) =>
         new(ExitCode.ExecFailed, $"{task.Name} failed: {task.Observed.Reason}");
 
-    private static TaskItem? Read(string type, string json) =>
-        type switch
-        {
-            "list" => JsonSerializer.Deserialize(json, ApiJsonContext.Default.ListResponseTaskItem)?.Items
-                is [.., var task]
-                ? task
-                : null,
-            "change" => JsonSerializer.Deserialize(json, ApiJsonContext.Default.WatchEventTaskItem)?.Item,
-            _ => null,
-        };
-
     private async Task CancelAsync()
     {
         try
         {
-            var path = ApiPathBuilder.Build("services", run.ServiceId.ToString(), "runs", "cancel");
             await context.Api.CallAsync(
-                ApiRequest.Post(path, new CancelJobRunsRequest(), ApiJsonContext.Default.CancelJobRunsRequest),
-                ApiJsonContext.Default.JobItem,
+                JobApi.Cancel.For(run.ServiceId.ToString(), new CancelJobRunsRequest()),
                 CancellationToken.None
             );
         }

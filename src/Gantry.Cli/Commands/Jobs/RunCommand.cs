@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Jobs;
 
@@ -69,15 +69,7 @@ internal static class RunCommand
     {
         try
         {
-            return await context.Api.CallAsync(
-                ApiRequest.Post(
-                    ApiPathBuilder.Build("services", name, "run-once"),
-                    request,
-                    ApiJsonContext.Default.OneOffCommandRequest
-                ),
-                ApiJsonContext.Default.JobRun,
-                ct
-            );
+            return await context.Api.CallAsync(JobApi.RunOnce.For(name, request), ct);
         }
         catch (CliException ex)
             when (ex.ExitCode == ExitCode.NotFound

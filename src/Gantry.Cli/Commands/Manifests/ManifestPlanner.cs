@@ -5,6 +5,7 @@ using Gantry.Cli.Commands.Provisioning;
 using Gantry.Cli.Commands.Stacks;
 using Gantry.Cli.Output;
 using Gantry.Cli.Remote;
+using Gantry.Client.Routes;
 using Gantry.Compose.Manifests;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
@@ -27,12 +28,8 @@ internal sealed class ManifestPlanner(CommandContext context, InfrastructureMani
     /// <exception cref="CliException">An entry would be refused.</exception>
     public async Task<List<ManifestStep>> PlanAsync(bool prunes, CancellationToken ct)
     {
-        _nodes = (
-            await context.Api.GetAsync(ApiPathBuilder.Build("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct)
-        ).Items;
-        _stacks = (
-            await context.Api.GetAsync(ApiPathBuilder.Build("stacks"), ApiJsonContext.Default.ListResponseStackItem, ct)
-        ).Items;
+        _nodes = (await context.Api.CallAsync(NodeApi.List, ct)).Items;
+        _stacks = (await context.Api.CallAsync(StackApi.List, ct)).Items;
         foreach (var entry in manifest.Entries)
         {
             try
@@ -205,11 +202,7 @@ internal sealed class ManifestPlanner(CommandContext context, InfrastructureMani
                     PlannedChangeType.Remove,
                     $"stack/{stack.Name}",
                     "remove, and keep its volumes",
-                    token =>
-                        new ChangeSubmitter(context).RunAsync(
-                            _ => ApiRequest.Delete(ApiPathBuilder.Build("stacks", stack.Name)),
-                            token
-                        )
+                    token => new ChangeSubmitter(context).RunAsync(StackApi.Remove.For(stack.Name), token)
                 )),
         ];
         foreach (var names in ResourceKindNames.All.Reverse())
@@ -247,7 +240,7 @@ internal sealed class ManifestPlanner(CommandContext context, InfrastructureMani
             context,
             await NodeCommands.UpdateAsync(context, $"{node.Id}", new NodeUpdateRequest(NodeAvailability.Drain), ct)
         ).RunAsync(ct);
-        await context.Api.SendAsync(ApiRequest.Delete(ApiPathBuilder.Build("nodes", $"{node.Id}")), ct);
+        await context.Api.SendAsync(NodeApi.Remove.For($"{node.Id}"), ct);
         context.Printer.WriteLine(
             $"node/{node.Name} is removed. To clean up its machine, stop the worker and run 'gantry worker uninstall' there."
         );

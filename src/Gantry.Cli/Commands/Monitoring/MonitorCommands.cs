@@ -3,6 +3,7 @@ using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Commands.Stacks;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Monitoring;
@@ -110,11 +111,7 @@ internal static class MonitorCommands
 
     private static async Task<int?> FindRevisionAsync(CommandContext context, CancellationToken ct)
     {
-        var stacks = await context.Api.GetAsync(
-            ApiPathBuilder.Build("stacks"),
-            ApiJsonContext.Default.ListResponseStackItem,
-            ct
-        );
+        var stacks = await context.Api.CallAsync(StackApi.List, ct);
         return stacks.Items.FirstOrDefault(stack => stack.Name == MonitorStatus.Stack)?.Revision;
     }
 
@@ -145,14 +142,11 @@ internal static class MonitorCommands
         new Command("stop", "Stop the monitor stack. Its data and configuration are kept")
             .WithChangeOptions(shared)
             .WithAction(shared, (context, ct) =>
-                new ChangeSubmitter(context).RunAsync(
-                    _ => ApiRequest.Post(context.BuildChangePath("stacks", MonitorStatus.Stack, "stop")),
-                    ct
-                )
+                new ChangeSubmitter(context).RunAsync(StackApi.Stop.For(MonitorStatus.Stack), ct)
             );
 
     private static Task<MonitorStatus> GetStatusAsync(CommandContext context, CancellationToken ct) =>
-        context.Api.GetAsync(ApiPathBuilder.Build("monitor"), ApiJsonContext.Default.MonitorStatus, ct);
+        context.Api.CallAsync(MonitorApi.GetStatus, ct);
 
     private static void PrintTable(CommandContext context, MonitorStatus status)
     {

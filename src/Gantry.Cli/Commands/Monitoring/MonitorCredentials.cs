@@ -1,8 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
+using Gantry.Model.Secrets;
 using Gantry.Model.Users;
 
 namespace Gantry.Cli.Commands.Monitoring;
@@ -24,23 +25,11 @@ internal sealed class MonitorCredentials(CommandContext context)
     public async Task EnsureAsync(string caCertificate, CancellationToken ct)
     {
         var api = context.Api;
-        var secrets = await api.GetAsync(
-            ApiPathBuilder.Build("secrets"),
-            ApiJsonContext.Default.ListResponseSecretItem,
-            ct
-        );
-        var configs = await api.GetAsync(
-            ApiPathBuilder.Build("configs"),
-            ApiJsonContext.Default.ListResponseSecretItem,
-            ct
-        );
+        var secrets = await api.CallAsync(SecretApi.List(SecretKind.Secret), ct);
+        var configs = await api.CallAsync(SecretApi.List(SecretKind.Config), ct);
         ThrowIfTaken("secret", secrets.Items.Where(secret => secret.Name is TokenSecret or PasswordSecret));
         ThrowIfTaken("config", configs.Items.Where(config => config.Name is CaConfig));
-        var credentials = await api.GetAsync(
-            ApiPathBuilder.Build("credentials"),
-            ApiJsonContext.Default.ListResponseUserCredentialItem,
-            ct
-        );
+        var credentials = await api.CallAsync(UserApi.ListCredentials, ct);
 
         // The label ties the secret to its token, which may have been revoked.
         var stored = secrets
@@ -52,7 +41,7 @@ internal sealed class MonitorCredentials(CommandContext context)
             )
         )
             await CreateTokenAsync(ct);
-        await StoreAsync("configs", CaConfig, caCertificate, labels: null, ct);
+        await StoreAsync(SecretKind.Config, CaConfig, caCertificate, labels: null, ct);
         if (secrets.Items.Any(secret => secret.Name == PasswordSecret))
         {
             context.Printer.WriteLine("Grafana keeps its password.");
@@ -60,7 +49,7 @@ internal sealed class MonitorCredentials(CommandContext context)
         }
 
         var password = RandomNumberGenerator.GetHexString(32, lowercase: true);
-        await StoreAsync("secrets", PasswordSecret, password, labels: null, ct);
+        await StoreAsync(SecretKind.Secret, PasswordSecret, password, labels: null, ct);
         context.Printer.WriteLine($"The password of Grafana's user admin is shown only once: {password}");
         context.Printer.Flush();
     }
@@ -78,14 +67,7 @@ internal sealed class MonitorCredentials(CommandContext context)
     private async Task CreateTokenAsync(CancellationToken ct)
     {
         RoleGrant[] roles = [new(Role.Viewer)];
-        await context.Api.SendAsync(
-            ApiRequest.Put(
-                ApiPathBuilder.Build("users", MonitorStatus.User),
-                new PutUserRequest(roles),
-                ApiJsonContext.Default.PutUserRequest
-            ),
-            ct
-        );
+        await context.Api.SendAsync(UserApi.Put.For(MonitorStatus.User, new PutUserRequest(roles)), ct);
         var request = new CreateCredentialRequest(
             CredentialKind.Token,
             "prometheus",
@@ -93,31 +75,25 @@ internal sealed class MonitorCredentials(CommandContext context)
             roles,
             (int)TokenLifetime.TotalSeconds
         );
-        var token = await context.Api.CallAsync(
-            ApiRequest.Post(
-                ApiPathBuilder.Build("credentials"),
-                request,
-                ApiJsonContext.Default.CreateCredentialRequest
-            ),
-            ApiJsonContext.Default.NewCredential,
+        var token = await context.Api.CallAsync(UserApi.CreateCredential.For(request), ct);
+        await StoreAsync(
+            SecretKind.Secret,
+            TokenSecret,
+            token.Text,
+            new() { ["credential"] = $"{token.Credential.Id}" },
             ct
         );
-        await StoreAsync("secrets", TokenSecret, token.Text, new() { ["credential"] = $"{token.Credential.Id}" }, ct);
     }
 
     private Task StoreAsync(
-        string kind,
+        SecretKind kind,
         string name,
         string value,
         Dictionary<string, string>? labels,
         CancellationToken ct
     ) =>
         context.Api.SendAsync(
-            ApiRequest.Put(
-                ApiPathBuilder.Build(kind, name),
-                new PutSecretRequest(Encoding.UTF8.GetBytes(value), labels),
-                ApiJsonContext.Default.PutSecretRequest
-            ),
+            SecretApi.Put(kind).For(name, new PutSecretRequest(Encoding.UTF8.GetBytes(value), labels)),
             ct
         );
 }

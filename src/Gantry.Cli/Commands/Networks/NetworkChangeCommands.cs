@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Networks;
@@ -42,14 +42,7 @@ internal static class NetworkChangeCommands
                     context.Get(attachable),
                     LabelOption.Parse(context.GetAll(labels))
                 );
-                await context.Api.SendAsync(
-                    ApiRequest.Post(
-                        context.BuildChangePath("networks"),
-                        request,
-                        ApiJsonContext.Default.CreateNetworkRequest
-                    ),
-                    ct
-                );
+                await context.Api.SendAsync(NetworkApi.Create.For(request).AsDryRun(context.IsDryRun), ct);
                 context.Printer.WriteLine(context.IsDryRun ? $"Would create network {request.Name}." : request.Name);
                 return ExitCode.Ok;
             });
@@ -66,7 +59,7 @@ internal static class NetworkChangeCommands
             .WithAction(shared, (context, ct) =>
                 PerObjectCommandRunner.DeleteAsync(
                     context,
-                    "networks",
+                    NetworkApi.Remove,
                     context.Get(networks),
                     name => $"Would remove network {name}.",
                     ct

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Networks;
@@ -19,29 +19,25 @@ internal static class NetworkCommands
             NetworkDnsExportCommand.Create(shared)
         );
 
-    private static ListCommandDefinition<NetworkItem> DefineList() =>
+    private static TableDefinition<NetworkItem> DefineTable() =>
         new(
-            new TableDefinition<NetworkItem>(
-                ApiJsonContext.Default.NetworkItem,
-                network => network.Name,
-                network => network.Name,
-                [
-                    new("NAME", (network, _) => network.Name),
-                    new("DRIVER", (network, _) => network.Driver),
-                    new("STACK", (network, _) => network.Stack ?? ""),
-                    new("SUBNETS", (network, _) => string.Join(", ", network.Subnets.Values)),
-                    new("PROBLEM", (network, _) => network.Problems.Values.FirstOrDefault() ?? ""),
-                ],
-                new Dictionary<string, FilterKeyDefinition<NetworkItem>>
-                {
-                    ["label"] = new(network => LabelFormatter.GetFilterValues(network.Labels)),
-                    ["name"] = new(network => [network.Name]),
-                    ["driver"] = new(network => [network.Driver]),
-                    ["stack"] = new(network => [network.Stack ?? ""]),
-                }
-            ),
-            ApiJsonContext.Default.ListResponseNetworkItem,
-            ApiJsonContext.Default.WatchEventNetworkItem
+            ApiJsonContext.Default.NetworkItem,
+            network => network.Name,
+            network => network.Name,
+            [
+                new("NAME", (network, _) => network.Name),
+                new("DRIVER", (network, _) => network.Driver),
+                new("STACK", (network, _) => network.Stack ?? ""),
+                new("SUBNETS", (network, _) => string.Join(", ", network.Subnets.Values)),
+                new("PROBLEM", (network, _) => network.Problems.Values.FirstOrDefault() ?? ""),
+            ],
+            new Dictionary<string, FilterKeyDefinition<NetworkItem>>
+            {
+                ["label"] = new(network => LabelFormatter.GetFilterValues(network.Labels)),
+                ["name"] = new(network => [network.Name]),
+                ["driver"] = new(network => [network.Driver]),
+                ["stack"] = new(network => [network.Stack ?? ""]),
+            }
         );
 
     private static Command CreateLs(SharedArguments shared)
@@ -49,7 +45,7 @@ internal static class NetworkCommands
         return SharedArguments
             .CreateListCommand("List networks")
             .WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("networks"), DefineList, ct));
+            .WithAction(shared, (context, ct) => context.ListAsync(NetworkApi.List, DefineTable, ct));
     }
 
     private static Argument<string[]> CreateNetworksArgument(SharedArguments shared) =>
@@ -57,7 +53,7 @@ internal static class NetworkCommands
             shared.CreateNameArgument(
                 "NETWORK",
                 "Full name of the network, for example shop_default",
-                new CompletionSource("networks")
+                new CompletionSource(NetworkApi.List)
             )
         );
 
@@ -68,13 +64,7 @@ internal static class NetworkCommands
             .With(networks)
             .WithInspectOptions(shared)
             .WithAction(shared, (context, ct) =>
-                context.InspectAsync(
-                    "networks",
-                    context.Get(networks),
-                    DefineList,
-                    ApiJsonContext.Default.NetworkItem,
-                    ct
-                )
+                context.InspectAsync(NetworkApi.Get, NetworkApi.List, context.Get(networks), DefineTable, ct)
             );
     }
 }

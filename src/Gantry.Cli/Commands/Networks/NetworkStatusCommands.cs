@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Networks;
@@ -40,13 +40,7 @@ internal static class NetworkStatusCommands
             {
                 var format = context.GetDocumentFormat();
                 var name = context.Get(service) is { } specified
-                    ? (
-                        await context.Api.GetAsync(
-                            ApiPathBuilder.Build("services", specified),
-                            ApiJsonContext.Default.ServiceItem,
-                            ct
-                        )
-                    ).FullName
+                    ? (await context.Api.CallAsync(ServiceApi.Get.For(specified), ct)).FullName
                     : null;
                 var status = await FetchStatusAsync(context, name, ct);
                 context.PrintDocument(
@@ -85,12 +79,7 @@ internal static class NetworkStatusCommands
         CancellationToken ct
     )
     {
-        var status = await context.Api.GetAsync(
-            ApiPathBuilder.With(ApiPathBuilder.Build("network-status"), ("service", service)),
-            ApiJsonContext.Default.ClusterNetworkStatus,
-            QueryTimeout,
-            ct
-        );
+        var status = await context.Api.CallAsync(NetworkApi.GetStatus.WithQuery("service", service), QueryTimeout, ct);
         if (status.Missing.Count > 0)
             context.Printer.WriteWarning($"No response from {string.Join(", ", status.Missing)}.");
         return status;

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 
@@ -61,15 +61,7 @@ internal static class JoinTokenCommands
                     && !context.IsGiven(role)
                 )
                     request = request with { Role = NodeRole.Manager };
-                var created = await context.Api.CallAsync(
-                    ApiRequest.Post(
-                        context.BuildChangePath("join-tokens"),
-                        request,
-                        ApiJsonContext.Default.CreateJoinTokenRequest
-                    ),
-                    ApiJsonContext.Default.NewJoinToken,
-                    ct
-                );
+                var created = await context.ChangeAsync(NodeApi.CreateJoinToken.For(request), ct);
                 if (request.Replaces is not null)
                     context.Printer.WriteWarning(
                         "Tasks wait for volumes that the new machine lacks, but not for folders that they mount by an absolute path. Restore those before it joins."
@@ -92,16 +84,7 @@ internal static class JoinTokenCommands
             .CreateListCommand("List join tokens")
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, (context, ct) =>
-                context.ListAsync(
-                    ApiPathBuilder.Build("join-tokens"),
-                    static () =>
-                        new ListCommandDefinition<JoinTokenItem>(
-                            JoinTokenTableDefinition.Create(),
-                            ApiJsonContext.Default.ListResponseJoinTokenItem,
-                            ApiJsonContext.Default.WatchEventJoinTokenItem
-                        ),
-                    ct
-                )
+                context.ListAsync(NodeApi.ListJoinTokens, JoinTokenTableDefinition.Create, ct)
             );
     }
 
@@ -120,7 +103,7 @@ internal static class JoinTokenCommands
         return command.WithAction(shared, (context, ct) =>
             PerObjectCommandRunner.DeleteAsync(
                 context,
-                "join-tokens",
+                NodeApi.RevokeJoinToken,
                 context.Get(tokens),
                 token => $"Would revoke {token}.",
                 ct

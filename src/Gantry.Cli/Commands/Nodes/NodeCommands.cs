@@ -1,9 +1,9 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Commands.Operations;
 using Gantry.Cli.Commands.Tasks;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 
@@ -32,13 +32,6 @@ internal static class NodeCommands
             JoinTokenCommands.Create(shared)
         );
 
-    public static ListCommandDefinition<NodeItem> DefineList() =>
-        new(
-            NodeTableDefinition.Create(),
-            ApiJsonContext.Default.ListResponseNodeItem,
-            ApiJsonContext.Default.WatchEventNodeItem
-        );
-
     /// <summary>Sends a user's changes to a node.</summary>
     public static async Task<NodeItem> UpdateAsync(
         CommandContext context,
@@ -48,15 +41,7 @@ internal static class NodeCommands
     )
     {
         var named = await NodeNameResolver.ResolveAsync(context, node, ct);
-        return await context.Api.CallAsync(
-            ApiRequest.Post(
-                context.BuildChangePath("nodes", named, "update"),
-                request,
-                ApiJsonContext.Default.NodeUpdateRequest
-            ),
-            ApiJsonContext.Default.NodeItem,
-            ct
-        );
+        return await context.ChangeAsync(NodeApi.Update.For(named, request), ct);
     }
 
     /// <param name="state">What the node is now; null for its settings.</param>
@@ -81,7 +66,7 @@ internal static class NodeCommands
         return SharedArguments
             .CreateListCommand("List nodes")
             .WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("nodes"), DefineList, ct));
+            .WithAction(shared, (context, ct) => context.ListAsync(NodeApi.List, NodeTableDefinition.Create, ct));
     }
 
     private static Command CreateInspect(SharedArguments shared)
@@ -95,7 +80,7 @@ internal static class NodeCommands
                 var names = await Task.WhenAll(
                     context.Get(nodes).Select(name => NodeNameResolver.ResolveAsync(context, name, ct))
                 );
-                return await context.InspectAsync("nodes", names, DefineList, ApiJsonContext.Default.NodeItem, ct);
+                return await context.InspectAsync(NodeApi.Get, NodeApi.List, names, NodeTableDefinition.Create, ct);
             });
     }
 

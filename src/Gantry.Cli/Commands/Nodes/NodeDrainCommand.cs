@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Volumes;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Threading;
@@ -163,7 +163,7 @@ internal static class NodeDrainCommand
     }
 
     private static Task<DrainPlan> GetPlanAsync(CommandContext context, string node, CancellationToken ct) =>
-        context.Api.GetAsync(ApiPathBuilder.Build("nodes", node, "drain-plan"), ApiJsonContext.Default.DrainPlan, ct);
+        context.Api.CallAsync(NodeApi.GetDrainPlan.For(node), ct);
 
     private static async Task<int> WaitAsync(
         CommandContext context,

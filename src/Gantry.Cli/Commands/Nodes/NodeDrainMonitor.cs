@@ -1,7 +1,6 @@
-using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Nodes;
@@ -11,7 +10,9 @@ namespace Gantry.Cli.Commands.Nodes;
 /// </summary>
 internal sealed class NodeDrainMonitor(CommandContext context, NodeItem node)
 {
-    private readonly string _path = ApiPathBuilder.Build("nodes", node.Id.ToString(), "leaving");
+    private readonly ApiRequest<ListResponse<DrainBlockingTask>> _blockers = NodeApi.ListDrainBlockers.For(
+        node.Id.ToString()
+    );
     private readonly SortedDictionary<string, DrainBlockingTask> _remaining = [];
     private readonly Dictionary<string, string> _reported = [];
 
@@ -22,14 +23,12 @@ internal sealed class NodeDrainMonitor(CommandContext context, NodeItem node)
     /// <returns>Completes when the node is empty.</returns>
     public async Task RunAsync(CancellationToken ct)
     {
-        await foreach (var item in new ServerSentEventReader(context.Api, context.Time).ReadAsync(_path, ct))
+        await foreach (var update in context.Api.WatchAsync(_blockers, ct))
         {
-            if (item.EventType == "list")
-                Apply(Read(item.Data, ApiJsonContext.Default.ListResponseDrainBlockingTask));
-            else if (item.EventType == "change")
-                Apply(Read(item.Data, ApiJsonContext.Default.WatchEventDrainBlockingTask));
-            else
-                continue;
+            if (update.List is { } all)
+                Apply(all);
+            else if (update.Change is { } change)
+                Apply(change);
             Print();
             if (_remaining.Values.All(t => t.IsGone))
                 return;
@@ -47,7 +46,7 @@ internal sealed class NodeDrainMonitor(CommandContext context, NodeItem node)
     {
         try
         {
-            Apply(await context.Api.GetAsync(_path, ApiJsonContext.Default.ListResponseDrainBlockingTask, ct));
+            Apply(await context.Api.CallAsync(_blockers, ct));
         }
         catch (CliException)
         {
@@ -56,10 +55,6 @@ internal sealed class NodeDrainMonitor(CommandContext context, NodeItem node)
 
         return Left;
     }
-
-    private static T Read<T>(string json, JsonTypeInfo<T> type) =>
-        JsonSerializer.Deserialize(json, type)
-        ?? throw new CliException(ExitCode.Error, "The server sent an event without data.");
 
     private void Apply(ListResponse<DrainBlockingTask> list)
     {

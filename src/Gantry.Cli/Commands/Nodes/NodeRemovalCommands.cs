@@ -1,7 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
-using Gantry.Model.Api;
+using Gantry.Client.Routes;
 
 namespace Gantry.Cli.Commands.Nodes;
 
@@ -27,14 +26,8 @@ internal static class NodeRemovalCommands
                 async name =>
                 {
                     var node = await NodeNameResolver.ResolveAsync(context, name, ct);
-                    var path = ApiPathBuilder.With(
-                        ApiPathBuilder.Build("nodes", node),
-                        ("force", ApiPathBuilder.FormatFlag(context.Get(force))),
-                        ("dryRun", ApiPathBuilder.FormatFlag(context.IsDryRun))
-                    );
-                    var removed = await context.Api.CallAsync(
-                        ApiRequest.Delete(path),
-                        ApiJsonContext.Default.NodeItem,
+                    var removed = await context.ChangeAsync(
+                        NodeApi.Remove.For(node).WithQuery("force", context.Get(force)),
                         ct
                     );
                     NodeCommands.Print(context, removed, "removed");
@@ -58,11 +51,7 @@ internal static class NodeRemovalCommands
                     async name =>
                     {
                         var node = await NodeNameResolver.ResolveAsync(context, name, ct);
-                        var lost = await context.Api.CallAsync(
-                            ApiRequest.Post(context.BuildChangePath("nodes", node, "declare-lost")),
-                            ApiJsonContext.Default.NodeItem,
-                            ct
-                        );
+                        var lost = await context.ChangeAsync(NodeApi.DeclareLost.For(node), ct);
                         NodeCommands.Print(context, lost, "down");
                         return ExitCode.Ok;
                     },

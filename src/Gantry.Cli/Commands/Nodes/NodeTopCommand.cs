@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
+using Gantry.Client.Routes;
 
 namespace Gantry.Cli.Commands.Nodes;
 
@@ -9,11 +9,5 @@ internal static class NodeTopCommand
     public static Command Create(SharedArguments shared) =>
         new Command("top", "Show the resource usage and reservations of nodes")
             .WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) =>
-                context.ListAsync(
-                    ApiPathBuilder.Build("nodes"),
-                    static () => NodeCommands.DefineList() with { Shape = NodeLoadTableDefinition.Create() },
-                    ct
-                )
-            );
+            .WithAction(shared, (context, ct) => context.ListAsync(NodeApi.List, NodeLoadTableDefinition.Create, ct));
 }

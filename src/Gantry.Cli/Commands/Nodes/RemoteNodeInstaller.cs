@@ -1,7 +1,7 @@
 using System.Text;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Cli.Remote;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
@@ -74,9 +74,7 @@ internal sealed class RemoteNodeInstaller(CommandContext context, RemoteShell sh
     }
 
     private async Task<IReadOnlyList<NodeItem>> FetchNodesAsync(CancellationToken ct) =>
-        (
-            await context.Api.GetAsync(ApiPathBuilder.Build("nodes"), ApiJsonContext.Default.ListResponseNodeItem, ct)
-        ).Items;
+        (await context.Api.CallAsync(NodeApi.List, ct)).Items;
 
     private void ValidateMachine(RemoteMachine machine, IReadOnlyList<NodeItem> nodes)
     {
@@ -199,12 +197,7 @@ internal sealed class RemoteNodeInstaller(CommandContext context, RemoteShell sh
     private async Task<NodeId> JoinAsync(RemoteMachine machine, CancellationToken ct)
     {
         var created = await context.Api.CallAsync(
-            ApiRequest.Post(
-                ApiPathBuilder.Build("join-tokens"),
-                new CreateJoinTokenRequest(NodeRole.Worker, TokenSeconds),
-                ApiJsonContext.Default.CreateJoinTokenRequest
-            ),
-            ApiJsonContext.Default.NewJoinToken,
+            NodeApi.CreateJoinToken.For(new CreateJoinTokenRequest(NodeRole.Worker, TokenSeconds)),
             ct
         );
         var manager = request.Join ?? created.Managers[0];
@@ -256,10 +249,7 @@ internal sealed class RemoteNodeInstaller(CommandContext context, RemoteShell sh
         using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(5), context.Time);
         try
         {
-            await context.Api.SendAsync(
-                ApiRequest.Delete(ApiPathBuilder.Build("join-tokens", token.ToString())),
-                timeoutCts.Token
-            );
+            await context.Api.SendAsync(NodeApi.RevokeJoinToken.For(token.ToString()), timeoutCts.Token);
         }
         catch (Exception ex) when (ex is CliException or OperationCanceledException)
         {

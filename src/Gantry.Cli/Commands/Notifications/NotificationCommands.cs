@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Notifications;
 
@@ -9,8 +9,6 @@ namespace Gantry.Cli.Commands.Notifications;
 /// <summary><c>gantry notification …</c></summary>
 internal static class NotificationCommands
 {
-    private const string Path = "notifications";
-
     private static readonly TimeSpan PollInterval = TimeSpan.FromMilliseconds(200);
 
     public static Command Create(SharedArguments shared) =>
@@ -19,14 +17,18 @@ internal static class NotificationCommands
             SharedArguments
                 .CreateListCommand("List the notification channels")
                 .WithListOptions(shared, canWatch: true)
-                .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build(Path), DefineList, ct)),
+                .WithAction(shared, (context, ct) => context.ListAsync(NotificationApi.ListChannels, DefineTable, ct)),
             CreateTest(shared),
             CreateRm(shared),
             SilenceCommands.Create(shared)
         );
 
     private static Argument<string> CreateChannelArgument(SharedArguments shared) =>
-        shared.CreateNameArgument("NAME", "Name of the channel", new CompletionSource(Path, "name"));
+        shared.CreateNameArgument(
+            "NAME",
+            "Name of the channel",
+            new CompletionSource(NotificationApi.ListChannels, "name")
+        );
 
     private static Command CreateAdd(SharedArguments shared)
     {
@@ -67,15 +69,7 @@ internal static class NotificationCommands
                     context.GetAll(to),
                     LabelOption.Parse(context.GetAll(labels))
                 );
-                var channel = await context.Api.CallAsync(
-                    ApiRequest.Put(
-                        context.BuildChangePath(Path, context.Get(name)),
-                        request,
-                        ApiJsonContext.Default.AddChannelRequest
-                    ),
-                    ApiJsonContext.Default.ChannelItem,
-                    ct
-                );
+                var channel = await context.ChangeAsync(NotificationApi.PutChannel.For(context.Get(name), request), ct);
                 context.Printer.WriteNote(
                     context.IsDryRun
                         ? $"Would add channel {channel.Name}."
@@ -94,9 +88,9 @@ internal static class NotificationCommands
             .With(name)
             .WithAction(shared, async (context, ct) =>
             {
-                var (path, type) = (ApiPathBuilder.Build(Path, context.Get(name)), ApiJsonContext.Default.ChannelItem);
-                var channel = await context.Api.CallAsync(ApiRequest.Post($"{path}/test"), type, ct);
-                for (; channel is { Queued: > 0, Problem: null }; channel = await context.Api.GetAsync(path, type, ct))
+                var read = NotificationApi.GetChannel.For(context.Get(name));
+                var channel = await context.Api.CallAsync(NotificationApi.TestChannel.For(context.Get(name)), ct);
+                for (; channel is { Queued: > 0, Problem: null }; channel = await context.Api.CallAsync(read, ct))
                     await Task.Delay(PollInterval, context.Time, ct);
                 if (channel.Problem is { } problem)
                     throw new CliException(
@@ -117,7 +111,7 @@ internal static class NotificationCommands
             .WithAction(shared, (context, ct) =>
                 PerObjectCommandRunner.DeleteAsync(
                     context,
-                    Path,
+                    NotificationApi.RemoveChannel,
                     context.Get(names),
                     n => $"Would remove channel {n}.",
                     ct
@@ -125,31 +119,25 @@ internal static class NotificationCommands
             );
     }
 
-    private static ListCommandDefinition<ChannelItem> DefineList() =>
+    private static TableDefinition<ChannelItem> DefineTable() =>
         new(
-            new TableDefinition<ChannelItem>(
-                ApiJsonContext.Default.ChannelItem,
-                channel => channel.Name,
-                channel => channel.Name,
-                [
-                    new("NAME", (channel, _) => channel.Name),
-                    new("TYPE", (channel, _) => channel.Type),
-                    new("HOST", (channel, _) => channel.Host),
-                    new("STACKS", (channel, _) =>
-                        channel.Stacks.Count == 0 ? "all" : string.Join(", ", channel.Stacks)
-                    ),
-                    new("ALERTS", (channel, _) => $"{channel.Open.Count}"),
-                    new("QUEUED", (channel, _) => $"{channel.Queued}"),
-                    new("PROBLEM", (channel, _) => channel.Problem ?? ""),
-                ],
-                new Dictionary<string, FilterKeyDefinition<ChannelItem>>
-                {
-                    ["name"] = new(channel => [channel.Name]),
-                    ["type"] = new(channel => [channel.Type]),
-                    ["label"] = new(channel => LabelFormatter.GetFilterValues(channel.Labels)),
-                }
-            ),
-            ApiJsonContext.Default.ListResponseChannelItem,
-            ApiJsonContext.Default.WatchEventChannelItem
+            ApiJsonContext.Default.ChannelItem,
+            channel => channel.Name,
+            channel => channel.Name,
+            [
+                new("NAME", (channel, _) => channel.Name),
+                new("TYPE", (channel, _) => channel.Type),
+                new("HOST", (channel, _) => channel.Host),
+                new("STACKS", (channel, _) => channel.Stacks.Count == 0 ? "all" : string.Join(", ", channel.Stacks)),
+                new("ALERTS", (channel, _) => $"{channel.Open.Count}"),
+                new("QUEUED", (channel, _) => $"{channel.Queued}"),
+                new("PROBLEM", (channel, _) => channel.Problem ?? ""),
+            ],
+            new Dictionary<string, FilterKeyDefinition<ChannelItem>>
+            {
+                ["name"] = new(channel => [channel.Name]),
+                ["type"] = new(channel => [channel.Type]),
+                ["label"] = new(channel => LabelFormatter.GetFilterValues(channel.Labels)),
+            }
         );
 }

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Notifications;
 
@@ -9,15 +9,13 @@ namespace Gantry.Cli.Commands.Notifications;
 /// <summary><c>gantry notification silence …</c></summary>
 internal static class SilenceCommands
 {
-    private const string Path = "silences";
-
     public static Command Create(SharedArguments shared) =>
         new Command("silence", "Hold back alerts for a time").With(
             CreateAdd(shared),
             SharedArguments
                 .CreateListCommand("List the silences")
                 .WithListOptions(shared, canWatch: true, canTruncate: false)
-                .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build(Path), DefineList, ct)),
+                .WithAction(shared, (context, ct) => context.ListAsync(NotificationApi.ListSilences, DefineTable, ct)),
             CreateRm(shared)
         );
 
@@ -32,13 +30,11 @@ internal static class SilenceCommands
             .With(subject, duration, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var silence = await context.Api.CallAsync(
-                    ApiRequest.Put(
-                        context.BuildChangePath(Path, context.Get(subject)),
-                        new SilenceRequest(TimeOptionParser.Parse("--for", context.Get(duration) ?? "1h")),
-                        ApiJsonContext.Default.SilenceRequest
+                var silence = await context.ChangeAsync(
+                    NotificationApi.PutSilence.For(
+                        context.Get(subject),
+                        new SilenceRequest(TimeOptionParser.Parse("--for", context.Get(duration) ?? "1h"))
                     ),
-                    ApiJsonContext.Default.Silence,
                     ct
                 );
                 context.Printer.WriteLine(
@@ -51,14 +47,18 @@ internal static class SilenceCommands
     private static Command CreateRm(SharedArguments shared)
     {
         var subjects = SharedArguments.ToVariadic(
-            shared.CreateNameArgument("SUBJECT", "Subject of the silence", new CompletionSource(Path, "subject"))
+            shared.CreateNameArgument(
+                "SUBJECT",
+                "Subject of the silence",
+                new CompletionSource(NotificationApi.ListSilences, "subject")
+            )
         );
         return new Command("rm", "End one or more silences")
             .With(subjects, shared.Common.DryRun)
             .WithAction(shared, (context, ct) =>
                 PerObjectCommandRunner.DeleteAsync(
                     context,
-                    Path,
+                    NotificationApi.RemoveSilence,
                     context.Get(subjects),
                     s => $"Would end the silence of {s}.",
                     ct
@@ -66,20 +66,16 @@ internal static class SilenceCommands
             );
     }
 
-    private static ListCommandDefinition<Silence> DefineList() =>
+    private static TableDefinition<Silence> DefineTable() =>
         new(
-            new TableDefinition<Silence>(
-                ApiJsonContext.Default.Silence,
-                silence => silence.Subject,
-                silence => silence.Subject,
-                [
-                    new("SUBJECT", (silence, _) => silence.Subject),
-                    new("UNTIL", (silence, _) => $"{silence.Until:u}"),
-                    new("BY", (silence, _) => silence.CreatedBy),
-                ],
-                new Dictionary<string, FilterKeyDefinition<Silence>> { ["subject"] = new(silence => [silence.Subject]) }
-            ),
-            ApiJsonContext.Default.ListResponseSilence,
-            ApiJsonContext.Default.WatchEventSilence
+            ApiJsonContext.Default.Silence,
+            silence => silence.Subject,
+            silence => silence.Subject,
+            [
+                new("SUBJECT", (silence, _) => silence.Subject),
+                new("UNTIL", (silence, _) => $"{silence.Until:u}"),
+                new("BY", (silence, _) => silence.CreatedBy),
+            ],
+            new Dictionary<string, FilterKeyDefinition<Silence>> { ["subject"] = new(silence => [silence.Subject]) }
         );
 }

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Operations;
@@ -19,17 +19,11 @@ internal static class NodeRebootCommand
             .With(node, force, shared.Common.Detach, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var operation = await context.Api.CallAsync(
-                    ApiRequest.Post(
-                        context.BuildChangePath(
-                            "nodes",
-                            await NodeNameResolver.ResolveAsync(context, context.Get(node), ct),
-                            "reboot"
-                        ),
-                        new RebootRequest(context.Get(force)),
-                        ApiJsonContext.Default.RebootRequest
+                var operation = await context.ChangeAsync(
+                    NodeApi.Reboot.For(
+                        await NodeNameResolver.ResolveAsync(context, context.Get(node), ct),
+                        new RebootRequest(context.Get(force))
                     ),
-                    ApiJsonContext.Default.NodeOperationItem,
                     ct
                 );
                 if (context.IsDryRun)

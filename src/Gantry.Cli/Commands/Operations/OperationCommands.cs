@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Operations;
@@ -8,7 +8,6 @@ namespace Gantry.Cli.Commands.Operations;
 /// <summary><c>gantry operation …</c></summary>
 internal static class OperationCommands
 {
-    private const string Path = "operations";
     private const int MaxMessageLength = 60;
 
     public static Command Create(SharedArguments shared) =>
@@ -16,7 +15,7 @@ internal static class OperationCommands
             SharedArguments
                 .CreateListCommand("List the operations that are in progress, and the last 200 that have ended")
                 .WithListOptions(shared, canWatch: true)
-                .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build(Path), DefineList, ct)),
+                .WithAction(shared, (context, ct) => context.ListAsync(OperationApi.List, DefineTable, ct)),
             CreateInspect(shared),
             CreateLogs(shared),
             CreateRetry(shared),
@@ -24,7 +23,7 @@ internal static class OperationCommands
         );
 
     private static Argument<string> CreateArgument(SharedArguments shared) =>
-        shared.CreateNameArgument("OPERATION", "ID of the operation", new CompletionSource(Path, "id"));
+        shared.CreateNameArgument("OPERATION", "ID of the operation", new CompletionSource(OperationApi.List, "id"));
 
     private static Command CreateInspect(SharedArguments shared)
     {
@@ -33,7 +32,7 @@ internal static class OperationCommands
             .With(ids)
             .WithInspectOptions(shared)
             .WithAction(shared, (context, ct) =>
-                context.InspectAsync(Path, context.Get(ids), DefineList, ApiJsonContext.Default.NodeOperationItem, ct)
+                context.InspectAsync(OperationApi.Get, OperationApi.List, context.Get(ids), DefineTable, ct)
             );
     }
 
@@ -48,11 +47,7 @@ internal static class OperationCommands
             .With(id, follow)
             .WithAction(shared, async (context, ct) =>
             {
-                var operation = await context.Api.GetAsync(
-                    ApiPathBuilder.Build(Path, context.Get(id)),
-                    ApiJsonContext.Default.NodeOperationItem,
-                    ct
-                );
+                var operation = await context.Api.CallAsync(OperationApi.Get.For(context.Get(id)), ct);
                 if (context.Get(follow))
                     await new OperationMonitor(context, operation.Batch) { Only = operation.Id }.FollowAsync(ct);
                 foreach (
@@ -76,7 +71,7 @@ internal static class OperationCommands
             .With(id, shared.Common.Detach, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var operation = await ChangeAsync(context, context.Get(id), "retry", ct);
+                var operation = await context.ChangeAsync(OperationApi.Retry.For(context.Get(id)), ct);
                 if (context.IsDryRun)
                     context.Printer.WriteLine($"Would retry operation {operation.Id}.");
                 else
@@ -101,7 +96,7 @@ internal static class OperationCommands
                     context.Get(ids),
                     async id =>
                     {
-                        var operation = await ChangeAsync(context, id, "cancel", ct);
+                        var operation = await context.ChangeAsync(OperationApi.Cancel.For(id), ct);
                         context.Printer.WriteLine(
                             $"{(context.IsDryRun ? "Would cancel" : "Cancelled")} operation {operation.Id}."
                         );
@@ -111,45 +106,29 @@ internal static class OperationCommands
                 ));
     }
 
-    private static Task<NodeOperationItem> ChangeAsync(
-        CommandContext context,
-        string id,
-        string verb,
-        CancellationToken ct
-    ) =>
-        context.Api.CallAsync(
-            ApiRequest.Post(context.BuildChangePath(Path, id, verb)),
-            ApiJsonContext.Default.NodeOperationItem,
-            ct
-        );
-
-    private static ListCommandDefinition<NodeOperationItem> DefineList() =>
+    private static TableDefinition<NodeOperationItem> DefineTable() =>
         new(
-            new TableDefinition<NodeOperationItem>(
-                ApiJsonContext.Default.NodeOperationItem,
-                operation => $"{operation.Id}",
-                operation => $"{operation.Id}",
-                [
-                    new("ID", (operation, _) => $"{operation.Id}"),
-                    new("TYPE", (operation, _) => $"{operation.Type}"),
-                    new("SUBJECT", (operation, _) => operation.Subject),
-                    new("NODE", (operation, _) => operation.Node),
-                    new("STATE", (operation, _) => $"{operation.State}"),
-                    new("QUEUED", (operation, cell) => AgeFormatter.FormatAgo(cell.Now, operation.QueuedAt)),
-                    new("BY", (operation, _) => operation.CreatedBy ?? "", IsWide: true),
-                    new("MESSAGE", (operation, cell) => cell.Truncate(operation.Message ?? "", MaxMessageLength)),
-                ],
-                new Dictionary<string, FilterKeyDefinition<NodeOperationItem>>
-                {
-                    ["node"] = new(operation => [operation.Node]),
-                    ["state"] = new(operation => [$"{operation.State}".ToLowerInvariant()]),
-                    ["subject"] = new(operation => [operation.Subject]),
-                }
-            )
+            ApiJsonContext.Default.NodeOperationItem,
+            operation => $"{operation.Id}",
+            operation => $"{operation.Id}",
+            [
+                new("ID", (operation, _) => $"{operation.Id}"),
+                new("TYPE", (operation, _) => $"{operation.Type}"),
+                new("SUBJECT", (operation, _) => operation.Subject),
+                new("NODE", (operation, _) => operation.Node),
+                new("STATE", (operation, _) => $"{operation.State}"),
+                new("QUEUED", (operation, cell) => AgeFormatter.FormatAgo(cell.Now, operation.QueuedAt)),
+                new("BY", (operation, _) => operation.CreatedBy ?? "", IsWide: true),
+                new("MESSAGE", (operation, cell) => cell.Truncate(operation.Message ?? "", MaxMessageLength)),
+            ],
+            new Dictionary<string, FilterKeyDefinition<NodeOperationItem>>
             {
-                Order = (one, other) => one.Id.CompareTo(other.Id),
-            },
-            ApiJsonContext.Default.ListResponseNodeOperationItem,
-            ApiJsonContext.Default.WatchEventNodeOperationItem
-        );
+                ["node"] = new(operation => [operation.Node]),
+                ["state"] = new(operation => [$"{operation.State}".ToLowerInvariant()]),
+                ["subject"] = new(operation => [operation.Subject]),
+            }
+        )
+        {
+            Order = (one, other) => one.Id.CompareTo(other.Id),
+        };
 }

@@ -1,6 +1,5 @@
-using System.Text.Json;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
 
@@ -69,17 +68,13 @@ internal sealed class OperationMonitor(CommandContext context, int batch)
 
     private async Task WatchAsync(CancellationToken ct)
     {
-        var path = ApiPathBuilder.With(ApiPathBuilder.Build("operations"), ("batch", $"{batch}"));
-        await foreach (var item in new ServerSentEventReader(context.Api, context.Time).ReadAsync(path, ct))
+        var request = OperationApi.List.WithQuery("batch", batch);
+        await foreach (var update in context.Api.WatchAsync(request, ct))
         {
-            if (item.EventType == "list")
-                Apply(
-                    JsonSerializer.Deserialize(item.Data, ApiJsonContext.Default.ListResponseNodeOperationItem)!.Items
-                );
-            else if (item.EventType == "change")
-                Apply(JsonSerializer.Deserialize(item.Data, ApiJsonContext.Default.WatchEventNodeOperationItem)!);
-            else
-                continue;
+            if (update.List is { } all)
+                Apply(all.Items);
+            else if (update.Change is { } change)
+                Apply(change);
 
             context.Printer.Flush();
             if (_operations.Values.All(operation => operation.EndedAt is not null))

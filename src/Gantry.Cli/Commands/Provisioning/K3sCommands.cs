@@ -1,7 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
-using Gantry.Model.Api;
+using Gantry.Client.Routes;
 using Gantry.Model.Provisioning;
 
 namespace Gantry.Cli.Commands.Provisioning;
@@ -88,11 +87,7 @@ internal static class K3sCommands
             .With(name)
             .WithAction(shared, async (context, ct) =>
             {
-                var item = await context.Api.GetAsync(
-                    ApiPathBuilder.Build("k3s-clusters", context.Get(name), "kubeconfig"),
-                    ApiJsonContext.Default.KubeconfigItem,
-                    ct
-                );
+                var item = await context.Api.CallAsync(ResourceApi.GetKubeconfig.For(context.Get(name)), ct);
                 context.Printer.WriteLine(item.Kubeconfig.TrimEnd());
                 return ExitCode.Ok;
             });

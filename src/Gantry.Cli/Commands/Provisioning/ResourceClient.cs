@@ -1,6 +1,7 @@
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Operations;
 using Gantry.Cli.Output;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Provisioning;
 
@@ -12,13 +13,7 @@ internal sealed class ResourceClient(CommandContext context, ResourceKind kind)
     private readonly ResourceKindNames _names = ResourceKindNames.Get(kind);
 
     public async Task<IReadOnlyList<ResourceItem>> ListAsync(CancellationToken ct) =>
-        (
-            await context.Api.GetAsync(
-                ApiPathBuilder.Build(_names.Path),
-                ApiJsonContext.Default.ListResponseResourceItem,
-                ct
-            )
-        ).Items;
+        (await context.Api.CallAsync(ResourceApi.List(kind), ct)).Items;
 
     /// <summary>Fails if the resource exists.</summary>
     public Task<int> CreateAsync(string name, ResourceSpec spec, CancellationToken ct) =>
@@ -27,16 +22,9 @@ internal sealed class ResourceClient(CommandContext context, ResourceKind kind)
     /// <summary>Changes the spec as it is stored now. With the same spec, it repairs the resource.</summary>
     public async Task<int> UpdateAsync(string name, Func<ResourceSpec, ResourceSpec> change, CancellationToken ct)
     {
-        var current = await context.Api.GetAsync(
-            ApiPathBuilder.Build(_names.Path, name),
-            ApiJsonContext.Default.ResourceItem,
-            ct
-        );
+        var current = await context.Api.CallAsync(ResourceApi.Get(kind).For(name), ct);
         return await SendAsync(
-            CreatePut(name, change(current.Spec), context.IsDryRun) with
-            {
-                Headers = [("If-Match", $"\"{current.Version}\"")],
-            },
+            CreatePut(name, change(current.Spec), context.IsDryRun).IfMatch($"{current.Version}"),
             ct
         );
     }
@@ -47,17 +35,13 @@ internal sealed class ResourceClient(CommandContext context, ResourceKind kind)
 
     /// <summary>Returns the resource as it would be, or throws why the change would be refused.</summary>
     public Task<ResourceItem> PreviewAsync(string name, ResourceSpec spec, CancellationToken ct) =>
-        context.Api.CallAsync(CreatePut(name, spec, isDryRun: true), ApiJsonContext.Default.ResourceItem, ct);
+        context.Api.CallAsync(CreatePut(name, spec, isDryRun: true), ct);
 
     /// <param name="isConfirmed">False asks the user first.</param>
     public async Task<int> RemoveAsync(string name, bool deletesData, bool isConfirmed, CancellationToken ct)
     {
         // The preview rejects an unknown resource, or one in use, before the confirmation prompt.
-        var preview = await context.Api.CallAsync(
-            CreateDelete(name, deletesData, isDryRun: true),
-            ApiJsonContext.Default.ResourceItem,
-            ct
-        );
+        var preview = await context.Api.CallAsync(CreateDelete(name, deletesData, isDryRun: true), ct);
         var change =
             $"{_names.Noun} {name} from {string.Join(", ", preview.Spec.Nodes)}, and {(deletesData ? "delete" : "keep")} its {(kind == ResourceKind.Swarm ? "volumes" : "data")}";
         if (context.IsDryRun)
@@ -71,28 +55,15 @@ internal sealed class ResourceClient(CommandContext context, ResourceKind kind)
             : ExitCode.Error;
     }
 
-    private ApiRequest CreatePut(string name, ResourceSpec spec, bool isDryRun) =>
-        ApiRequest.Put(
-            ApiPathBuilder.With(
-                ApiPathBuilder.Build(_names.Path, name),
-                ("dryRun", ApiPathBuilder.FormatFlag(isDryRun))
-            ),
-            spec,
-            ApiJsonContext.Default.ResourceSpec
-        );
+    private ApiRequest<ResourceItem> CreatePut(string name, ResourceSpec spec, bool isDryRun) =>
+        ResourceApi.Put(kind).For(name, spec).AsDryRun(isDryRun);
 
-    private ApiRequest CreateDelete(string name, bool deletesData, bool isDryRun) =>
-        ApiRequest.Delete(
-            ApiPathBuilder.With(
-                ApiPathBuilder.Build(_names.Path, name),
-                ("deleteData", ApiPathBuilder.FormatFlag(deletesData)),
-                ("dryRun", ApiPathBuilder.FormatFlag(isDryRun))
-            )
-        );
+    private ApiRequest<ResourceItem> CreateDelete(string name, bool deletesData, bool isDryRun) =>
+        ResourceApi.Remove(kind).For(name).WithQuery("deleteData", deletesData).AsDryRun(isDryRun);
 
-    private async Task<int> SendAsync(ApiRequest request, CancellationToken ct)
+    private async Task<int> SendAsync(ApiRequest<ResourceItem> request, CancellationToken ct)
     {
-        var item = await context.Api.CallAsync(request, ApiJsonContext.Default.ResourceItem, ct);
+        var item = await context.Api.CallAsync(request, ct);
         var (subject, nodes) = (_names.GetSubject(item.Name), string.Join(", ", item.Spec.Nodes));
         if (context.IsDryRun)
         {

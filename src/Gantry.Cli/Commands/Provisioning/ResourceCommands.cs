@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Provisioning;
 
@@ -25,10 +25,14 @@ internal sealed class ResourceCommands(SharedArguments shared, ResourceKind kind
         (text ?? "").Split(',', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
 
     public static Task<int> ListAsync(CommandContext context, ResourceKind kind, CancellationToken ct) =>
-        context.ListAsync(ApiPathBuilder.Build(ResourceKindNames.Get(kind).Path), () => DefineList(kind), ct);
+        context.ListAsync(ResourceApi.List(kind), () => DefineTable(kind), ct);
 
     public Argument<string> CreateNameArgument() =>
-        shared.CreateNameArgument("NAME", $"Name of the {_names.Noun}", new CompletionSource(_names.Path));
+        shared.CreateNameArgument(
+            "NAME",
+            $"Name of the {_names.Noun}",
+            new CompletionSource(ResourceApi.List(_names.Kind))
+        );
 
     public Command CreateLs() =>
         SharedArguments
@@ -98,42 +102,38 @@ internal sealed class ResourceCommands(SharedArguments shared, ResourceKind kind
             _ => spec.Folder ?? "",
         };
 
-    private static ListCommandDefinition<ResourceItem> DefineList(ResourceKind kind) =>
+    private static TableDefinition<ResourceItem> DefineTable(ResourceKind kind) =>
         new(
-            new TableDefinition<ResourceItem>(
-                ApiJsonContext.Default.ResourceItem,
-                resource => resource.Name,
-                resource => resource.Name,
-                [
-                    new("NAME", (resource, _) => resource.Name),
-                    new("STATE", (resource, _) => resource.State),
-                    new("NODES", (resource, _) =>
-                        string.Join(
-                            ", ",
-                            resource.Spec.Nodes.Select(node =>
-                                resource.Spec.Nodes.Count > 1 && resource.Servers.Contains(node)
-                                    ? $"{node} ({(kind == ResourceKind.Swarm ? "manager" : "server")})"
-                                    : node
-                            )
+            ApiJsonContext.Default.ResourceItem,
+            resource => resource.Name,
+            resource => resource.Name,
+            [
+                new("NAME", (resource, _) => resource.Name),
+                new("STATE", (resource, _) => resource.State),
+                new("NODES", (resource, _) =>
+                    string.Join(
+                        ", ",
+                        resource.Spec.Nodes.Select(node =>
+                            resource.Spec.Nodes.Count > 1 && resource.Servers.Contains(node)
+                                ? $"{node} ({(kind == ResourceKind.Swarm ? "manager" : "server")})"
+                                : node
                         )
-                    ),
-                    new(
-                        "SETTINGS",
-                        (resource, _) => Describe(resource.Spec),
-                        IsWide: kind is ResourceKind.Swarm or ResourceKind.Volume
-                    ),
-                    new("MANIFEST", (resource, _) => resource.Spec.Manifest ?? "", IsWide: true),
-                    new("PROBLEM", (resource, cell) => cell.Truncate(resource.Problem ?? "", MaxProblemLength)),
-                ],
-                new Dictionary<string, FilterKeyDefinition<ResourceItem>>
-                {
-                    ["name"] = new(resource => [resource.Name]),
-                    ["node"] = new(resource => [.. resource.Spec.Nodes]),
-                    ["state"] = new(resource => [resource.State]),
-                }
-            ),
-            ApiJsonContext.Default.ListResponseResourceItem,
-            ApiJsonContext.Default.WatchEventResourceItem
+                    )
+                ),
+                new(
+                    "SETTINGS",
+                    (resource, _) => Describe(resource.Spec),
+                    IsWide: kind is ResourceKind.Swarm or ResourceKind.Volume
+                ),
+                new("MANIFEST", (resource, _) => resource.Spec.Manifest ?? "", IsWide: true),
+                new("PROBLEM", (resource, cell) => cell.Truncate(resource.Problem ?? "", MaxProblemLength)),
+            ],
+            new Dictionary<string, FilterKeyDefinition<ResourceItem>>
+            {
+                ["name"] = new(resource => [resource.Name]),
+                ["node"] = new(resource => [.. resource.Spec.Nodes]),
+                ["state"] = new(resource => [resource.State]),
+            }
         );
 
     private Command CreateMemberCommand(

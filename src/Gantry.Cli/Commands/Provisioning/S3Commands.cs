@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Provisioning;
 
@@ -78,11 +78,7 @@ internal static class S3Commands
             .WithAction(shared, async (context, ct) =>
             {
                 var format = context.GetDocumentFormat();
-                var access = await context.Api.GetAsync(
-                    ApiPathBuilder.Build("s3-stores", context.Get(name), "credentials"),
-                    ApiJsonContext.Default.S3AccessItem,
-                    ct
-                );
+                var access = await context.Api.CallAsync(ResourceApi.GetS3Credentials.For(context.Get(name)), ct);
                 context.PrintDocument(
                     format,
                     access,

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Registries;
@@ -39,13 +39,11 @@ internal static class RegistryCommands
                 );
                 if (string.IsNullOrEmpty(password))
                     throw CliException.CreateUsageError("The password is empty.");
-                var item = await context.Api.CallAsync(
-                    ApiRequest.Put(
-                        context.BuildChangePath("registries", context.Get(host)),
-                        new RegistryLoginRequest(name, password) { Labels = LabelOption.Parse(context.GetAll(labels)) },
-                        ApiJsonContext.Default.RegistryLoginRequest
+                var item = await context.ChangeAsync(
+                    RegistryLoginApi.Put.For(
+                        context.Get(host),
+                        new RegistryLoginRequest(name, password) { Labels = LabelOption.Parse(context.GetAll(labels)) }
                     ),
-                    ApiJsonContext.Default.RegistryItem,
                     ct
                 );
                 context.Printer.WriteLine(
@@ -63,16 +61,7 @@ internal static class RegistryCommands
             .CreateListCommand("List the registries for which a login is stored")
             .WithListOptions(shared, canWatch: true, canTruncate: false)
             .WithAction(shared, (context, ct) =>
-                context.ListAsync(
-                    ApiPathBuilder.Build("registries"),
-                    static () =>
-                        new ListCommandDefinition<RegistryItem>(
-                            RegistryTableDefinition.Create(),
-                            ApiJsonContext.Default.ListResponseRegistryItem,
-                            ApiJsonContext.Default.WatchEventRegistryItem
-                        ),
-                    ct
-                )
+                context.ListAsync(RegistryLoginApi.List, RegistryTableDefinition.Create, ct)
             );
     }
 
@@ -82,7 +71,7 @@ internal static class RegistryCommands
             shared.CreateNameArgument(
                 "HOST",
                 "Registry as HOST[:PORT], or STACK@HOST for the login of one stack",
-                new CompletionSource("registries", "host")
+                new CompletionSource(RegistryLoginApi.List, "host")
             )
         );
         var command = new Command("rm", "Remove the stored logins for one or more registries").With(
@@ -93,7 +82,7 @@ internal static class RegistryCommands
         return command.WithAction(shared, (context, ct) =>
             PerObjectCommandRunner.DeleteAsync(
                 context,
-                "registries",
+                RegistryLoginApi.Remove,
                 context.Get(hosts),
                 host => $"Would remove the login for {host}.",
                 ct

@@ -1,7 +1,7 @@
 using System.CommandLine;
 using System.Security.Cryptography;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Secrets;
 
@@ -32,28 +32,24 @@ internal static class SecretCommands
             .. SecretHistoryCommands.Create(shared, kind),
         ];
 
-    private static ListCommandDefinition<SecretItem> DefineList() =>
+    private static TableDefinition<SecretItem> DefineTable() =>
         new(
-            new TableDefinition<SecretItem>(
-                ApiJsonContext.Default.SecretItem,
-                secret => secret.Name,
-                secret => secret.Name,
-                [
-                    new("NAME", (secret, _) => secret.Name),
-                    new("VERSION", (secret, _) => $"{secret.Version}"),
-                    new("STACK", (secret, _) => secret.Stack ?? ""),
-                    new("UPDATED", (secret, cell) => AgeFormatter.FormatAgo(cell.Now, secret.UpdatedAt)),
-                    new("USED BY", (secret, _) => string.Join(", ", secret.UsedBy)),
-                ],
-                new Dictionary<string, FilterKeyDefinition<SecretItem>>
-                {
-                    ["label"] = new(secret => LabelFormatter.GetFilterValues(secret.Labels)),
-                    ["name"] = new(secret => [secret.Name]),
-                    ["stack"] = new(secret => [secret.Stack ?? ""]),
-                }
-            ),
-            ApiJsonContext.Default.ListResponseSecretItem,
-            ApiJsonContext.Default.WatchEventSecretItem
+            ApiJsonContext.Default.SecretItem,
+            secret => secret.Name,
+            secret => secret.Name,
+            [
+                new("NAME", (secret, _) => secret.Name),
+                new("VERSION", (secret, _) => $"{secret.Version}"),
+                new("STACK", (secret, _) => secret.Stack ?? ""),
+                new("UPDATED", (secret, cell) => AgeFormatter.FormatAgo(cell.Now, secret.UpdatedAt)),
+                new("USED BY", (secret, _) => string.Join(", ", secret.UsedBy)),
+            ],
+            new Dictionary<string, FilterKeyDefinition<SecretItem>>
+            {
+                ["label"] = new(secret => LabelFormatter.GetFilterValues(secret.Labels)),
+                ["name"] = new(secret => [secret.Name]),
+                ["stack"] = new(secret => [secret.Stack ?? ""]),
+            }
         );
 
     private static Command CreateSet(SharedArguments shared, SecretKind kind, bool isNew)
@@ -86,16 +82,11 @@ internal static class SecretCommands
             var value = length is { } count
                 ? GenerateValue(count)
                 : await InputFile.ReadAsync(context, context.Get(file), ct);
-            var request = ApiRequest.Put(
-                context.BuildChangePath($"{kindName}s", context.Get(name)),
-                new PutSecretRequest(value, LabelOption.Parse(context.GetAll(labels))),
-                ApiJsonContext.Default.PutSecretRequest
-            );
-            var item = await context.Api.CallAsync(
-                isNew ? request.Expect(isNew) : request,
-                ApiJsonContext.Default.SecretItem,
-                ct
-            );
+            var request = SecretApi
+                .Put(kind)
+                .For(context.Get(name), new PutSecretRequest(value, LabelOption.Parse(context.GetAll(labels))))
+                .AsDryRun(context.IsDryRun);
+            var item = await context.Api.CallAsync(isNew ? request.Expect(isNew) : request, ct);
             context.Printer.WriteLine(
                 $"{item.Name} {(context.IsDryRun ? "would be" : "is")} at version {item.Version}.{SecretHistoryCommands.DescribeConsumers(item)}"
             );
@@ -110,9 +101,7 @@ internal static class SecretCommands
         return SharedArguments
             .CreateListCommand($"List {SecretKindNames.Format(kind)}s")
             .WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) =>
-                context.ListAsync(ApiPathBuilder.Build($"{SecretKindNames.Format(kind)}s"), DefineList, ct)
-            );
+            .WithAction(shared, (context, ct) => context.ListAsync(SecretApi.List(kind), DefineTable, ct));
     }
 
     private static Command CreateInspect(SharedArguments shared, SecretKind kind)
@@ -126,13 +115,7 @@ internal static class SecretCommands
             .With(names)
             .WithInspectOptions(shared)
             .WithAction(shared, (context, ct) =>
-                context.InspectAsync(
-                    $"{SecretKindNames.Format(kind)}s",
-                    context.Get(names),
-                    DefineList,
-                    ApiJsonContext.Default.SecretItem,
-                    ct
-                )
+                context.InspectAsync(SecretApi.Get(kind), SecretApi.List(kind), context.Get(names), DefineTable, ct)
             );
     }
 
@@ -147,7 +130,7 @@ internal static class SecretCommands
             .WithAction(shared, (context, ct) =>
                 PerObjectCommandRunner.DeleteAsync(
                     context,
-                    $"{SecretKindNames.Format(kind)}s",
+                    SecretApi.Remove(kind),
                     context.Get(names),
                     name => $"Would remove {name}.",
                     ct
@@ -163,11 +146,7 @@ internal static class SecretCommands
             .With(shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var rotation = await context.Api.CallAsync(
-                    ApiRequest.Post(context.BuildChangePath("data-key", "rotate")),
-                    ApiJsonContext.Default.ReencryptionResult,
-                    ct
-                );
+                var rotation = await context.ChangeAsync(SecretApi.RotateDataKey, ct);
                 var description =
                     $"{rotation.Values} values and the files of {rotation.StackRevisions} stack revisions";
                 context.Printer.WriteLine(

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Secrets;
 
@@ -49,11 +49,7 @@ internal static class SecretHistoryCommands
             .With(name)
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, (context, ct) =>
-                context.ListAsync(
-                    ApiPathBuilder.Build($"{kindName}s", context.Get(name), "versions"),
-                    DefineVersionList,
-                    ct
-                )
+                context.ListAsync(SecretApi.ListVersions(kind).For(context.Get(name)), DefineVersionTable, ct)
             );
     }
 
@@ -65,11 +61,7 @@ internal static class SecretHistoryCommands
             .With(name)
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, (context, ct) =>
-                context.ListAsync(
-                    ApiPathBuilder.Build($"{kindName}s", context.Get(name), "uses"),
-                    DefineConsumerList,
-                    ct
-                )
+                context.ListAsync(SecretApi.ListConsumers(kind).For(context.Get(name)), DefineConsumerTable, ct)
             );
     }
 
@@ -89,13 +81,8 @@ internal static class SecretHistoryCommands
             .With(name, version, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var item = await context.Api.CallAsync(
-                    ApiRequest.Post(
-                        context.BuildChangePath($"{kindName}s", context.Get(name), "rollback"),
-                        new SecretRollbackRequest(context.Get(version)),
-                        ApiJsonContext.Default.SecretRollbackRequest
-                    ),
-                    ApiJsonContext.Default.SecretItem,
+                var item = await context.ChangeAsync(
+                    SecretApi.RollBack(kind).For(context.Get(name), new SecretRollbackRequest(context.Get(version))),
                     ct
                 );
                 context.Printer.WriteLine(
@@ -123,8 +110,8 @@ internal static class SecretHistoryCommands
                 // The preview also finds mistyped names before anything is removed.
                 var desired = context.Get(names) is { Length: > 0 } specified
                     ? specified
-                    : await FetchAllNamesAsync(context, kindName, ct);
-                var preview = await PruneAsync(context, kindName, desired, context.Get(all), dryRun: true, ct);
+                    : await FetchAllNamesAsync(context, kind, ct);
+                var preview = await PruneAsync(context, kind, desired, context.Get(all), dryRun: true, ct);
                 if (preview.Count == 0)
                     context.Printer.WriteNote(
                         "Nothing to remove: all old versions are used by tasks, or may be needed to roll back an update in progress."
@@ -140,14 +127,7 @@ internal static class SecretHistoryCommands
 
                 var removed = context.IsDryRun
                     ? preview
-                    : await PruneAsync(
-                        context,
-                        kindName,
-                        preview.Select(p => p.Name),
-                        context.Get(all),
-                        dryRun: false,
-                        ct
-                    );
+                    : await PruneAsync(context, kind, preview.Select(p => p.Name), context.Get(all), dryRun: false, ct);
                 foreach (var secret in removed)
                     context.Printer.WriteLine(
                         $"{(context.IsDryRun ? "Would remove" : "Removed")} {DescribePruned(secret, kindName)}."
@@ -158,21 +138,14 @@ internal static class SecretHistoryCommands
 
     private static async Task<IEnumerable<string>> FetchAllNamesAsync(
         CommandContext context,
-        string kindName,
+        SecretKind kind,
         CancellationToken ct
-    ) =>
-        (
-            await context.Api.GetAsync(
-                ApiPathBuilder.Build($"{kindName}s"),
-                ApiJsonContext.Default.ListResponseSecretItem,
-                ct
-            )
-        ).Items.Select(i => i.Name);
+    ) => (await context.Api.CallAsync(SecretApi.List(kind), ct)).Items.Select(i => i.Name);
 
     /// <returns>The secrets or configs from which versions are removed.</returns>
     private static async Task<IReadOnlyList<SecretPruneResult>> PruneAsync(
         CommandContext context,
-        string kindName,
+        SecretKind kind,
         IEnumerable<string> names,
         bool all,
         bool dryRun,
@@ -184,15 +157,7 @@ internal static class SecretHistoryCommands
         {
             pruned.Add(
                 await context.Api.CallAsync(
-                    ApiRequest.Post(
-                        ApiPathBuilder.With(
-                            ApiPathBuilder.Build($"{kindName}s", name, "prune"),
-                            ("dryRun", ApiPathBuilder.FormatFlag(dryRun))
-                        ),
-                        new SecretPruneRequest(all),
-                        ApiJsonContext.Default.SecretPruneRequest
-                    ),
-                    ApiJsonContext.Default.SecretPruneResult,
+                    SecretApi.Prune(kind).For(name, new SecretPruneRequest(all)).AsDryRun(dryRun),
                     ct
                 )
             );
@@ -209,26 +174,19 @@ internal static class SecretHistoryCommands
     private static Argument<string> CreateNameArgument(string kindName) =>
         new("NAME") { Description = $"Name of the {kindName}" };
 
-    private static ListCommandDefinition<SecretVersionItem> DefineVersionList() =>
+    private static TableDefinition<SecretVersionItem> DefineVersionTable() =>
         new(
-            new TableDefinition<SecretVersionItem>(
-                ApiJsonContext.Default.SecretVersionItem,
-                item => $"{item.Version}",
-                item => $"{item.Version}",
-                [
-                    new("VERSION", (item, _) => $"{item.Version}"),
-                    new("CREATED", (item, cell) => AgeFormatter.FormatAgo(cell.Now, item.CreatedAt)),
-                    new("BY", (item, _) => item.CreatedBy),
-                    new("USED BY", (item, _) => string.Join(", ", item.UsedBy)),
-                    new("STATUS", (item, _) => string.Join(", ", GetStatus(item))),
-                ],
-                new Dictionary<string, FilterKeyDefinition<SecretVersionItem>>
-                {
-                    ["service"] = new(item => item.UsedBy),
-                }
-            ),
-            ApiJsonContext.Default.ListResponseSecretVersionItem,
-            ApiJsonContext.Default.WatchEventSecretVersionItem
+            ApiJsonContext.Default.SecretVersionItem,
+            item => $"{item.Version}",
+            item => $"{item.Version}",
+            [
+                new("VERSION", (item, _) => $"{item.Version}"),
+                new("CREATED", (item, cell) => AgeFormatter.FormatAgo(cell.Now, item.CreatedAt)),
+                new("BY", (item, _) => item.CreatedBy),
+                new("USED BY", (item, _) => string.Join(", ", item.UsedBy)),
+                new("STATUS", (item, _) => string.Join(", ", GetStatus(item))),
+            ],
+            new Dictionary<string, FilterKeyDefinition<SecretVersionItem>> { ["service"] = new(item => item.UsedBy) }
         );
 
     private static IEnumerable<string> GetStatus(SecretVersionItem item)
@@ -239,30 +197,26 @@ internal static class SecretHistoryCommands
             yield return $"restored from version {restored}";
     }
 
-    private static ListCommandDefinition<SecretConsumerItem> DefineConsumerList() =>
+    private static TableDefinition<SecretConsumerItem> DefineConsumerTable() =>
         new(
-            new TableDefinition<SecretConsumerItem>(
-                ApiJsonContext.Default.SecretConsumerItem,
-                use => use.Task ?? use.Service,
-                use => use.Task ?? use.Service,
-                [
-                    new("SERVICE", (use, _) => use.Service),
-                    new("VERSION", (use, _) => $"{use.Version}"),
-                    new("TASK", (use, _) => use.Task ?? ""),
-                    new("NODE", (use, _) => use.Node ?? ""),
-                    new("STATE", (use, _) => use.State ?? ""),
-                ],
-                new Dictionary<string, FilterKeyDefinition<SecretConsumerItem>>
-                {
-                    ["service"] = new(use => [use.Service]),
-                    ["node"] = new(use => [use.Node ?? ""]),
-                    ["version"] = new(use => [$"{use.Version}"]),
-                }
-            )
+            ApiJsonContext.Default.SecretConsumerItem,
+            use => use.Task ?? use.Service,
+            use => use.Task ?? use.Service,
+            [
+                new("SERVICE", (use, _) => use.Service),
+                new("VERSION", (use, _) => $"{use.Version}"),
+                new("TASK", (use, _) => use.Task ?? ""),
+                new("NODE", (use, _) => use.Node ?? ""),
+                new("STATE", (use, _) => use.State ?? ""),
+            ],
+            new Dictionary<string, FilterKeyDefinition<SecretConsumerItem>>
             {
-                Key = use => use.Key,
-            },
-            ApiJsonContext.Default.ListResponseSecretConsumerItem,
-            ApiJsonContext.Default.WatchEventSecretConsumerItem
-        );
+                ["service"] = new(use => [use.Service]),
+                ["node"] = new(use => [use.Node ?? ""]),
+                ["version"] = new(use => [$"{use.Version}"]),
+            }
+        )
+        {
+            Key = use => use.Key,
+        };
 }

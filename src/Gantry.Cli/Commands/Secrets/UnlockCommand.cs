@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Secrets;
@@ -26,13 +26,8 @@ internal static class UnlockCommand
                     "--passphrase-stdin",
                     ct
                 );
-                var state = await context.Api.CallAsync(
-                    ApiRequest.Post(
-                        context.BuildChangePath("unlock"),
-                        new UnlockSecretsRequest(passphrase, context.Get(remove)),
-                        ApiJsonContext.Default.UnlockSecretsRequest
-                    ),
-                    ApiJsonContext.Default.SecretsLockStatus,
+                var state = await context.ChangeAsync(
+                    SecretApi.Unlock.For(new UnlockSecretsRequest(passphrase, context.Get(remove))),
                     ct
                 );
                 context.Printer.WriteLine(

@@ -1,8 +1,9 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Commands.Tasks;
 using Gantry.Cli.Output;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Services;
@@ -22,31 +23,16 @@ internal static class ServiceCommands
             CreateReplacement(
                 shared,
                 "restart",
+                ServiceApi.Restart,
                 "Restart one or more services by replacing their tasks, one at a time unless update_config.parallelism is set"
             ),
             CreateReplacement(
                 shared,
                 "rollback",
+                ServiceApi.RollBack,
                 "Roll one or more services back to the last version that worked. The next deploy uses the compose file again"
             ),
             CreateRm(shared)
-        );
-
-    /// <param name="verb"><c>restart</c> or <c>rollback</c>.</param>
-    public static Task<int> ReplaceAsync(CommandContext context, string service, string verb, CancellationToken ct) =>
-        new ChangeSubmitter(context).RunAsync(
-            dryRun =>
-                ApiRequest.Post(
-                    ApiPathBuilder.With(ApiPathBuilder.Build("services", service, verb), ("dryRun", dryRun))
-                ),
-            ct
-        );
-
-    public static ListCommandDefinition<ServiceItem> DefineList() =>
-        new(
-            ServiceTableDefinition.Create(),
-            ApiJsonContext.Default.ListResponseServiceItem,
-            ApiJsonContext.Default.WatchEventServiceItem
         );
 
     private static Command CreateLs(SharedArguments shared)
@@ -58,8 +44,8 @@ internal static class ServiceCommands
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, (context, ct) =>
                 context.ListAsync(
-                    ApiPathBuilder.With(ApiPathBuilder.Build("services"), ("stack", context.Get(stack))),
-                    DefineList,
+                    ServiceApi.List.WithQuery("stack", context.Get(stack)),
+                    ServiceTableDefinition.Create,
                     ct
                 )
             );
@@ -73,10 +59,10 @@ internal static class ServiceCommands
             .WithInspectOptions(shared)
             .WithAction(shared, (context, ct) =>
                 context.InspectAsync(
-                    "services",
+                    ServiceApi.Get,
+                    ServiceApi.List,
                     context.Get(services),
-                    DefineList,
-                    ApiJsonContext.Default.ServiceItem,
+                    ServiceTableDefinition.Create,
                     ct
                 )
             );
@@ -104,15 +90,7 @@ internal static class ServiceCommands
                     [.. replicas.Keys],
                     service =>
                         new ChangeSubmitter(context).RunAsync(
-                            dryRun =>
-                                ApiRequest.Post(
-                                    ApiPathBuilder.With(
-                                        ApiPathBuilder.Build("services", service, "scale"),
-                                        ("dryRun", dryRun)
-                                    ),
-                                    new ScaleRequest(replicas[service]),
-                                    ApiJsonContext.Default.ScaleRequest
-                                ),
+                            ServiceApi.Scale.For(service, new ScaleRequest(replicas[service])),
                             ct
                         ),
                     ct
@@ -131,7 +109,12 @@ internal static class ServiceCommands
             );
     }
 
-    private static Command CreateReplacement(SharedArguments shared, string verb, string description)
+    private static Command CreateReplacement(
+        SharedArguments shared,
+        string verb,
+        ApiRoute<StackChangeResponse> route,
+        string description
+    )
     {
         var services = SharedArguments.ToVariadic(shared.CreateServiceArgument());
         return new Command(verb, description)
@@ -141,7 +124,7 @@ internal static class ServiceCommands
                 PerObjectCommandRunner.RunAsync(
                     context,
                     context.Get(services),
-                    service => ReplaceAsync(context, service, verb, ct),
+                    service => new ChangeSubmitter(context).RunAsync(route.For(service), ct),
                     ct
                 )
             );
@@ -174,14 +157,7 @@ internal static class ServiceCommands
             return await PerObjectCommandRunner.RunAsync(
                 context,
                 names,
-                service =>
-                    new ChangeSubmitter(context).RunAsync(
-                        dryRun =>
-                            ApiRequest.Delete(
-                                ApiPathBuilder.With(ApiPathBuilder.Build("services", service), ("dryRun", dryRun))
-                            ),
-                        ct
-                    ),
+                service => new ChangeSubmitter(context).RunAsync(ServiceApi.Remove.For(service), ct),
                 ct
             );
         });

@@ -1,11 +1,10 @@
 using System.CommandLine;
 using System.Security.Cryptography;
 using System.Text.Json.Nodes;
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Services.Flags;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Compose;
-using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Services;
 
@@ -83,11 +82,7 @@ internal static class ServiceCreateCommand
     // The server refuses it too, but in terms of the API.
     private static async Task RejectUsedNameAsync(CommandContext context, string name, CancellationToken ct)
     {
-        var stacks = await context.Api.GetAsync(
-            ApiPathBuilder.Build("stacks"),
-            ApiJsonContext.Default.ListResponseStackItem,
-            ct
-        );
+        var stacks = await context.Api.CallAsync(StackApi.List, ct);
         if (stacks.Items.Any(stack => stack.Name == name))
             throw new CliException(
                 ExitCode.Conflict,

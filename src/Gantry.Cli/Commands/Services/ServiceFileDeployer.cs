@@ -2,6 +2,7 @@ using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Commands.Services.Flags;
+using Gantry.Client.Routes;
 using Gantry.Compose;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
@@ -39,11 +40,7 @@ internal sealed class ServiceFileDeployer
     {
         var submitter = new ChangeSubmitter(context);
         submitter.CheckOptions();
-        var volumes = await context.Api.GetAsync(
-            ApiPathBuilder.Build("volumes"),
-            ApiJsonContext.Default.ListResponseVolumeItem,
-            ct
-        );
+        var volumes = await context.Api.CallAsync(VolumeApi.List, ct);
         _sharedVolumes.UnionWith(
             volumes
                 .Items.Where(v => v.IsStandalone || (v.Stack is not null && v.Stack != file.StackName))
@@ -72,15 +69,10 @@ internal sealed class ServiceFileDeployer
             Origin = current?.Origin ?? StackOrigin.Service,
         };
         return await submitter.RunAsync(
-            dryRun =>
-                ApiRequest.Put(
-                    ApiPathBuilder.With(ApiPathBuilder.Build("stacks", file.StackName), ("dryRun", dryRun)),
-                    request,
-                    ApiJsonContext.Default.DeployRequest
-                ) with
-                {
-                    Headers = [current is null ? ("If-None-Match", "*") : ("If-Match", $"\"{current.Tag}\"")],
-                },
+            StackApi.Deploy.For(file.StackName, request) with
+            {
+                Headers = [current is null ? ("If-None-Match", "*") : ("If-Match", $"\"{current.Tag}\"")],
+            },
             ct
         );
     }
@@ -91,11 +83,7 @@ internal sealed class ServiceFileDeployer
         var option = (Option<string[]>)Flags.Options.Single(option => option.Name == "--type");
         if (!context.GetAll(option).Except(_types.Select(type => type.Name)).Any())
             return;
-        var cluster = await context.Api.GetAsync(
-            ApiPathBuilder.Build("cluster"),
-            ApiJsonContext.Default.ClusterItem,
-            ct
-        );
+        var cluster = await context.Api.CallAsync(ClusterApi.Get, ct);
         _types.AddRange(cluster.Types ?? []);
     }
 

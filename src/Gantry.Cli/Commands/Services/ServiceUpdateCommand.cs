@@ -3,6 +3,7 @@ using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Commands.Services.Flags;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Compose;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
@@ -69,7 +70,7 @@ internal static class ServiceUpdateCommand
                         request == new ServiceUpdateRequest()
                         && deployer.Flags.FindGiven(context) is null
                         && !context.Get(withAuth)
-                        ? await ServiceCommands.ReplaceAsync(context, name, "rollback", ct)
+                        ? await new ChangeSubmitter(context).RunAsync(ServiceApi.RollBack.For(name), ct)
                         : throw CliException.CreateUsageError("--rollback cannot be combined with other changes.");
                 if (deployer.Flags.FindGiven(context) is not { } flag)
                     return await OverrideAsync(context, name, request, context.Get(withAuth), ct);
@@ -98,15 +99,7 @@ internal static class ServiceUpdateCommand
         {
             RegistryLogins = await ReadLoginsAsync(context, service, request.Image, sendsLogin, ct),
         };
-        return await new ChangeSubmitter(context).RunAsync(
-            dryRun =>
-                ApiRequest.Post(
-                    ApiPathBuilder.With(ApiPathBuilder.Build("services", service, "update"), ("dryRun", dryRun)),
-                    request,
-                    ApiJsonContext.Default.ServiceUpdateRequest
-                ),
-            ct
-        );
+        return await new ChangeSubmitter(context).RunAsync(ServiceApi.Update.For(service, request), ct);
     }
 
     // The file describes the service as it runs, so a change that was rolled back does not return with the next one.
@@ -117,14 +110,9 @@ internal static class ServiceUpdateCommand
         CancellationToken ct
     )
     {
-        var service = await context.Api.GetAsync(
-            ApiPathBuilder.Build("services", name),
-            ApiJsonContext.Default.ServiceItem,
-            ct
-        );
-        var current = await context.Api.GetAsync(
-            ApiPathBuilder.With(ApiPathBuilder.Build("stacks", service.Stack, "config"), ("format", "json")),
-            ApiJsonContext.Default.StackConfig,
+        var service = await context.Api.CallAsync(ServiceApi.Get.For(name), ct);
+        var current = await context.Api.CallAsync(
+            StackApi.GetConfig.For(service.Stack).WithQuery("format", "json"),
             ct
         );
         return current.Origin.IsGenerated
@@ -162,13 +150,7 @@ internal static class ServiceUpdateCommand
     {
         if (image is null && !isRequested)
             return null;
-        image ??= (
-            await context.Api.GetAsync(
-                ApiPathBuilder.Build("services", service),
-                ApiJsonContext.Default.ServiceItem,
-                ct
-            )
-        ).Image;
+        image ??= (await context.Api.CallAsync(ServiceApi.Get.For(service), ct)).Image;
         var host = ImageReferenceParser.GetRegistryHost(image);
         var logins = await new DockerLoginReader(context.Environment).ReadLoginsAsync([host], ct);
         if (logins.Count > 0)

@@ -1,4 +1,4 @@
-using Gantry.Cli.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Stacks;
@@ -25,15 +25,7 @@ internal static class ChunkUploader
             if (bytes - sentBytes < BatchBytes && index < missing.Count - 1)
                 continue;
 
-            await context.Api.CallAsync(
-                ApiRequest.Post(
-                    ApiPathBuilder.Build("stacks", plan.Stack, "chunks"),
-                    new ChunkUploadRequest(batch),
-                    ApiJsonContext.Default.ChunkUploadRequest
-                ),
-                ApiJsonContext.Default.ChunkUploadResponse,
-                ct
-            );
+            await context.Api.CallAsync(StackApi.UploadChunks.For(plan.Stack, new ChunkUploadRequest(batch)), ct);
             (batch, sentBytes) = ([], bytes);
             if (bytes >= BatchBytes && !context.IsQuiet)
                 context.Printer.WriteNote(

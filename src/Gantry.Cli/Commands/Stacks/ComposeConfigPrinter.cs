@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Text;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Compose;
-using Gantry.Model.Api;
 using Gantry.Model.Stacks;
 using Gantry.Model.Wire;
 
@@ -53,15 +53,10 @@ internal sealed class ComposeConfigPrinter(CommandContext context, ComposeConfig
         ];
         if (Array.Find(local, context.IsGiven) is { } other)
             throw CliException.CreateUsageError($"--deployed and {other.Name} cannot be used together.");
-        var path = ApiPathBuilder.With(
-            ApiPathBuilder.Build(
-                "stacks",
-                stack ?? throw CliException.CreateUsageError("--deployed needs the name of a stack."),
-                "config"
-            ),
-            ("format", GetOutputFormat() == ComposeOutputFormat.Json ? "json" : "yaml")
-        );
-        return await PrintAsync((await context.Api.GetAsync(path, ApiJsonContext.Default.StackConfig, ct)).Text, ct);
+        var request = StackApi
+            .GetConfig.For(stack ?? throw CliException.CreateUsageError("--deployed needs the name of a stack."))
+            .WithQuery("format", GetOutputFormat() == ComposeOutputFormat.Json ? "json" : "yaml");
+        return await PrintAsync((await context.Api.CallAsync(request, ct)).Text, ct);
     }
 
     private async Task<int> PrintAsync(string text, CancellationToken ct)

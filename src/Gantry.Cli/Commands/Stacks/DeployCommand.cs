@@ -1,8 +1,8 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Commands.Volumes;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Stacks;
@@ -114,7 +114,6 @@ internal static class DeployCommand
         CancellationToken ct
     )
     {
-        var path = ApiPathBuilder.Build("stacks", stack);
         List<(string, string)> headers = [];
         StackChangeResponse? preview = null;
         if (!context.Get(context.Common.Yes))
@@ -143,7 +142,7 @@ internal static class DeployCommand
         if (request.Sources is not null)
             await ChunkUploader.RunAsync(context, (preview ?? await PreviewAsync()).Plan, readChunk, ct);
         return await new ChangeSubmitter(context).DeployAsync(
-            ApiRequest.Put(path, request, ApiJsonContext.Default.DeployRequest) with
+            StackApi.Deploy.For(stack, request) with
             {
                 Headers = headers,
             },
@@ -151,15 +150,7 @@ internal static class DeployCommand
         );
 
         Task<StackChangeResponse> PreviewAsync() =>
-            context.Api.CallAsync(
-                ApiRequest.Put(
-                    ApiPathBuilder.With(path, ("dryRun", "true")),
-                    request,
-                    ApiJsonContext.Default.DeployRequest
-                ),
-                ApiJsonContext.Default.StackChangeResponse,
-                ct
-            );
+            context.Api.CallAsync(StackApi.Deploy.For(stack, request).AsDryRun(), ct);
     }
 
     private static async Task<bool> ConfirmAsync(

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Stacks;
@@ -96,14 +96,6 @@ internal static class PlanCommand
     )
     {
         var (stack, request) = await requestBuilder.GatherAsync(isDryRun: true, ct);
-        return await context.Api.CallAsync(
-            ApiRequest.Put(
-                ApiPathBuilder.With(ApiPathBuilder.Build("stacks", stack), ("dryRun", "true")),
-                request,
-                ApiJsonContext.Default.DeployRequest
-            ),
-            ApiJsonContext.Default.StackChangeResponse,
-            ct
-        );
+        return await context.Api.CallAsync(StackApi.Deploy.For(stack, request).AsDryRun(), ct);
     }
 }

@@ -1,9 +1,10 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Commands.Services;
 using Gantry.Cli.Commands.Tasks;
 using Gantry.Cli.Output;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Stacks;
@@ -22,11 +23,12 @@ internal static class StackCommands
             StackHistoryCommands.CreateDiff(shared),
             StackHistoryCommands.CreateRollback(shared),
             CreateRm(shared),
-            CreateSwitch(shared, "stop", "Stop a stack's containers without removing the stack"),
-            CreateSwitch(shared, "start", "Start a stopped stack"),
+            CreateSwitch(shared, "stop", StackApi.Stop, "Stop a stack's containers without removing the stack"),
+            CreateSwitch(shared, "start", StackApi.Start, "Start a stopped stack"),
             CreateSwitch(
                 shared,
                 "redeploy",
+                StackApi.Redeploy,
                 "Deploy a stack again, with the newest image that the registry has for each tag"
             )
         );
@@ -36,18 +38,7 @@ internal static class StackCommands
         return SharedArguments
             .CreateListCommand("List stacks")
             .WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) =>
-                context.ListAsync(
-                    ApiPathBuilder.Build("stacks"),
-                    static () =>
-                        new ListCommandDefinition<StackItem>(
-                            StackTableDefinition.Create(),
-                            ApiJsonContext.Default.ListResponseStackItem,
-                            ApiJsonContext.Default.WatchEventStackItem
-                        ),
-                    ct
-                )
-            );
+            .WithAction(shared, (context, ct) => context.ListAsync(StackApi.List, StackTableDefinition.Create, ct));
     }
 
     private static Command CreateServices(SharedArguments shared)
@@ -57,11 +48,7 @@ internal static class StackCommands
             .With(stack)
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, (context, ct) =>
-                context.ListAsync(
-                    ApiPathBuilder.Build("stacks", context.Get(stack), "services"),
-                    ServiceCommands.DefineList,
-                    ct
-                )
+                context.ListAsync(StackApi.ListServices.For(context.Get(stack)), ServiceTableDefinition.Create, ct)
             );
     }
 
@@ -94,13 +81,10 @@ internal static class StackCommands
         CancellationToken ct
     )
     {
-        var path = ApiPathBuilder.Build("stacks", stack);
-        var withData = ApiPathBuilder.FormatFlag(withVolumes);
         if (!context.IsDryRun && !context.Get(context.Common.Yes))
         {
             var preview = await context.Api.CallAsync(
-                ApiRequest.Delete(ApiPathBuilder.With(path, ("volumes", withData), ("dryRun", "true"))),
-                ApiJsonContext.Default.StackChangeResponse,
+                StackApi.Remove.For(stack).WithQuery("volumes", withVolumes).AsDryRun(),
                 ct
             );
             var question = withVolumes
@@ -111,12 +95,17 @@ internal static class StackCommands
         }
 
         return await new ChangeSubmitter(context).RunAsync(
-            dryRun => ApiRequest.Delete(ApiPathBuilder.With(path, ("volumes", withData), ("dryRun", dryRun))),
+            StackApi.Remove.For(stack).WithQuery("volumes", withVolumes),
             ct
         );
     }
 
-    private static Command CreateSwitch(SharedArguments shared, string verb, string description)
+    private static Command CreateSwitch(
+        SharedArguments shared,
+        string verb,
+        ApiRoute<StackChangeResponse> route,
+        string description
+    )
     {
         var stacks = SharedArguments.ToVariadic(shared.CreateStackArgument("Stack names"));
         return new Command(verb, description)
@@ -126,14 +115,7 @@ internal static class StackCommands
                 PerObjectCommandRunner.RunAsync(
                     context,
                     context.Get(stacks),
-                    stack =>
-                        new ChangeSubmitter(context).RunAsync(
-                            dryRun =>
-                                ApiRequest.Post(
-                                    ApiPathBuilder.With(ApiPathBuilder.Build("stacks", stack, verb), ("dryRun", dryRun))
-                                ),
-                            ct
-                        ),
+                    stack => new ChangeSubmitter(context).RunAsync(route.For(stack), ct),
                     ct
                 )
             );

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Stacks;
@@ -16,7 +16,7 @@ internal static class StackHistoryCommands
             .With(stack)
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, (context, ct) =>
-                context.ListAsync(ApiPathBuilder.Build("stacks", context.Get(stack), "revisions"), DefineList, ct)
+                context.ListAsync(StackApi.ListRevisions.For(context.Get(stack)), DefineTable, ct)
             );
     }
 
@@ -37,12 +37,11 @@ internal static class StackHistoryCommands
             .With(stack, from, to)
             .WithAction(shared, async (context, ct) =>
             {
-                var path = ApiPathBuilder.With(
-                    ApiPathBuilder.Build("stacks", context.Get(stack), "diff"),
-                    ("from", FormatRevision(context.Get(from))),
-                    ("to", FormatRevision(context.Get(to)))
-                );
-                var difference = await context.Api.GetAsync(path, ApiJsonContext.Default.StackRevisionDifference, ct);
+                var request = StackApi
+                    .Diff.For(context.Get(stack))
+                    .WithQuery("from", context.Get(from))
+                    .WithQuery("to", context.Get(to));
+                var difference = await context.Api.CallAsync(request, ct);
                 foreach (var change in difference.Changes)
                     context.Printer.WriteLine(change);
                 if (difference.Changes.Count == 0)
@@ -71,45 +70,34 @@ internal static class StackHistoryCommands
             .WithChangeOptions(shared)
             .WithAction(shared, (context, ct) =>
                 new ChangeSubmitter(context).RunAsync(
-                    dryRun =>
-                        ApiRequest.Post(
-                            ApiPathBuilder.With(
-                                ApiPathBuilder.Build("stacks", context.Get(stack), "rollback"),
-                                ("revision", FormatRevision(context.Get(revision))),
-                                ("runJobs", ApiPathBuilder.FormatFlag(context.Get(runJobs))),
-                                ("dryRun", dryRun)
-                            )
-                        ),
+                    StackApi
+                        .RollBack.For(context.Get(stack))
+                        .WithQuery("revision", context.Get(revision))
+                        .WithQuery("runJobs", context.Get(runJobs)),
                     ct
                 )
             );
     }
 
-    private static string? FormatRevision(int? revision) => revision is { } number ? $"{number}" : null;
-
-    private static ListCommandDefinition<StackRevisionItem> DefineList() =>
+    private static TableDefinition<StackRevisionItem> DefineTable() =>
         new(
-            new TableDefinition<StackRevisionItem>(
-                ApiJsonContext.Default.StackRevisionItem,
-                revision => $"{revision.Revision}",
-                revision => $"{revision.Revision}",
-                [
-                    new("REVISION", (revision, _) =>
-                        revision.IsCurrent ? $"{revision.Revision} (current)" : $"{revision.Revision}"
-                    ),
-                    new("DEPLOYED", (revision, cell) => AgeFormatter.FormatAgo(cell.Now, revision.CreatedAt)),
-                    new("BY", (revision, _) => revision.CreatedBy),
-                    new("RESULT", (revision, _) => revision.State is { } state ? $"{state}".ToLowerInvariant() : ""),
-                    new("MESSAGE", (revision, cell) => cell.Truncate(revision.Message ?? "", 60)),
-                    new("REASON", (revision, cell) => cell.Truncate(revision.Reason ?? "", 60)),
-                ],
-                new Dictionary<string, FilterKeyDefinition<StackRevisionItem>>
-                {
-                    ["by"] = new(revision => [revision.CreatedBy]),
-                    ["result"] = new(revision => [$"{revision.State}"]),
-                }
-            ),
-            ApiJsonContext.Default.ListResponseStackRevisionItem,
-            ApiJsonContext.Default.WatchEventStackRevisionItem
+            ApiJsonContext.Default.StackRevisionItem,
+            revision => $"{revision.Revision}",
+            revision => $"{revision.Revision}",
+            [
+                new("REVISION", (revision, _) =>
+                    revision.IsCurrent ? $"{revision.Revision} (current)" : $"{revision.Revision}"
+                ),
+                new("DEPLOYED", (revision, cell) => AgeFormatter.FormatAgo(cell.Now, revision.CreatedAt)),
+                new("BY", (revision, _) => revision.CreatedBy),
+                new("RESULT", (revision, _) => revision.State is { } state ? $"{state}".ToLowerInvariant() : ""),
+                new("MESSAGE", (revision, cell) => cell.Truncate(revision.Message ?? "", 60)),
+                new("REASON", (revision, cell) => cell.Truncate(revision.Reason ?? "", 60)),
+            ],
+            new Dictionary<string, FilterKeyDefinition<StackRevisionItem>>
+            {
+                ["by"] = new(revision => [revision.CreatedBy]),
+                ["result"] = new(revision => [$"{revision.State}"]),
+            }
         );
 }

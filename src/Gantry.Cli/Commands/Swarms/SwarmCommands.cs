@@ -3,6 +3,7 @@ using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Operations;
 using Gantry.Cli.Commands.Provisioning;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Provisioning;
 
@@ -73,13 +74,11 @@ internal static class SwarmCommands
                     AllowsOutside: false
                 );
                 var gathered = await new ComposeBundleGatherer(context.Environment).GatherWholeAsync(source, ct);
-                var operation = await context.Api.CallAsync(
-                    ApiRequest.Post(
-                        context.BuildChangePath("swarms", context.Get(name), "stacks"),
-                        new SwarmDeployRequest(context.Get(stack), gathered.Bundle with { RegistryLogins = [] }),
-                        ApiJsonContext.Default.SwarmDeployRequest
+                var operation = await context.ChangeAsync(
+                    ResourceApi.DeployToSwarm.For(
+                        context.Get(name),
+                        new SwarmDeployRequest(context.Get(stack), gathered.Bundle with { RegistryLogins = [] })
                     ),
-                    ApiJsonContext.Default.NodeOperationItem,
                     ct
                 );
                 if (context.IsDryRun)

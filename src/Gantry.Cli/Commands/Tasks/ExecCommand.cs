@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Tasks;
 
@@ -50,16 +50,8 @@ internal static class ExecCommand
         ListResponse<TaskItem> tasks;
         try
         {
-            var service = await context.Api.GetAsync(
-                ApiPathBuilder.Build("services", subject),
-                ApiJsonContext.Default.ServiceItem,
-                ct
-            );
-            tasks = await context.Api.GetAsync(
-                ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("service", service.Id.ToString())),
-                ApiJsonContext.Default.ListResponseTaskItem,
-                ct
-            );
+            var service = await context.Api.CallAsync(ServiceApi.Get.For(subject), ct);
+            tasks = await context.Api.CallAsync(TaskApi.List.WithQuery("service", service.Id.ToString()), ct);
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
         {

@@ -3,6 +3,7 @@ using System.Text.Json;
 using System.Threading.Channels;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Tasks;
@@ -29,11 +30,7 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
     {
         try
         {
-            return await api.ConnectWebSocketAsync(
-                ApiPathBuilder.Build("tasks", task, "exec"),
-                ApiClient.ExecProtocol,
-                ct
-            );
+            return await api.ConnectWebSocketAsync(TaskApi.Exec.For(task), TaskApi.ExecProtocol, ct);
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.Error)
         {

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Tasks;
@@ -35,19 +35,11 @@ internal static class ExplainCommand
     {
         try
         {
-            return await context.Api.GetAsync(
-                ApiPathBuilder.Build("services", subject, "explanation"),
-                ApiJsonContext.Default.Explanation,
-                ct
-            );
+            return await context.Api.CallAsync(ServiceApi.Explain.For(subject), ct);
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
         {
-            return await context.Api.GetAsync(
-                ApiPathBuilder.Build("tasks", subject, "explanation"),
-                ApiJsonContext.Default.Explanation,
-                ct
-            );
+            return await context.Api.CallAsync(TaskApi.Explain.For(subject), ct);
         }
     }
 }

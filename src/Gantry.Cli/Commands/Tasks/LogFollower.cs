@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Runtime.CompilerServices;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Tasks;
@@ -18,12 +19,14 @@ internal sealed class LogFollower(ApiClient api, LogQuery query, TimeProvider ti
     private (DateTimeOffset First, DateTimeOffset Last)? _received;
 
     /// <exception cref="CliException">The server returned an error, or could not be reached for a minute.</exception>
-    public async IAsyncEnumerable<LogLine> ReadAsync(string path, [EnumeratorCancellation] CancellationToken ct)
+    public async IAsyncEnumerable<LogLine> ReadAsync(
+        ApiRequest<LogLine> request,
+        [EnumeratorCancellation] CancellationToken ct
+    )
     {
         for (var next = query; ; next = Resume())
         {
-            await using var lines = api.ReadLinesAsync(next.AddTo(path), ApiJsonContext.Default.LogLine, ct)
-                .GetAsyncEnumerator(ct);
+            await using var lines = api.ReadLinesAsync(next.AddTo(request), ct).GetAsyncEnumerator(ct);
             while (await TryMoveNextAsync(lines) is { } hasLine)
             {
                 if (!hasLine)

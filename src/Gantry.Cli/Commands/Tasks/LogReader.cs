@@ -1,7 +1,8 @@
 using System.Runtime.CompilerServices;
 using System.Threading.Channels;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Tasks;
@@ -56,16 +57,12 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
         // Names of stacks have no dot; those of services and tasks may. Tasks are tried last.
         if (
             !subject.Contains('.')
-            && await FindAsync(ApiPathBuilder.Build("stacks", subject, "services"), ct) is { Items.Count: > 0 } services
+            && await FindAsync(StackApi.ListServices.For(subject), ct) is { Items.Count: > 0 } services
         )
             return [.. services.Items.Select(s => LogSource.FromService(s))];
         try
         {
-            var service = await context.Api.GetAsync(
-                ApiPathBuilder.Build("services", subject),
-                ApiJsonContext.Default.ServiceItem,
-                ct
-            );
+            var service = await context.Api.CallAsync(ServiceApi.Get.For(subject), ct);
             return [LogSource.FromService(service)];
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
@@ -74,11 +71,14 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
         }
     }
 
-    private async Task<ListResponse<ServiceItem>?> FindAsync(string path, CancellationToken ct)
+    private async Task<ListResponse<ServiceItem>?> FindAsync(
+        ApiRequest<ListResponse<ServiceItem>> request,
+        CancellationToken ct
+    )
     {
         try
         {
-            return await context.Api.GetAsync(path, ApiJsonContext.Default.ListResponseServiceItem, ct);
+            return await context.Api.CallAsync(request, ct);
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
         {
@@ -88,8 +88,8 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
 
     private IAsyncEnumerable<LogLine> ReadLines(LogSource source, CancellationToken ct) =>
         query.Follow
-            ? new LogFollower(context.Api, query, context.Time).ReadAsync(source.Path, ct)
-            : context.Api.ReadLinesAsync(query.AddTo(source.Path), ApiJsonContext.Default.LogLine, ct);
+            ? new LogFollower(context.Api, query, context.Time).ReadAsync(source.Request, ct)
+            : context.Api.ReadLinesAsync(query.AddTo(source.Request), ct);
 
     /// <summary>
     /// Reads one of several sources. If it fails, a line reports that in its place and the others continue, as on the
@@ -229,12 +229,11 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
         return colour;
     }
 
-    private sealed record LogSource(string Name, string Path, bool IsOneTask)
+    private sealed record LogSource(string Name, ApiRequest<LogLine> Request, bool IsOneTask)
     {
         public static LogSource FromService(ServiceItem service) =>
-            new(service.FullName, ApiPathBuilder.Build("services", service.Id.ToString(), "logs"), IsOneTask: false);
+            new(service.FullName, ServiceApi.ReadLogs.For(service.Id.ToString()), IsOneTask: false);
 
-        public static LogSource FromTask(string id) =>
-            new(id, ApiPathBuilder.Build("tasks", id, "logs"), IsOneTask: true);
+        public static LogSource FromTask(string id) => new(id, TaskApi.ReadLogs.For(id), IsOneTask: true);
     }
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using System.Globalization;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Tasks;
@@ -120,11 +120,7 @@ internal static class LogsCommand
 
     private static async Task<int?> FindLastRunAsync(CommandContext context, string service, CancellationToken ct)
     {
-        var runs = await context.Api.GetAsync(
-            ApiPathBuilder.Build("services", service, "runs"),
-            ApiJsonContext.Default.ListResponseJobRun,
-            ct
-        );
+        var runs = await context.Api.CallAsync(JobApi.ListRuns.For(service), ct);
         return runs.Items.LastOrDefault(r => r.StartedAt is not null)?.Number
             ?? throw new CliException(
                 ExitCode.NotFound,
@@ -158,15 +154,13 @@ internal sealed record LogQuery(bool Follow, string? Since, string? Until, strin
     /// <summary>Number of a job's run; null for all.</summary>
     public int? Run { get; init; }
 
-    public string AddTo(string path) =>
-        ApiPathBuilder.With(
-            path,
-            ("follow", ApiPathBuilder.FormatFlag(Follow)),
-            ("since", Since),
-            ("until", Until),
-            ("tail", Tail),
-            ("run", Run?.ToString(CultureInfo.InvariantCulture))
-        );
+    public ApiRequest<LogLine> AddTo(ApiRequest<LogLine> request) =>
+        request
+            .WithQuery("follow", Follow)
+            .WithQuery("since", Since)
+            .WithQuery("until", Until)
+            .WithQuery("tail", Tail)
+            .WithQuery("run", Run);
 }
 
 /// <summary>Controls how log lines are printed.</summary>

@@ -1,6 +1,7 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Tasks;
@@ -21,17 +22,16 @@ internal static class TaskChangeCommands
             .WithAction(shared, async (context, ct) =>
             {
                 var body = await InputFile.ReadAsync(context, context.Get(file), ct);
-                var request = new ApiRequest("POST", context.BuildChangePath("tasks"), body);
+                // The file is sent unparsed, so that the server reports its errors.
+                var request = new ApiRequest<TaskItem>(TaskApi.Run.Method, TaskApi.Run.Path) { Body = body };
                 if (context.IsDryRun)
                 {
-                    await context.Api.SendAsync(request, ct);
+                    await context.Api.SendAsync(request.AsDryRun(), ct);
                     context.Printer.WriteLine("The task is valid.");
                 }
                 else
                 {
-                    context.Printer.WriteLine(
-                        $"{(await context.Api.CallAsync(request, ApiJsonContext.Default.TaskItem, ct)).Id}"
-                    );
+                    context.Printer.WriteLine($"{(await context.Api.CallAsync(request, ct)).Id}");
                 }
 
                 return ExitCode.Ok;
@@ -39,24 +39,17 @@ internal static class TaskChangeCommands
     }
 
     public static Command CreateStop(SharedArguments shared) =>
-        Create(shared, "stop", "Stop one or more tasks. The task of a service is replaced", (context, task) =>
-            ApiRequest.Post(context.BuildChangePath("tasks", task, "stop"))
-        );
+        Create(shared, "stop", "Stop one or more tasks. The task of a service is replaced", TaskApi.Stop);
 
     public static Command CreateRm(SharedArguments shared) =>
         Create(
             shared,
             "rm",
             "Stop and remove one or more tasks of 'gantry task run'. The task of a service is stopped and replaced",
-            (context, task) => ApiRequest.Delete(context.BuildChangePath("tasks", task))
+            TaskApi.Remove
         );
 
-    private static Command Create(
-        SharedArguments shared,
-        string verb,
-        string description,
-        Func<CommandContext, string, ApiRequest> createRequest
-    )
+    private static Command Create(SharedArguments shared, string verb, string description, ApiRoute<TaskItem> route)
     {
         var tasks = SharedArguments.ToVariadic(shared.CreateTaskArgument());
         return new Command(verb, description)
@@ -66,11 +59,7 @@ internal static class TaskChangeCommands
                     context.Get(tasks),
                     async name =>
                     {
-                        var task = await context.Api.CallAsync(
-                            createRequest(context, name),
-                            ApiJsonContext.Default.TaskItem,
-                            ct
-                        );
+                        var task = await context.ChangeAsync(route.For(name), ct);
                         context.Printer.WriteLine(context.IsDryRun ? $"Would stop {task.Name}." : $"{task.Id}");
                         return ExitCode.Ok;
                     },

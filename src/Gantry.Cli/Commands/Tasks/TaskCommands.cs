@@ -1,5 +1,5 @@
 using System.CommandLine;
-using Gantry.Model.Api;
+using Gantry.Client.Routes;
 
 namespace Gantry.Cli.Commands.Tasks;
 
@@ -25,10 +25,10 @@ internal static class TaskCommands
             .WithInspectOptions(shared)
             .WithAction(shared, (context, ct) =>
                 context.InspectAsync(
-                    "tasks",
+                    TaskApi.Get,
+                    TaskApi.List.WithQuery("all", true),
                     context.Get(tasks),
-                    TaskListCommands.DefineList,
-                    ApiJsonContext.Default.TaskItem,
+                    TaskTableDefinition.Create,
                     ct
                 )
             );

@@ -1,6 +1,7 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Tasks;
@@ -80,13 +81,6 @@ internal static class TaskListCommands
         );
     }
 
-    public static ListCommandDefinition<TaskItem> DefineList() =>
-        new(
-            TaskTableDefinition.Create(),
-            ApiJsonContext.Default.ListResponseTaskItem,
-            ApiJsonContext.Default.WatchEventTaskItem
-        );
-
     private static Command Create(
         SharedArguments shared,
         string name,
@@ -126,15 +120,13 @@ internal static class TaskListCommands
                     !isOfNodes && context.Get(node) is { } requested
                         ? await NodeNameResolver.ResolveAsync(context, requested, ct)
                         : null;
-                var path = ApiPathBuilder.With(
-                    ApiPathBuilder.Build("tasks"),
-                    choice.Query,
-                    ("node", host),
-                    ("previous", ApiPathBuilder.FormatFlag(choice.IsNamed && !context.Get(all))),
-                    ("all", ApiPathBuilder.FormatFlag(context.Get(all)))
-                );
+                var request = TaskApi
+                    .List.WithQuery(choice.Query.Name, choice.Query.Value)
+                    .WithQuery("node", host)
+                    .WithQuery("previous", choice.IsNamed && !context.Get(all))
+                    .WithQuery("all", context.Get(all));
                 var ids = context.Get(noResolve) ? await NodeNameResolver.FetchIdsAsync(context, ct) : null;
-                var code = await ShowAsync(context, path, choice, ids, ct);
+                var code = await ShowAsync(context, request, choice, ids, ct);
                 return code == ExitCode.Ok ? choice.ExitCode : code;
             });
     }
@@ -142,26 +134,23 @@ internal static class TaskListCommands
     /// <param name="nodeIds">Ids by node name, to show instead of names; null shows names.</param>
     private static Task<int> ShowAsync(
         CommandContext context,
-        string path,
+        ApiRequest<ListResponse<TaskItem>> request,
         TaskSelector choice,
         IReadOnlyDictionary<string, string>? nodeIds,
         CancellationToken ct
     )
     {
-        var owner = choice.Query is (Stack, { } stack) ? ApiPathBuilder.Build("stacks", stack) : null;
+        var owner = choice.Query is (Stack, { } stack) ? StackApi.Get.For(stack) : null;
         var isAsSent = owner is null && choice.Scope is null && nodeIds is null;
         return isAsSent || context.Get(context.Common.Watch)
-            ? context.ListAsync(path, DefineSelectedList, ct)
-            : context.ListInStackAsync(path, owner, DefineSelectedList, ct);
+            ? context.ListAsync(request, DefineSelectedTable, ct)
+            : context.ListInStackAsync(request, owner, DefineSelectedTable, ct);
 
-        ListCommandDefinition<TaskItem> DefineSelectedList() =>
-            DefineList() with
+        TableDefinition<TaskItem> DefineSelectedTable() =>
+            TaskTableDefinition.Create() with
             {
-                Shape = TaskTableDefinition.Create() with
-                {
-                    Scope = choice.Scope,
-                    Shown = nodeIds is null ? null : task => WithIdsAsNames(task, nodeIds),
-                },
+                Scope = choice.Scope,
+                Shown = nodeIds is null ? null : task => WithIdsAsNames(task, nodeIds),
             };
     }
 
@@ -183,11 +172,7 @@ internal static class TaskListCommands
             names,
             async name =>
             {
-                var service = await context.Api.GetAsync(
-                    ApiPathBuilder.Build("services", name),
-                    ApiJsonContext.Default.ServiceItem,
-                    ct
-                );
+                var service = await context.Api.CallAsync(ServiceApi.Get.For(name), ct);
                 found.Add(service.Id.ToString());
                 return ExitCode.Ok;
             },
@@ -217,15 +202,7 @@ internal static class TaskListCommands
             async name =>
             {
                 var id = await NodeNameResolver.ResolveAsync(context, name, ct);
-                found.Add(
-                    (
-                        await context.Api.GetAsync(
-                            ApiPathBuilder.Build("nodes", id),
-                            ApiJsonContext.Default.NodeItem,
-                            ct
-                        )
-                    ).Name
-                );
+                found.Add((await context.Api.CallAsync(NodeApi.Get.For(id), ct)).Name);
                 return ExitCode.Ok;
             },
             ct

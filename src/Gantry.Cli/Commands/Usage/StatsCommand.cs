@@ -1,7 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
-using Gantry.Model.Api;
+using Gantry.Client.Routes;
 
 namespace Gantry.Cli.Commands.Usage;
 
@@ -33,15 +32,7 @@ internal static class StatsCommand
                     names,
                     async name =>
                     {
-                        named.Add(
-                            (
-                                await context.Api.GetAsync(
-                                    ApiPathBuilder.Build("services", name),
-                                    ApiJsonContext.Default.ServiceItem,
-                                    ct
-                                )
-                            ).Id.ToString()
-                        );
+                        named.Add((await context.Api.CallAsync(ServiceApi.Get.For(name), ct)).Id.ToString());
                         return ExitCode.Ok;
                     },
                     ct
@@ -58,12 +49,7 @@ internal static class StatsCommand
                                 : usage => usage.Latest is not null,
                     },
                     context.Get(noStream) ? null : RefreshInterval,
-                    stop =>
-                        context.Api.GetAsync(
-                            ApiPathBuilder.Build("usage", "services"),
-                            ApiJsonContext.Default.ListResponseServiceResourceUsage,
-                            stop
-                        ),
+                    stop => context.Api.CallAsync(MonitorApi.ListServiceUsage, stop),
                     _ => code,
                     ct
                 );

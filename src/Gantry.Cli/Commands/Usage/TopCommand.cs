@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Usage;
@@ -23,13 +23,10 @@ internal static class TopCommand
                     TaskUsageTableDefinition.Create(),
                     context.Get(context.Common.Watch) ? RefreshInterval : null,
                     stop =>
-                        context.Api.GetAsync(
-                            ApiPathBuilder.With(
-                                ApiPathBuilder.Build("usage", "tasks"),
-                                ("stack", context.Get(stack)),
-                                ("service", context.Get(service))
-                            ),
-                            ApiJsonContext.Default.ListResponseTaskResourceUsage,
+                        context.Api.CallAsync(
+                            MonitorApi
+                                .ListTaskUsage.WithQuery("stack", context.Get(stack))
+                                .WithQuery("service", context.Get(service)),
                             stop
                         ),
                     usage => PrintMissing(context.Printer, usage),

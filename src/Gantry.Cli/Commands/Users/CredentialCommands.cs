@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Users;
 
@@ -67,15 +67,7 @@ internal static class CredentialCommands
                 {
                     Labels = LabelOption.Parse(context.GetAll(labels)),
                 };
-                var created = await context.Api.CallAsync(
-                    ApiRequest.Post(
-                        context.BuildChangePath("credentials"),
-                        request,
-                        ApiJsonContext.Default.CreateCredentialRequest
-                    ),
-                    ApiJsonContext.Default.NewCredential,
-                    ct
-                );
+                var created = await context.ChangeAsync(UserApi.CreateCredential.For(request), ct);
                 context.Printer.WriteLine(
                     context.IsDryRun
                         ? $"Would create {created.Credential.Name} for {created.Credential.User}, valid until {created.Credential.ExpiresAt:u}."
@@ -91,9 +83,7 @@ internal static class CredentialCommands
                 "List your credentials: API tokens (sent with requests), access keys (sign requests) and browser sessions. Administrators see those of all users"
             )
             .WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) =>
-                context.ListAsync(ApiPathBuilder.Build("credentials"), DefineTokenList, ct)
-            );
+            .WithAction(shared, (context, ct) => context.ListAsync(UserApi.ListCredentials, DefineTokenTable, ct));
 
     private static Command CreateRevoke(SharedArguments shared)
     {
@@ -110,7 +100,7 @@ internal static class CredentialCommands
         return command.WithAction(shared, (context, ct) =>
             PerObjectCommandRunner.DeleteAsync(
                 context,
-                "credentials",
+                UserApi.RevokeCredential,
                 context.Get(tokens),
                 token => $"Would revoke {token}.",
                 ct
@@ -118,42 +108,36 @@ internal static class CredentialCommands
         );
     }
 
-    private static ListCommandDefinition<UserCredentialItem> DefineTokenList() =>
+    private static TableDefinition<UserCredentialItem> DefineTokenTable() =>
         new(
-            new TableDefinition<UserCredentialItem>(
-                ApiJsonContext.Default.UserCredentialItem,
-                token => token.Id.ToString(),
-                token => token.Id.ToString(),
-                [
-                    new("ID", (token, cell) => cell.FormatId(token.Id.ToString())),
-                    new("NAME", (token, cell) => cell.Truncate(token.Name, 40)),
-                    new("USER", (token, _) => token.User),
-                    new("KIND", (token, _) =>
-                        token.Kind == CredentialKind.AccessKey ? "access key" : $"{token.Kind}".ToLowerInvariant()
-                    ),
-                    new("ROLES", (token, cell) =>
-                        token.Roles.Count == 0
-                            ? "all roles of the user"
-                            : cell.Truncate(string.Join(", ", token.Roles), 40)
-                    ),
-                    new("LAST USED", (token, cell) =>
-                        token.LastUsedAt is { } used ? AgeFormatter.FormatAgo(cell.Now, used) : "never"
-                    ),
-                    new("EXPIRES", (token, cell) =>
-                        token.ExpiresAt > cell.Now
-                            ? $"in {AgeFormatter.Format(token.ExpiresAt - cell.Now)}".ToLowerInvariant()
-                            : AgeFormatter.FormatAgo(cell.Now, token.ExpiresAt)
-                    ),
-                ],
-                new Dictionary<string, FilterKeyDefinition<UserCredentialItem>>
-                {
-                    ["id"] = new(token => [token.Id.ToString()], FilterMatchMode.Beginning),
-                    ["name"] = new(token => [token.Name]),
-                    ["user"] = new(token => [token.User]),
-                    ["label"] = new(token => LabelFormatter.GetFilterValues(token.Labels)),
-                }
-            ),
-            ApiJsonContext.Default.ListResponseUserCredentialItem,
-            ApiJsonContext.Default.WatchEventUserCredentialItem
+            ApiJsonContext.Default.UserCredentialItem,
+            token => token.Id.ToString(),
+            token => token.Id.ToString(),
+            [
+                new("ID", (token, cell) => cell.FormatId(token.Id.ToString())),
+                new("NAME", (token, cell) => cell.Truncate(token.Name, 40)),
+                new("USER", (token, _) => token.User),
+                new("KIND", (token, _) =>
+                    token.Kind == CredentialKind.AccessKey ? "access key" : $"{token.Kind}".ToLowerInvariant()
+                ),
+                new("ROLES", (token, cell) =>
+                    token.Roles.Count == 0 ? "all roles of the user" : cell.Truncate(string.Join(", ", token.Roles), 40)
+                ),
+                new("LAST USED", (token, cell) =>
+                    token.LastUsedAt is { } used ? AgeFormatter.FormatAgo(cell.Now, used) : "never"
+                ),
+                new("EXPIRES", (token, cell) =>
+                    token.ExpiresAt > cell.Now
+                        ? $"in {AgeFormatter.Format(token.ExpiresAt - cell.Now)}".ToLowerInvariant()
+                        : AgeFormatter.FormatAgo(cell.Now, token.ExpiresAt)
+                ),
+            ],
+            new Dictionary<string, FilterKeyDefinition<UserCredentialItem>>
+            {
+                ["id"] = new(token => [token.Id.ToString()], FilterMatchMode.Beginning),
+                ["name"] = new(token => [token.Name]),
+                ["user"] = new(token => [token.User]),
+                ["label"] = new(token => LabelFormatter.GetFilterValues(token.Labels)),
+            }
         );
 }

@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Users;
@@ -89,7 +90,7 @@ internal static class LoginCommands
             var target = context.Target;
             if (target.Token is not { } token)
                 throw CliException.CreateUsageError($"You are not logged in to {target}.");
-            await context.Api.SendAsync(ApiRequest.Post(ApiPathBuilder.Build("logout")), ct);
+            await context.Api.SendAsync(LoginApi.LogOut, ct);
             var file = CliContextFile.FromEnvironment(context.Environment.Variable);
             var contexts = file.Load();
             file.Save(
@@ -108,11 +109,7 @@ internal static class LoginCommands
             "Print the address of the web UI. If there are no users yet, the address includes a code for creating the first user"
         ).WithAction(shared, async (context, ct) =>
         {
-            var found = await context.Api.CallAsync(
-                ApiRequest.Post(ApiPathBuilder.Build("first-user-code")),
-                ApiJsonContext.Default.WebUiAccessResponse,
-                ct
-            );
+            var found = await context.Api.CallAsync(LoginApi.GetWebUiAccess, ct);
             context.Printer.WriteLine(found.Code is null ? found.Address : $"{found.Address}#code={found.Code}");
             return ExitCode.Ok;
         });
@@ -123,9 +120,7 @@ internal static class LoginCommands
         CancellationToken ct
     )
     {
-        if (
-            !(await api.GetAsync(ApiPathBuilder.Build("login", "methods"), ApiJsonContext.Default.LoginMethods, ct)).Sso
-        )
+        if (!(await api.CallAsync(LoginApi.GetMethods, ct)).Sso)
             throw CliException.CreateUsageError($"{api.Target} has no single sign-on.", "Log in without --sso.");
         var verifier = RandomNumberGenerator.GetHexString(64);
         context.Printer.WriteLine(
@@ -138,15 +133,7 @@ internal static class LoginCommands
             verifier,
             Environment.MachineName
         );
-        return await api.CallAsync(
-            ApiRequest.Post(
-                ApiPathBuilder.Build("login", "sso", "token"),
-                request,
-                ApiJsonContext.Default.SsoTokenRequest
-            ),
-            ApiJsonContext.Default.LoginResponse,
-            ct
-        );
+        return await api.CallAsync(LoginApi.RedeemSsoCode.For(request), ct);
     }
 
     private static async Task<LoginResponse> LogInWithPasswordAsync(
@@ -175,12 +162,7 @@ internal static class LoginCommands
             return await SendAsync(request with { Otp = await TotpCommands.ReadOtpAsync(context, fromInput, ct) });
         }
 
-        Task<LoginResponse> SendAsync(LoginRequest body) =>
-            api.CallAsync(
-                ApiRequest.Post(ApiPathBuilder.Build("login"), body, ApiJsonContext.Default.LoginRequest),
-                ApiJsonContext.Default.LoginResponse,
-                ct
-            );
+        Task<LoginResponse> SendAsync(LoginRequest body) => api.CallAsync(LoginApi.LogIn.For(body), ct);
     }
 
     private static async Task<string> EstablishTrustAsync(

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Users;
 
@@ -21,7 +21,7 @@ internal static class RoleCommands
         SharedArguments
             .CreateListCommand("List roles and the users who have them")
             .WithListOptions(shared)
-            .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("roles"), DefineRoleList, ct));
+            .WithAction(shared, (context, ct) => context.ListAsync(UserApi.ListRoles, DefineRoleTable, ct));
 
     private static Command CreateInspect(SharedArguments shared)
     {
@@ -35,11 +35,7 @@ internal static class RoleCommands
             .WithAction(shared, async (context, ct) =>
             {
                 var format = context.GetDocumentFormat();
-                var role = await context.Api.GetAsync(
-                    ApiPathBuilder.Build("roles", context.Get(name)),
-                    ApiJsonContext.Default.UserRoleItem,
-                    ct
-                );
+                var role = await context.Api.CallAsync(UserApi.GetRole.For(context.Get(name)), ct);
                 context.PrintDocument(
                     format,
                     role,
@@ -71,23 +67,20 @@ internal static class RoleCommands
             )
         );
 
-    private static ListCommandDefinition<UserRoleItem> DefineRoleList() =>
+    private static TableDefinition<UserRoleItem> DefineRoleTable() =>
         new(
-            new TableDefinition<UserRoleItem>(
-                ApiJsonContext.Default.UserRoleItem,
-                role => RoleGrant.FormatRole(role.Name),
-                role => RoleGrant.FormatRole(role.Name),
-                [
-                    new("NAME", (role, _) => RoleGrant.FormatRole(role.Name)),
-                    new("PERMITS", (role, _) => role.Summary),
-                    new("USERS", (role, cell) => cell.Truncate(FormatHolders(role), 60)),
-                ],
-                new Dictionary<string, FilterKeyDefinition<UserRoleItem>>
-                {
-                    ["name"] = new(role => [RoleGrant.FormatRole(role.Name)]),
-                    ["user"] = new(role => role.Holders.Select(h => h.User)),
-                }
-            ),
-            ApiJsonContext.Default.ListResponseUserRoleItem
+            ApiJsonContext.Default.UserRoleItem,
+            role => RoleGrant.FormatRole(role.Name),
+            role => RoleGrant.FormatRole(role.Name),
+            [
+                new("NAME", (role, _) => RoleGrant.FormatRole(role.Name)),
+                new("PERMITS", (role, _) => role.Summary),
+                new("USERS", (role, cell) => cell.Truncate(FormatHolders(role), 60)),
+            ],
+            new Dictionary<string, FilterKeyDefinition<UserRoleItem>>
+            {
+                ["name"] = new(role => [RoleGrant.FormatRole(role.Name)]),
+                ["user"] = new(role => role.Holders.Select(h => h.User)),
+            }
         );
 }

@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Users;
@@ -43,10 +43,7 @@ internal static class TotpCommands
                     context.Printer.WriteLine($"Add this key to your authenticator app: {secret}");
                 context.Printer.Flush();
                 var request = new TotpRequest(password, await ReadOtpAsync(context, fromInput, ct), secret);
-                await context.Api.SendAsync(
-                    ApiRequest.Post(ApiPathBuilder.Build("me", "totp"), request, ApiJsonContext.Default.TotpRequest),
-                    ct
-                );
+                await context.Api.SendAsync(LoginApi.ChangeTotp.For(request), ct);
                 context.Printer.WriteLine($"One-time passwords are {(isOn ? "on" : "off")}.");
                 return ExitCode.Ok;
             });

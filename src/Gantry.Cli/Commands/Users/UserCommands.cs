@@ -1,6 +1,7 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Users;
 
@@ -194,14 +195,7 @@ internal static class UserCommands
                     ct
                 );
                 var request = new ChangePasswordRequest(current, await ReadPasswordAsync(context, fromInput, ct));
-                await context.Api.SendAsync(
-                    ApiRequest.Post(
-                        ApiPathBuilder.Build("me", "password"),
-                        request,
-                        ApiJsonContext.Default.ChangePasswordRequest
-                    ),
-                    ct
-                );
+                await context.Api.SendAsync(LoginApi.ChangePassword.For(request), ct);
                 context.Printer.WriteLine("Password changed.");
                 return ExitCode.Ok;
             });
@@ -232,11 +226,7 @@ internal static class UserCommands
             .With(name, issuer, audience, claims, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var user = await context.Api.GetAsync(
-                    ApiPathBuilder.Build("users", context.Get(name)),
-                    ApiJsonContext.Default.UserItem,
-                    ct
-                );
+                var user = await context.Api.CallAsync(UserApi.Get.For(context.Get(name)), ct);
                 var rule = new TrustRule(
                     context.Get(issuer) ?? "",
                     context.Get(audience) ?? "",
@@ -280,7 +270,7 @@ internal static class UserCommands
         SharedArguments
             .CreateListCommand("List users")
             .WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) => context.ListAsync(ApiPathBuilder.Build("users"), DefineUserList, ct));
+            .WithAction(shared, (context, ct) => context.ListAsync(UserApi.List, DefineUserTable, ct));
 
     private static Command CreateInspect(SharedArguments shared)
     {
@@ -289,7 +279,7 @@ internal static class UserCommands
             .With(names)
             .WithInspectOptions(shared)
             .WithAction(shared, (context, ct) =>
-                context.InspectAsync("users", context.Get(names), DefineUserList, ApiJsonContext.Default.UserItem, ct)
+                context.InspectAsync(UserApi.Get, UserApi.List, context.Get(names), DefineUserTable, ct)
             );
     }
 
@@ -297,7 +287,7 @@ internal static class UserCommands
         CreateRm(
             shared,
             SharedArguments.ToVariadic(CreateUserArgument(shared)),
-            "users",
+            UserApi.Remove,
             "Remove one or more users and all their sessions, tokens and keys"
         );
 
@@ -305,14 +295,14 @@ internal static class UserCommands
         CreateRm(
             shared,
             SharedArguments.ToVariadic(CreateGroupArgument(shared)),
-            "groups",
+            UserApi.RemoveGroup,
             "Remove one or more user groups. They must have no users"
         );
 
-    private static Command CreateRm(
+    private static Command CreateRm<T>(
         SharedArguments shared,
         Argument<string[]> names,
-        string kind,
+        ApiRoute<T> route,
         string description
     ) =>
         new Command("rm", description)
@@ -320,7 +310,7 @@ internal static class UserCommands
             .WithAction(shared, (context, ct) =>
                 PerObjectCommandRunner.DeleteAsync(
                     context,
-                    kind,
+                    route,
                     context.Get(names),
                     name => $"Would remove {name}.",
                     ct
@@ -348,19 +338,17 @@ internal static class UserCommands
             .With(name, roles, allow, ssoGroups, labels, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var item = await context.Api.CallAsync(
-                    ApiRequest
-                        .Put(
-                            context.BuildChangePath("groups", context.Get(name)),
+                var item = await context.ChangeAsync(
+                    UserApi
+                        .PutGroup.For(
+                            context.Get(name),
                             new PutUserGroupRequest(ParseRoles(context.GetAll(roles)), context.GetAll(allow))
                             {
                                 SsoGroups = context.IsGiven(ssoGroups) ? context.GetAll(ssoGroups) : null,
                                 Labels = LabelOption.Parse(context.GetAll(labels)),
-                            },
-                            ApiJsonContext.Default.PutUserGroupRequest
+                            }
                         )
                         .Expect(isNew),
-                    ApiJsonContext.Default.UserGroupItem,
                     ct
                 );
                 context.Printer.WriteLine(context.IsDryRun ? $"Would store {item.Name}." : item.Name);
@@ -372,9 +360,7 @@ internal static class UserCommands
         SharedArguments
             .CreateListCommand("List user groups")
             .WithListOptions(shared, canWatch: true)
-            .WithAction(shared, (context, ct) =>
-                context.ListAsync(ApiPathBuilder.Build("groups"), DefineGroupList, ct)
-            );
+            .WithAction(shared, (context, ct) => context.ListAsync(UserApi.ListGroups, DefineGroupTable, ct));
 
     private static Task<UserItem> StoreAsync(
         CommandContext context,
@@ -382,14 +368,7 @@ internal static class UserCommands
         PutUserRequest request,
         bool isNew,
         CancellationToken ct
-    ) =>
-        context.Api.CallAsync(
-            ApiRequest
-                .Put(context.BuildChangePath("users", name), request, ApiJsonContext.Default.PutUserRequest)
-                .Expect(isNew),
-            ApiJsonContext.Default.UserItem,
-            ct
-        );
+    ) => context.ChangeAsync(UserApi.Put.For(name, request).Expect(isNew), ct);
 
     private static async Task<string> ReadPasswordAsync(CommandContext context, bool fromInput, CancellationToken ct)
     {
@@ -401,57 +380,49 @@ internal static class UserCommands
             : throw CliException.CreateUsageError("The passwords do not match.");
     }
 
-    private static ListCommandDefinition<UserItem> DefineUserList() =>
+    private static TableDefinition<UserItem> DefineUserTable() =>
         new(
-            new TableDefinition<UserItem>(
-                ApiJsonContext.Default.UserItem,
-                user => user.Name,
-                user => user.Name,
-                [
-                    new("NAME", (user, _) => user.Name),
-                    new("ROLES", (user, cell) => cell.Truncate(string.Join(", ", user.Roles), 60)),
-                    new("GROUPS", (user, cell) => cell.Truncate(string.Join(", ", user.Groups), 40)),
-                    new("ALLOW RULES", (user, cell) => cell.Truncate(string.Join(", ", user.AllowRules), 60)),
-                    new("PASSWORD", (user, _) => user.HasPassword ? "yes" : "no"),
-                    new("CREATED", (user, cell) => AgeFormatter.FormatAgo(cell.Now, user.CreatedAt)),
-                ],
-                new Dictionary<string, FilterKeyDefinition<UserItem>>
-                {
-                    ["name"] = new(user => [user.Name]),
-                    ["group"] = new(user => user.Groups),
-                    ["label"] = new(user => LabelFormatter.GetFilterValues(user.Labels)),
-                }
-            ),
-            ApiJsonContext.Default.ListResponseUserItem,
-            ApiJsonContext.Default.WatchEventUserItem
+            ApiJsonContext.Default.UserItem,
+            user => user.Name,
+            user => user.Name,
+            [
+                new("NAME", (user, _) => user.Name),
+                new("ROLES", (user, cell) => cell.Truncate(string.Join(", ", user.Roles), 60)),
+                new("GROUPS", (user, cell) => cell.Truncate(string.Join(", ", user.Groups), 40)),
+                new("ALLOW RULES", (user, cell) => cell.Truncate(string.Join(", ", user.AllowRules), 60)),
+                new("PASSWORD", (user, _) => user.HasPassword ? "yes" : "no"),
+                new("CREATED", (user, cell) => AgeFormatter.FormatAgo(cell.Now, user.CreatedAt)),
+            ],
+            new Dictionary<string, FilterKeyDefinition<UserItem>>
+            {
+                ["name"] = new(user => [user.Name]),
+                ["group"] = new(user => user.Groups),
+                ["label"] = new(user => LabelFormatter.GetFilterValues(user.Labels)),
+            }
         );
 
-    private static ListCommandDefinition<UserGroupItem> DefineGroupList() =>
+    private static TableDefinition<UserGroupItem> DefineGroupTable() =>
         new(
-            new TableDefinition<UserGroupItem>(
-                ApiJsonContext.Default.UserGroupItem,
-                group => group.Name,
-                group => group.Name,
-                [
-                    new("NAME", (group, _) => group.Name),
-                    new("ROLES", (group, cell) => cell.Truncate(string.Join(", ", group.Roles), 60)),
-                    new("ALLOW RULES", (group, cell) => cell.Truncate(string.Join(", ", group.AllowRules), 60)),
-                    new("SSO GROUPS", (group, cell) => cell.Truncate(string.Join(", ", group.SsoGroups), 60)),
-                    new("USERS", (group, cell) => cell.Truncate(string.Join(", ", group.Users), 60)),
-                ],
-                new Dictionary<string, FilterKeyDefinition<UserGroupItem>>
-                {
-                    ["name"] = new(group => [group.Name]),
-                    ["label"] = new(group => LabelFormatter.GetFilterValues(group.Labels)),
-                }
-            ),
-            ApiJsonContext.Default.ListResponseUserGroupItem,
-            ApiJsonContext.Default.WatchEventUserGroupItem
+            ApiJsonContext.Default.UserGroupItem,
+            group => group.Name,
+            group => group.Name,
+            [
+                new("NAME", (group, _) => group.Name),
+                new("ROLES", (group, cell) => cell.Truncate(string.Join(", ", group.Roles), 60)),
+                new("ALLOW RULES", (group, cell) => cell.Truncate(string.Join(", ", group.AllowRules), 60)),
+                new("SSO GROUPS", (group, cell) => cell.Truncate(string.Join(", ", group.SsoGroups), 60)),
+                new("USERS", (group, cell) => cell.Truncate(string.Join(", ", group.Users), 60)),
+            ],
+            new Dictionary<string, FilterKeyDefinition<UserGroupItem>>
+            {
+                ["name"] = new(group => [group.Name]),
+                ["label"] = new(group => LabelFormatter.GetFilterValues(group.Labels)),
+            }
         );
 
     private static Argument<string> CreateUserArgument(SharedArguments shared) =>
-        shared.CreateNameArgument("USER", "Name of the user", new CompletionSource("users"));
+        shared.CreateNameArgument("USER", "Name of the user", new CompletionSource(UserApi.List));
 
     private static Argument<string> CreateGroupArgument(SharedArguments shared) =>
-        shared.CreateNameArgument("GROUP", "Name of the user group", new CompletionSource("groups"));
+        shared.CreateNameArgument("GROUP", "Name of the user group", new CompletionSource(UserApi.ListGroups));
 }

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Provisioning;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Provisioning;
 
@@ -26,38 +26,34 @@ internal static class VolumeCommands
         );
 
     /// <param name="isMeasured">Whether to include sizes.</param>
-    private static ListCommandDefinition<VolumeItem> DefineList(bool isMeasured) =>
+    private static TableDefinition<VolumeItem> DefineTable(bool isMeasured) =>
         new(
-            new TableDefinition<VolumeItem>(
-                ApiJsonContext.Default.VolumeItem,
-                volume => volume.Name,
-                volume => volume.Name,
-                [
-                    new("NAME", (volume, _) => volume.Name),
-                    new("DRIVER", (volume, _) => volume.Driver),
-                    new("STACK", (volume, _) => volume.Stack ?? ""),
-                    .. isMeasured
-                        ?
-                        [
-                            new ListTableColumn<VolumeItem>("SIZE", (volume, _) =>
-                                volume.Bytes is { } bytes ? ByteSizeFormatter.Format(bytes) : "-"
-                            ),
-                        ]
-                        : Array.Empty<ListTableColumn<VolumeItem>>(),
-                    new("NODES", (volume, _) => FormatNodes(volume)),
-                    new("USED BY", (volume, _) => string.Join(", ", volume.UsedBy)),
-                ],
-                new Dictionary<string, FilterKeyDefinition<VolumeItem>>
-                {
-                    ["label"] = new(volume => LabelFormatter.GetFilterValues(volume.Labels)),
-                    ["name"] = new(volume => [volume.Name]),
-                    ["driver"] = new(volume => [volume.Driver]),
-                    ["stack"] = new(volume => [volume.Stack ?? ""]),
-                    ["node"] = new(volume => [.. volume.Nodes, .. volume.StaleNodes]),
-                }
-            ),
-            ApiJsonContext.Default.ListResponseVolumeItem,
-            ApiJsonContext.Default.WatchEventVolumeItem
+            ApiJsonContext.Default.VolumeItem,
+            volume => volume.Name,
+            volume => volume.Name,
+            [
+                new("NAME", (volume, _) => volume.Name),
+                new("DRIVER", (volume, _) => volume.Driver),
+                new("STACK", (volume, _) => volume.Stack ?? ""),
+                .. isMeasured
+                    ?
+                    [
+                        new ListTableColumn<VolumeItem>("SIZE", (volume, _) =>
+                            volume.Bytes is { } bytes ? ByteSizeFormatter.Format(bytes) : "-"
+                        ),
+                    ]
+                    : Array.Empty<ListTableColumn<VolumeItem>>(),
+                new("NODES", (volume, _) => FormatNodes(volume)),
+                new("USED BY", (volume, _) => string.Join(", ", volume.UsedBy)),
+            ],
+            new Dictionary<string, FilterKeyDefinition<VolumeItem>>
+            {
+                ["label"] = new(volume => LabelFormatter.GetFilterValues(volume.Labels)),
+                ["name"] = new(volume => [volume.Name]),
+                ["driver"] = new(volume => [volume.Driver]),
+                ["stack"] = new(volume => [volume.Stack ?? ""]),
+                ["node"] = new(volume => [.. volume.Nodes, .. volume.StaleNodes]),
+            }
         );
 
     private static string FormatNodes(VolumeItem volume)
@@ -84,15 +80,15 @@ internal static class VolumeCommands
                     ? throw CliException.CreateUsageError("--size cannot be used with --shared.")
                 : context.Get(size) ? ListSizesAsync(context, ct)
                 : context.Get(isShared) ? ResourceCommands.ListAsync(context, ResourceKind.Volume, ct)
-                : context.ListAsync(ApiPathBuilder.Build("volumes"), () => DefineList(isMeasured: false), ct));
+                : context.ListAsync(VolumeApi.List, () => DefineTable(isMeasured: false), ct));
     }
 
     private static async Task<int> ListSizesAsync(CommandContext context, CancellationToken ct)
     {
-        var (table, type, _) = DefineList(isMeasured: true);
+        var table = DefineTable(isMeasured: true);
         var listPrinter = context.CreateListPrinter(table);
         var withSize = await MeasureAsync(context, ct);
-        var list = await context.Api.GetAsync(ApiPathBuilder.Build("volumes"), type, ct);
+        var list = await context.Api.CallAsync(VolumeApi.List, ct);
         listPrinter.Print(list with { Items = [.. list.Items.Select(withSize)] });
         return ExitCode.Ok;
     }
@@ -103,22 +99,14 @@ internal static class VolumeCommands
         CancellationToken ct
     )
     {
-        var listPrinter = context.CreateListPrinter(DefineList(isMeasured: true).Shape, new OutputFormat.Json());
+        var listPrinter = context.CreateListPrinter(DefineTable(isMeasured: true), new OutputFormat.Json());
         var withSize = await MeasureAsync(context, ct);
         return await PerObjectCommandRunner.RunAsync(
             context,
             names,
             async name =>
             {
-                listPrinter.PrintOne(
-                    withSize(
-                        await context.Api.GetAsync(
-                            ApiPathBuilder.Build("volumes", name),
-                            ApiJsonContext.Default.VolumeItem,
-                            ct
-                        )
-                    )
-                );
+                listPrinter.PrintOne(withSize(await context.Api.CallAsync(VolumeApi.Get.For(name), ct)));
                 return ExitCode.Ok;
             },
             ct
@@ -152,10 +140,10 @@ internal static class VolumeCommands
                 context.Get(size)
                     ? InspectSizesAsync(context, context.Get(volumes), ct)
                     : context.InspectAsync(
-                        "volumes",
+                        VolumeApi.Get,
+                        VolumeApi.List,
                         context.Get(volumes),
-                        () => DefineList(isMeasured: false),
-                        ApiJsonContext.Default.VolumeItem,
+                        () => DefineTable(isMeasured: false),
                         ct
                     )
             );

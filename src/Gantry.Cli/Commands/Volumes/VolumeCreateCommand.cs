@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Provisioning;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Provisioning;
 
@@ -60,14 +60,7 @@ internal static class VolumeCreateCommand
                     LabelOption.Parse(context.GetAll(options)),
                     LabelOption.Parse(context.GetAll(labels))
                 );
-                await context.Api.SendAsync(
-                    ApiRequest.Post(
-                        context.BuildChangePath("volumes"),
-                        request,
-                        ApiJsonContext.Default.CreateVolumeRequest
-                    ),
-                    ct
-                );
+                await context.Api.SendAsync(VolumeApi.Create.For(request).AsDryRun(context.IsDryRun), ct);
                 context.Printer.WriteLine(context.IsDryRun ? $"Would create volume {request.Name}." : request.Name);
                 return ExitCode.Ok;
             });

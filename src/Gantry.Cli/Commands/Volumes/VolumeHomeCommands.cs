@@ -1,6 +1,7 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Volumes;
@@ -32,7 +33,7 @@ internal static class VolumeHomeCommands
                 );
                 return ChangeAsync(
                     context,
-                    dryRun => CreateUseRequest(name, request, dryRun),
+                    VolumeApi.Use.For(name, request),
                     $"Use the copy of volume {name} on {request.Node}? Services will not see changes that only other copies have.",
                     $"Volume {name} {(context.IsDryRun ? "would use" : "now uses")} the copy on {request.Node}.",
                     new VolumeServiceMonitor(context, name, request.Node),
@@ -58,12 +59,7 @@ internal static class VolumeHomeCommands
                 var name = context.Get(volume);
                 return ChangeAsync(
                     context,
-                    dryRun =>
-                        ApiRequest.Post(
-                            GetPath(name, "reset", dryRun),
-                            new VolumeResetRequest(context.Get(node)),
-                            ApiJsonContext.Default.VolumeResetRequest
-                        ),
+                    VolumeApi.Reset.For(name, new VolumeResetRequest(context.Get(node))),
                     $"Start the services of volume {name} without its data?",
                     $"Volume {name} {(context.IsDryRun ? "would be" : "was")} reset: the replicas that lost their data start with an empty volume.",
                     monitor: null,
@@ -74,7 +70,7 @@ internal static class VolumeHomeCommands
 
     /// <summary>Makes a node's copy the current one, without asking.</summary>
     public static Task UseAsync(CommandContext context, string volume, string node, CancellationToken ct) =>
-        context.Api.SendAsync(CreateUseRequest(volume, new VolumeUseRequest(node), isDryRun: false), ct);
+        context.Api.SendAsync(VolumeApi.Use.For(volume, new VolumeUseRequest(node)), ct);
 
     /// <summary>Asks on the terminal which copy to use, for each volume of a plan that has several.</summary>
     /// <returns>False if the user has not chosen.</returns>
@@ -111,19 +107,9 @@ internal static class VolumeHomeCommands
         return true;
     }
 
-    private static ApiRequest CreateUseRequest(string volume, VolumeUseRequest request, bool isDryRun) =>
-        ApiRequest.Post(GetPath(volume, "use", isDryRun), request, ApiJsonContext.Default.VolumeUseRequest);
-
-    private static string GetPath(string volume, string action, bool isDryRun) =>
-        ApiPathBuilder.With(
-            ApiPathBuilder.Build("volumes", volume, action),
-            ("dryRun", ApiPathBuilder.FormatFlag(isDryRun))
-        );
-
-    /// <param name="createRequest">Its argument says whether the request is a dry run.</param>
     private static async Task<int> ChangeAsync(
         CommandContext context,
-        Func<bool, ApiRequest> createRequest,
+        ApiRequest<VolumeItem> change,
         string question,
         string result,
         VolumeServiceMonitor? monitor,
@@ -131,7 +117,7 @@ internal static class VolumeHomeCommands
     )
     {
         // Run a dry run first, so that errors appear before the confirmation prompt.
-        await context.Api.SendAsync(createRequest(true), ct);
+        await context.Api.SendAsync(change.AsDryRun(), ct);
         if (!context.IsDryRun)
         {
             if (
@@ -139,7 +125,7 @@ internal static class VolumeHomeCommands
                 && !await ConfirmationPrompt.ConfirmAsync(context, preview: null, question, ct)
             )
                 return ExitCode.Error;
-            await context.Api.SendAsync(createRequest(false), ct);
+            await context.Api.SendAsync(change, ct);
             if (monitor is not null)
                 await monitor.WaitAsync(ct);
         }

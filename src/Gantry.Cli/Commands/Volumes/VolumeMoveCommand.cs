@@ -1,6 +1,6 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Volumes;
@@ -54,15 +54,7 @@ internal static class VolumeMoveCommand
         CancellationToken ct
     )
     {
-        var item = await context.Api.CallAsync(
-            ApiRequest.Post(
-                context.BuildChangePath("volumes", volume, "move"),
-                request,
-                ApiJsonContext.Default.VolumeMoveRequest
-            ),
-            ApiJsonContext.Default.VolumeItem,
-            ct
-        );
+        var item = await context.ChangeAsync(VolumeApi.Move.For(volume, request), ct);
         if (item.Move is not { Message: null } move)
         {
             context.Printer.WriteLine($"Volume {volume} is already on {string.Join(", ", item.Nodes)}.");
@@ -80,11 +72,7 @@ internal static class VolumeMoveCommand
 
     private static async Task<int> CancelAsync(CommandContext context, string volume, CancellationToken ct)
     {
-        var item = await context.Api.CallAsync(
-            ApiRequest.Delete(context.BuildChangePath("volumes", volume, "move")),
-            ApiJsonContext.Default.VolumeItem,
-            ct
-        );
+        var item = await context.ChangeAsync(VolumeApi.CancelMove.For(volume), ct);
         context.Printer.WriteLine(
             context.IsDryRun ? $"Would cancel the move of volume {volume}." : item.Move?.Message ?? ""
         );

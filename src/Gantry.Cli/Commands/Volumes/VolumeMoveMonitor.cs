@@ -1,5 +1,5 @@
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Volumes;
 
@@ -80,11 +80,7 @@ internal sealed class VolumeMoveMonitor(CommandContext context, string volume, V
         {
             try
             {
-                return await context.Api.GetAsync(
-                    ApiPathBuilder.Build("volumes", volume),
-                    ApiJsonContext.Default.VolumeItem,
-                    ct
-                );
+                return await context.Api.CallAsync(VolumeApi.Get.For(volume), ct);
             }
             catch (CliException ex) when (ex.ExitCode == ExitCode.Unreachable)
             {

@@ -1,7 +1,7 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Provisioning;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Provisioning;
 using Gantry.Model.Volumes;
@@ -66,11 +66,7 @@ internal static class VolumeRemovalCommands
                     .Where(u => u.Containers > 0)
                     .Select(u => u.Name)
                     .ToHashSet();
-                var list = await context.Api.GetAsync(
-                    ApiPathBuilder.Build("volumes"),
-                    ApiJsonContext.Default.ListResponseVolumeItem,
-                    ct
-                );
+                var list = await context.Api.CallAsync(VolumeApi.List, ct);
                 var unused = list.Items.Where(v => v.Kept && !used.Contains(v.Name)).ToList();
                 if (unused.Count > 0)
                     return await RemoveAllAsync(context, unused, node: null, ct);
@@ -89,9 +85,8 @@ internal static class VolumeRemovalCommands
         CancellationToken ct
     )
     {
-        var uses = await context.Api.GetAsync(
-            ApiPathBuilder.With(ApiPathBuilder.Build("volume-uses"), ("size", ApiPathBuilder.FormatFlag(isMeasured))),
-            ApiJsonContext.Default.VolumeDiskUsageResponse,
+        var uses = await context.Api.CallAsync(
+            VolumeApi.GetDiskUsage.WithQuery("size", isMeasured),
             MeasureTimeout,
             ct
         );
@@ -147,16 +142,5 @@ internal static class VolumeRemovalCommands
         string? node,
         bool isDryRun,
         CancellationToken ct
-    ) =>
-        context.Api.CallAsync(
-            ApiRequest.Delete(
-                ApiPathBuilder.With(
-                    ApiPathBuilder.Build("volumes", volume),
-                    ("node", node),
-                    ("dryRun", ApiPathBuilder.FormatFlag(isDryRun))
-                )
-            ),
-            ApiJsonContext.Default.VolumeItem,
-            ct
-        );
+    ) => context.Api.CallAsync(VolumeApi.Remove.For(volume).WithQuery("node", node).AsDryRun(isDryRun), ct);
 }

@@ -1,5 +1,5 @@
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Tasks;
 
@@ -20,11 +20,7 @@ internal sealed class VolumeServiceMonitor(CommandContext context, string volume
     public async Task WaitAsync(CancellationToken ct)
     {
         var started = context.Time.GetTimestamp();
-        var volumes = await context.Api.GetAsync(
-            ApiPathBuilder.Build("volumes"),
-            ApiJsonContext.Default.ListResponseVolumeItem,
-            ct
-        );
+        var volumes = await context.Api.CallAsync(VolumeApi.List, ct);
         foreach (var service in volumes.Items.Where(item => item.Name == volume).SelectMany(item => item.UsedBy))
         {
             // The server needs a moment between two steps, such as the end of a task and the placement of the next.
@@ -62,8 +58,8 @@ internal sealed class VolumeServiceMonitor(CommandContext context, string volume
 
     private async Task<IEnumerable<TaskItem>> GetTasksAsync(string service, CancellationToken ct)
     {
-        var path = ApiPathBuilder.With(ApiPathBuilder.Build("tasks"), ("service", service), ("all", "true"));
-        var tasks = await context.Api.GetAsync(path, ApiJsonContext.Default.ListResponseTaskItem, ct);
+        var request = TaskApi.List.WithQuery("service", service).WithQuery("all", true);
+        var tasks = await context.Api.CallAsync(request, ct);
         return tasks.Items.Where(task => task is { Observed.State: <= TaskState.Running, LostAt: null });
     }
 }

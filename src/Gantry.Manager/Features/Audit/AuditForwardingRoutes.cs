@@ -1,39 +1,32 @@
 using System.Security.Cryptography;
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Audit;
 
 /// <summary>The API routes for the syslog server that gets the audit log.</summary>
 internal sealed class AuditForwardingRoutes(StateStore store, TimeProvider time) : IApiRoutes
 {
-    private const string Path = "/v1/audit/forwarding";
     private const int MaxCaLength = 64 << 10;
 
     public void Map(ApiRouteTable routes)
     {
         routes.MapItem(
             AccessLevel.Admin,
-            Path,
+            AuditApi.GetForwarding,
             "Returns the syslog server that gets the audit log.",
-            (_, state) => (ToItem(FindActive(state)), null),
-            ApiJsonContext.Default.AuditForwardingItem
+            (_, state) => (ToItem(FindActive(state)), null)
         );
         routes.MapMutation(
-            HttpMethods.Put,
-            Path,
+            AuditApi.SetForwarding,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Forwards new events of the audit log to a syslog server, or ends that."
-            )
-            {
-                Request = typeof(AuditForwardingRequest),
-                Response = typeof(AuditForwardingItem),
-            },
+            ),
             ChangeAsync
         );
     }
@@ -76,17 +69,17 @@ internal sealed class AuditForwardingRoutes(StateStore store, TimeProvider time)
         }
     }
 
-    private async Task<ApiResponse> ChangeAsync(MutatingApiRequest request)
+    private async Task<AuditForwardingItem> ChangeAsync(MutatingApiRequest<AuditForwardingRequest> request)
     {
         request.RejectPrecondition("The forwarding of the audit log");
-        var body = request.Read(ApiJsonContext.Default.AuditForwardingRequest);
+        var body = request.ReadBody();
         var address = ParseAddress(body);
         await store.UpdateAsync(
             tx => Apply(tx, address, body.CaCertificate, request.Actor),
             request.IsDryRun,
             request.Aborted
         );
-        return ApiResponse.FromJson(new AuditForwardingItem(address), ApiJsonContext.Default.AuditForwardingItem);
+        return new AuditForwardingItem(address);
     }
 
     private bool Apply(Transaction tx, string? address, string? ca, Actor actor)

@@ -1,5 +1,6 @@
 using System.Buffers;
 using System.Text.Json;
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Events;
 using Gantry.Manager.State;
@@ -32,24 +33,22 @@ internal sealed class AuditRoutes(StateStore store, AuditLog audit, EventIntegri
         routes.MapRead(
             AccessLevel.Admin,
             StackScopedRoleAccess.None,
-            "/v1/audit",
+            AuditApi.List,
             "Returns the newest events of the audit log, oldest first: who changed or was refused what, and from where.",
             ListAsync,
-            ApiJsonContext.Default.ListResponseEventItem,
             [
                 .. Filters,
                 ("limit", $"Maximum number of events to return ({DefaultLimit} by default, at most {MaxLimit})."),
             ]
         );
         routes.MapStream(
-            "/v1/audit/export",
+            AuditApi.Export,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Returns all events of the audit log that match, oldest first, one per line."
             )
             {
                 Query = Filters,
-                Response = typeof(EventItem),
                 ContentType = JsonLines,
             },
             ExportAsync
@@ -57,10 +56,9 @@ internal sealed class AuditRoutes(StateStore store, AuditLog audit, EventIntegri
         routes.MapRead(
             AccessLevel.Admin,
             StackScopedRoleAccess.None,
-            "/v1/audit/verification",
+            AuditApi.Verify,
             "Checks whether somebody has tampered with the events in the database, or with the older part of the audit log.",
-            (_, ct) => verifier.RunWithArchivesAsync(ct),
-            ApiJsonContext.Default.EventIntegrityReport
+            (_, ct) => verifier.RunWithArchivesAsync(ct)
         );
     }
 

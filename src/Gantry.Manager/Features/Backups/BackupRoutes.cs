@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -20,19 +21,18 @@ internal sealed class BackupRoutes(
     public void Map(ApiRouteTable routes)
     {
         routes.MapStream(
-            "/v1/backups",
+            BackupApi.List,
             new RouteMetadata(
                 AccessLevel.Operate,
                 "Returns the scheduled backups that are kept on the manager and in S3."
             )
             {
-                Response = typeof(ListResponse<BackupFileItem>),
                 Problems = [422, 503],
             },
             ListAsync
         );
         routes.MapStream(
-            "/v1/backups/archive",
+            BackupApi.Download,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Returns a new backup of the cluster, encrypted with the recovery key."
@@ -44,42 +44,30 @@ internal sealed class BackupRoutes(
             DownloadAsync
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/backups/recovery-key",
+            BackupApi.ExportRecoveryKey,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Returns the key that decrypts the cluster's backups, and records that it was exported."
-            )
-            {
-                Response = typeof(RecoveryKeyItem),
-            },
+            ),
             ExportKeyAsync
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/backups/run",
+            BackupApi.Run,
             new RouteMetadata(
                 AccessLevel.Operate,
                 "Starts a scheduled backup now. GET /v1/cluster/status shows its result."
             )
             {
-                Request = typeof(RunBackupRequest),
-                Response = typeof(BackupItem),
                 NeedsCurrentState = true,
             },
             RunAsync
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/backups/settings",
+            BackupApi.Configure,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Changes the schedule and retention of cluster backups, and the S3 storage of all backups."
-            )
-            {
-                Request = typeof(BackupSettingsRequest),
-                Response = typeof(BackupItem),
-            },
+            ),
             UpdateSettingsAsync
         );
     }
@@ -88,11 +76,7 @@ internal sealed class BackupRoutes(
     {
         var state = store.Current;
         var files = await storages.ListAsync(state, ct);
-        await ApiRouteTable.WriteAsync(
-            http,
-            new ListResponse<BackupFileItem>(files, $"{state.Revision}"),
-            ApiJsonContext.Default.ListResponseBackupFileItem
-        );
+        await ApiRouteTable.WriteAsync(http, new ListResponse<BackupFileItem>(files, $"{state.Revision}"));
     }
 
     private async Task DownloadAsync(HttpContext http, CancellationToken ct)
@@ -102,30 +86,27 @@ internal sealed class BackupRoutes(
         await http.Response.Body.WriteAsync(archive.Bytes, ct);
     }
 
-    private async Task<ApiResponse> ExportKeyAsync(MutatingApiRequest request)
+    private async Task<RecoveryKeyItem> ExportKeyAsync(MutatingApiRequest request)
     {
         request.RejectPrecondition("The recovery key");
         var key = request.IsDryRun ? "" : await backups.ExportKeyAsync(request.Actor, request.Aborted);
-        return ApiResponse.FromJson(new RecoveryKeyItem(key), ApiJsonContext.Default.RecoveryKeyItem);
+        return new RecoveryKeyItem(key);
     }
 
-    private async Task<ApiResponse> RunAsync(MutatingApiRequest request)
+    private async Task<BackupItem> RunAsync(MutatingApiRequest<RunBackupRequest> request)
     {
         request.RejectPrecondition("A backup");
-        var name = request.Read(ApiJsonContext.Default.RunBackupRequest).Name;
+        var name = request.ReadBody().Name;
         return ToResponse(await backups.RequestAsync(name, request.Actor, request.IsDryRun, request.Aborted));
     }
 
-    private async Task<ApiResponse> UpdateSettingsAsync(MutatingApiRequest request)
+    private async Task<BackupItem> UpdateSettingsAsync(MutatingApiRequest<BackupSettingsRequest> request)
     {
         request.RejectPrecondition("The backup configuration");
-        var settings = request.Read(ApiJsonContext.Default.BackupSettingsRequest);
+        var settings = request.ReadBody();
         return ToResponse(await updateSettings.RunAsync(settings, request.Actor, request.IsDryRun, request.Aborted));
     }
 
-    private ApiResponse ToResponse(ObjectChangeOutcome<BackupPlan> outcome) =>
-        ApiResponse.FromJson(
-            ChangeResponseMapper.GetResultOrThrow(outcome).ToItem(clock.Wall.GetUtcNow()),
-            ApiJsonContext.Default.BackupItem
-        );
+    private BackupItem ToResponse(ObjectChangeOutcome<BackupPlan> outcome) =>
+        ChangeResponseMapper.GetResultOrThrow(outcome).ToItem(clock.Wall.GetUtcNow());
 }

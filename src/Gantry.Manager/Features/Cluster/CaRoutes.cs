@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
@@ -14,44 +15,35 @@ internal sealed class CaRoutes(StateStore store, ClusterCertificateAuthority aut
     public void Map(ApiRouteTable routes)
     {
         routes.MapItem(
-            "/v1/ca",
+            ClusterApi.GetCa,
             "Returns the cluster's CA and, during a rotation, the nodes that still use the old CA. To rotate the CA, send this response's ETag in If-Match.",
             (_, state) =>
                 (
                     CaItemMapper.ToItem(state, state.Settings, authority),
                     $"\"{state.GetModifiedRevision(StoredObjectKey.Settings)}\""
-                ),
-            ApiJsonContext.Default.CaItem
+                )
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/ca/rotate",
+            ClusterApi.RotateCa,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Replaces the cluster's CA with a new one. Both CAs are accepted until every node uses the new one, or until you end the rotation with another request that sets finish to true. If-Match takes the ETag of /v1/cluster."
-            )
-            {
-                Request = typeof(CaRotateRequest),
-                Response = typeof(CaItem),
-            },
-            request => RotateAsync(request)
+            ),
+            RotateAsync
         );
     }
 
-    private async Task<ApiResponse> RotateAsync(MutatingApiRequest request)
+    private async Task<CaItem> RotateAsync(MutatingApiRequest<CaRotateRequest> request)
     {
         var settings = ChangeResponseMapper.GetResultOrThrow(
             await rotateCa.RunAsync(
-                request.Read(ApiJsonContext.Default.CaRotateRequest),
+                request.ReadBody(),
                 request.ClusterCondition,
                 request.Actor,
                 request.IsDryRun,
                 request.Aborted
             )
         );
-        return ApiResponse.FromJson(
-            CaItemMapper.ToItem(store.Current, settings, authority),
-            ApiJsonContext.Default.CaItem
-        );
+        return CaItemMapper.ToItem(store.Current, settings, authority);
     }
 }

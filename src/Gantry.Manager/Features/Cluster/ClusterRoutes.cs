@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -12,44 +13,35 @@ internal sealed class ClusterRoutes(StateStore store, UpdateClusterSettingsOpera
     public void Map(ApiRouteTable routes)
     {
         routes.MapItem(
-            "/v1/cluster",
+            ClusterApi.Get,
             "Returns the cluster settings and the usage of the address pool. The ETag changes with the settings.",
             (_, state) =>
                 (
                     ClusterItemMapper.ToItem(state, state.Settings),
                     $"\"{state.GetModifiedRevision(StoredObjectKey.Settings)}\""
-                ),
-            ApiJsonContext.Default.ClusterItem
+                )
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/cluster/update",
+            ClusterApi.Update,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Updates the scheduling strategy, address pool, heartbeat timeouts, rebalancing mode and lifetime of new node certificates."
-            )
-            {
-                Request = typeof(ClusterUpdateRequest),
-                Response = typeof(ClusterItem),
-            },
-            request => UpdateAsync(request)
+            ),
+            UpdateAsync
         );
     }
 
-    private async Task<ApiResponse> UpdateAsync(MutatingApiRequest request)
+    private async Task<ClusterItem> UpdateAsync(MutatingApiRequest<ClusterUpdateRequest> request)
     {
         var settings = ChangeResponseMapper.GetResultOrThrow(
             await updateCluster.RunAsync(
-                request.Read(ApiJsonContext.Default.ClusterUpdateRequest),
+                request.ReadBody(),
                 request.ClusterCondition,
                 request.Actor,
                 request.IsDryRun,
                 request.Aborted
             )
         );
-        return ApiResponse.FromJson(
-            ClusterItemMapper.ToItem(store.Current, settings),
-            ApiJsonContext.Default.ClusterItem
-        );
+        return ClusterItemMapper.ToItem(store.Current, settings);
     }
 }

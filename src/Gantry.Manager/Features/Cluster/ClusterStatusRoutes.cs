@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Conditions;
@@ -21,10 +22,9 @@ internal sealed class ClusterStatusRoutes(
 {
     public void Map(ApiRouteTable routes) =>
         routes.MapItem(
-            "/v1/cluster/status",
+            ClusterApi.GetStatus,
             "Returns the managers, the results of backups, and the progress of a restore.",
-            (_, state) => (Read(state), null),
-            ApiJsonContext.Default.ClusterStatus
+            (_, state) => (Read(state), null)
         );
 
     private ClusterStatus Read(Snapshot state)

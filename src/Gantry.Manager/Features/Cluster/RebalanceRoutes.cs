@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Planning.Rebalancing;
 using Gantry.Manager.Orchestration.Volumes;
@@ -13,24 +14,19 @@ internal sealed class RebalanceRoutes(StateStore store, RebalanceTasksOperation 
 {
     public void Map(ApiRouteTable routes) =>
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/rebalance",
+            ClusterApi.Rebalance,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Distributes running tasks more evenly over the nodes by moving a few of them, and returns all moves in progress. If-Match takes the ETag of /v1/cluster."
-            )
-            {
-                Request = typeof(RebalanceRequest),
-                Response = typeof(RebalanceResponse),
-            },
-            request => RebalanceAsync(request)
+            ),
+            RebalanceAsync
         );
 
-    private async Task<ApiResponse> RebalanceAsync(MutatingApiRequest request)
+    private async Task<RebalanceResponse> RebalanceAsync(MutatingApiRequest<RebalanceRequest> request)
     {
         var plan = ChangeResponseMapper.GetResultOrThrow(
             await rebalance.RunAsync(
-                request.Read(ApiJsonContext.Default.RebalanceRequest),
+                request.ReadBody(),
                 request.ClusterCondition,
                 request.Actor,
                 request.IsDryRun,
@@ -47,7 +43,7 @@ internal sealed class RebalanceRoutes(StateStore store, RebalanceTasksOperation 
             $"{store.Current.Revision}",
             [.. QuorumGroup.FindPlacementWarnings(store.Current)]
         );
-        return ApiResponse.FromJson(response, ApiJsonContext.Default.RebalanceResponse);
+        return response;
     }
 
     private static RebalanceMove ToItem(PlannedMove move, bool isUnderWay) =>

@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -10,12 +11,7 @@ internal sealed class ServerStatusRoutes(StateStore store, ServerRuntimeStatus s
     : IApiRoutes
 {
     public void Map(ApiRouteTable routes) =>
-        routes.MapRead(
-            "/v1/system",
-            "Returns the version and health of the server.",
-            (_, ct) => ReadAsync(ct),
-            ApiJsonContext.Default.ServerStatus
-        );
+        routes.MapRead(ClusterApi.GetServer, "Returns the version and health of the server.", (_, ct) => ReadAsync(ct));
 
     private async Task<ServerStatus> ReadAsync(CancellationToken ct)
     {

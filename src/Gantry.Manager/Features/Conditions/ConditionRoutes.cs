@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -12,10 +13,9 @@ internal sealed class ConditionRoutes(StateStore store, ConditionReader conditio
 {
     public void Map(ApiRouteTable routes) =>
         routes.MapStream(
-            "/v1/conditions",
+            ClusterApi.ListConditions,
             new RouteMetadata(AccessLevel.Read, "Returns what is wrong in the cluster, or in the caller's stacks.")
             {
-                Response = typeof(ListResponse<Condition>),
                 ForStacks = StackScopedRoleAccess.Filtered,
                 IsServedWithoutLeader = true,
             },

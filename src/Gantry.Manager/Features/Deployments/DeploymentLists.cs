@@ -1,6 +1,5 @@
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
-using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 
@@ -24,9 +23,7 @@ internal static class DeploymentLists
                 change is ObjectChange.Of<Deployment> { Latest: var deployment }
                 && (stack is null || deployment.Stack == stack)
                     ? [deployment.Id.ToString()]
-                    : [],
-            ApiJsonContext.Default.ListResponseDeployment,
-            ApiJsonContext.Default.WatchEventDeployment
+                    : []
         )
         {
             PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,

@@ -1,8 +1,7 @@
-using System.Text.Json;
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
-using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Microsoft.AspNetCore.Http;
 
@@ -26,7 +25,7 @@ internal sealed class DeploymentRoutes(StateStore store, TimeProvider time, Roll
     public void Map(ApiRouteTable routes)
     {
         routes.MapList(
-            "/v1/deployments",
+            DeploymentApi.List,
             "Returns deployments, newest first.",
             http => DeploymentLists.Create(http.GetQueryText("stack"), http.GetQueryFlag("brief")),
             [],
@@ -34,7 +33,7 @@ internal sealed class DeploymentRoutes(StateStore store, TimeProvider time, Roll
             ("brief", "If true, leaves out what became of each task, which is most of a deployment.")
         );
         routes.MapStream(
-            "/v1/deployments/{deployment}",
+            DeploymentApi.Get,
             new RouteMetadata(
                 AccessLevel.Read,
                 "Returns a deployment. With watch=true, streams its changes until it has finished."
@@ -43,26 +42,24 @@ internal sealed class DeploymentRoutes(StateStore store, TimeProvider time, Roll
                 Query = [ApiRouteTable.WatchFlag],
                 CanWatch = true,
                 Problems = [404, 409],
-                Response = typeof(Model.Deployments.Deployment),
             },
             (http, ct) =>
             {
                 var deployment = store.Current.ResolveDeployment(http.GetRouteText("deployment"));
                 return http.WantsEvents
                     ? new DeploymentStream(store, time).RunAsync(http, deployment.Id, ct)
-                    : ApiRouteTable.WriteAsync(http, deployment, ApiJsonContext.Default.Deployment);
+                    : ApiRouteTable.WriteAsync(http, deployment);
             }
         );
         foreach (var (action, summary) in Actions)
         {
             routes.MapMutation(
-                HttpMethods.Post,
-                $"/v1/deployments/{{deployment}}/{action.ToString().ToLowerInvariant()}",
-                new RouteMetadata(AccessLevel.Write, summary) { Response = typeof(Deployment) },
+                DeploymentApi.Control(action),
+                new RouteMetadata(AccessLevel.Write, summary),
                 async request =>
                 {
                     var id = store.Current.ResolveDeployment(request.Http.GetRouteText("deployment")).Id;
-                    var changed = ChangeResponseMapper.GetResultOrThrow(
+                    return ChangeResponseMapper.GetResultOrThrow(
                         await changeRollout.RunAsync(
                             id,
                             action,
@@ -71,10 +68,6 @@ internal sealed class DeploymentRoutes(StateStore store, TimeProvider time, Roll
                             request.IsDryRun,
                             request.Aborted
                         )
-                    );
-                    return new ApiResponse(
-                        StatusCodes.Status200OK,
-                        JsonSerializer.SerializeToUtf8Bytes(changed, ApiJsonContext.Default.Deployment)
                     );
                 }
             );

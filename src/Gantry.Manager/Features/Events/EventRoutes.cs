@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -18,16 +19,14 @@ internal sealed class EventRoutes(StateStore store, TimeProvider time, EventInte
         routes.MapRead(
             AccessLevel.Admin,
             StackScopedRoleAccess.None,
-            "/v1/events/verification",
+            EventApi.Verify,
             "Checks whether somebody has tampered with the events in the database.",
-            (_, ct) => verifier.RunAsync(ct),
-            ApiJsonContext.Default.EventIntegrityReport
+            (_, ct) => verifier.RunAsync(ct)
         );
         routes.MapStream(
-            "/v1/events",
+            EventApi.List,
             new RouteMetadata(AccessLevel.Read, "Returns events, oldest first.")
             {
-                Response = typeof(ListResponse<EventItem>),
                 Headers = ApiRouteTable.WatchHeaders,
                 CanWatch = true,
                 ForStacks = StackScopedRoleAccess.Filtered,
@@ -61,11 +60,7 @@ internal sealed class EventRoutes(StateStore store, TimeProvider time, EventInte
                         ct
                     );
                 else
-                    await ApiRouteTable.WriteAsync(
-                        http,
-                        await ListAsync(store, http, ct),
-                        ApiJsonContext.Default.ListResponseEventItem
-                    );
+                    await ApiRouteTable.WriteAsync(http, await ListAsync(store, http, ct));
             }
         );
     }

@@ -28,9 +28,7 @@ internal static class ImageLists
                         or ObjectChange.Of<ImageInventory>
                         or ObjectChange.Of<RegistryManifest>
                     ? GetPreviousIds(change).Concat(ImageItemMapper.GetAll(state).Select(GetId))
-                    : [],
-            ApiJsonContext.Default.ListResponseImageItem,
-            ApiJsonContext.Default.WatchEventImageItem
+                    : []
         )
         {
             PartFor = (state, item, caller) =>

@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
@@ -21,26 +22,24 @@ internal sealed class ImageRoutes(
     public void Map(ApiRouteTable routes)
     {
         routes.MapList(
-            "/v1/images",
+            ImageApi.List,
             "Returns all images that services use, or that are on a node or in the cluster's registry.",
             _ => ImageLists.Create(blobs)
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/images/prune",
+            ImageApi.Prune,
             new RouteMetadata(
                 AccessLevel.Operate,
                 "Removes the images that no container or stored revision uses: those that Gantry put on the nodes, and those without a tag in the cluster's registry."
             )
             {
                 NeedsCurrentState = true,
-                Response = typeof(ImagePruneResponse),
             },
             async request =>
             {
                 request.RejectPrecondition("An image");
                 var pruned = await pruner.PruneAsync(request.Actor, request.IsDryRun, request.Aborted);
-                return ApiResponse.FromJson(pruned, ApiJsonContext.Default.ImagePruneResponse);
+                return pruned;
             }
         );
 
@@ -49,7 +48,7 @@ internal sealed class ImageRoutes(
         routes.MapRead(
             AccessLevel.Write,
             StackScopedRoleAccess.Any,
-            "/v1/images/digest",
+            ImageApi.GetDigest,
             "Returns the digest that an image's tag points to in its registry, or why it is unknown.",
             async (http, ct) =>
             {
@@ -64,11 +63,10 @@ internal sealed class ImageRoutes(
                 var found = await digests.ResolveAsync(image, http.Caller.Stack, [], ct);
                 return new ImageTagResolution(found.Digest, found.Problem);
             },
-            ApiJsonContext.Default.ImageTagResolution,
             ("name", "Image name and tag, for example ghcr.io/org/app:1.2.")
         );
         routes.MapStream(
-            "/v1/images/upload",
+            ImageApi.Upload,
             new RouteMetadata(
                 AccessLevel.Write,
                 $"Stores an image on a node, or in the cluster's registry if its name is there. Send the image over a WebSocket with sub-protocol {ImageOffer.Protocol}."
@@ -87,9 +85,7 @@ internal sealed class ImageRoutes(
                     ("node", "Node that receives the image (default: the one with the most free disk space)."),
                 ],
             },
-            uploads.RunAsync,
-            HttpMethods.Get,
-            HttpMethods.Connect
+            uploads.RunAsync
         );
     }
 }

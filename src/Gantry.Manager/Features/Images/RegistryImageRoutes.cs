@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
@@ -20,21 +21,18 @@ internal sealed class RegistryImageRoutes(
     public void Map(ApiRouteTable routes)
     {
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/images/remove",
+            ImageApi.Remove,
             new RouteMetadata(
                 AccessLevel.Write,
                 "Removes a tag from the cluster's registry, and its image unless another tag or a stack needs it."
             )
             {
                 ForStacks = StackScopedRoleAccess.Any,
-                Request = typeof(ImageSelection),
-                Response = typeof(ImageRemoval),
             },
             RemoveAsync
         );
         routes.MapStream(
-            "/v1/images/export",
+            ImageApi.Export,
             new RouteMetadata(AccessLevel.Read, "Returns an image of the cluster's registry, for 'docker load'.")
             {
                 ForStacks = StackScopedRoleAccess.Any,
@@ -50,14 +48,10 @@ internal sealed class RegistryImageRoutes(
         );
     }
 
-    private async Task<ApiResponse> RemoveAsync(MutatingApiRequest request)
+    private async Task<ImageRemoval> RemoveAsync(MutatingApiRequest<ImageSelection> request)
     {
         request.RejectPrecondition("An image");
-        var (repository, reference) = ParseName(
-            request.Read(ApiJsonContext.Default.ImageSelection).Image,
-            request.Caller,
-            isChange: true
-        );
+        var (repository, reference) = ParseName(request.ReadBody().Image, request.Caller, isChange: true);
         return
             await removal.RemoveAsync(
                 repository,
@@ -68,7 +62,7 @@ internal sealed class RegistryImageRoutes(
                 request.Aborted
             )
                 is { } result
-            ? ApiResponse.FromJson(result, ApiJsonContext.Default.ImageRemoval)
+            ? result
             : throw CreateNotFoundError(repository, reference);
     }
 

@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.State;
@@ -6,7 +7,6 @@ using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Importing;
 using Gantry.Model.NodeOperations;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Imports;
 
@@ -22,33 +22,26 @@ internal sealed class ImportRoutes(StateStore store, ImportPlanReader plans, IdG
     public void Map(ApiRouteTable routes)
     {
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/imports",
+            ImportApi.Start,
             CreateMetadata(
                 "Reads what Swarm or Compose runs, and queues the operations that take it over. A dry run returns the files and the plan."
             ),
             ImportAsync
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/imports/undo",
+            ImportApi.Undo,
             CreateMetadata("Queues the operations that hand imported stacks back."),
             UndoAsync
         );
     }
 
     private static RouteMetadata CreateMetadata(string summary) =>
-        new(AccessLevel.Admin, summary)
-        {
-            Request = typeof(ImportRequest),
-            Response = typeof(ImportPlan),
-            NeedsCurrentState = true,
-        };
+        new(AccessLevel.Admin, summary) { NeedsCurrentState = true };
 
-    private static ImportRequest Read(MutatingApiRequest request)
+    private static ImportRequest Read(MutatingApiRequest<ImportRequest> request)
     {
         request.RejectPrecondition("An import");
-        return request.Read(ApiJsonContext.Default.ImportRequest);
+        return request.ReadBody();
     }
 
     private static void RequireIdle(Snapshot state, StackImport import)
@@ -150,7 +143,7 @@ internal sealed class ImportRoutes(StateStore store, ImportPlanReader plans, IdG
             []
         );
 
-    private async Task<ApiResponse> ImportAsync(MutatingApiRequest request)
+    private async Task<ImportPlan> ImportAsync(MutatingApiRequest<ImportRequest> request)
     {
         var groups = await ReadPlanAsync(Read(request), request.Aborted);
         var plan = new ImportPlan(
@@ -158,7 +151,7 @@ internal sealed class ImportRoutes(StateStore store, ImportPlanReader plans, IdG
             StableHash.ComputeSha256Hex(string.Concat(groups.Select(group => group.ComputeFingerprint())))
         );
         if (request.IsDryRun)
-            return ApiResponse.FromJson(plan, ApiJsonContext.Default.ImportPlan);
+            return plan;
 
         if (plan.Groups.SelectMany(group => group.Problems).ToList() is { Count: > 0 } problems)
             throw problems is [var only]
@@ -178,13 +171,13 @@ internal sealed class ImportRoutes(StateStore store, ImportPlanReader plans, IdG
             dryRun: false,
             request.Aborted
         );
-        return ApiResponse.FromJson(plan with { Batch = batch }, ApiJsonContext.Default.ImportPlan);
+        return plan with { Batch = batch };
     }
 
     private Task<List<PlannedImport>> ReadPlanAsync(ImportRequest request, CancellationToken ct) =>
         plans.ReadAsync(request.Source, store.Current.ResolveNode(request.Node), request.Stacks ?? [], ct);
 
-    private async Task<ApiResponse> UndoAsync(MutatingApiRequest request)
+    private async Task<ImportPlan> UndoAsync(MutatingApiRequest<ImportRequest> request)
     {
         var undo = Read(request);
         if (undo.Fingerprint is not null)
@@ -195,10 +188,7 @@ internal sealed class ImportRoutes(StateStore store, ImportPlanReader plans, IdG
             request.IsDryRun,
             request.Aborted
         );
-        return ApiResponse.FromJson(
-            request.IsDryRun ? plan with { Batch = null } : plan,
-            ApiJsonContext.Default.ImportPlan
-        );
+        return request.IsDryRun ? plan with { Batch = null } : plan;
     }
 
     private ChangeContext CreateChange(Transaction tx, MutatingApiRequest request) =>

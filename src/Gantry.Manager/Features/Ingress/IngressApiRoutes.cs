@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Services;
 using Gantry.Manager.State;
@@ -21,30 +22,22 @@ internal sealed class IngressApiRoutes(
     public void Map(ApiRouteTable routes)
     {
         routes.MapList(
-            "/v1/ingress-routes",
+            IngressApi.ListRoutes,
             "Returns the hosts and paths of the ingress, with the services that receive their requests.",
             _ => CreateRouteList()
         );
-        routes.MapList("/v1/certificates", "Returns the TLS certificates of the ingress.", _ =>
+        routes.MapList(IngressApi.ListCertificates, "Returns the TLS certificates of the ingress.", _ =>
             CreateCertificateList()
         );
-        routes.MapItem(
-            "/v1/certificates/{name}",
-            "Returns a certificate, without its private key.",
-            Read,
-            ApiJsonContext.Default.IngressCertificateItem
-        );
+        routes.MapItem(IngressApi.GetCertificate, "Returns a certificate, without its private key.", Read);
         routes.MapMutation(
-            HttpMethods.Put,
-            "/v1/certificates/{name}",
+            IngressApi.PutCertificate,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Stores a TLS certificate with its private key, or replaces a stored one. With If-Match: *, it must exist."
             )
             {
                 Headers = ApiRouteTable.CreationHeaders,
-                Request = typeof(PutCertificateRequest),
-                Response = typeof(IngressCertificateItem),
             },
             async request =>
             {
@@ -52,7 +45,7 @@ internal sealed class IngressApiRoutes(
                 return ToResponse(
                     await storeCertificate.RunAsync(
                         request.Http.GetRouteText("name"),
-                        request.Read(ApiJsonContext.Default.PutCertificateRequest),
+                        request.ReadBody(),
                         request.ExistenceCondition,
                         request.Actor,
                         request.IsDryRun,
@@ -62,12 +55,8 @@ internal sealed class IngressApiRoutes(
             }
         );
         routes.MapMutation(
-            HttpMethods.Delete,
-            "/v1/certificates/{name}",
-            new RouteMetadata(AccessLevel.Admin, "Removes a certificate. Fails if a route uses it.")
-            {
-                Response = typeof(IngressCertificateItem),
-            },
+            IngressApi.RemoveCertificate,
+            new RouteMetadata(AccessLevel.Admin, "Removes a certificate. Fails if a route uses it."),
             async request =>
             {
                 request.RejectPrecondition("A certificate");
@@ -84,17 +73,13 @@ internal sealed class IngressApiRoutes(
         foreach (var isPaused in (bool[])[true, false])
         {
             routes.MapMutation(
-                HttpMethods.Post,
-                $"/v1/services/{{service}}/ingress/{(isPaused ? "pause" : "resume")}",
+                isPaused ? IngressApi.Pause : IngressApi.Resume,
                 new RouteMetadata(
                     AccessLevel.Write,
                     isPaused
                         ? "Pauses the ingress of a service. Requests wait up to 30 s for it to resume, then get a 503 response."
                         : "Resumes the ingress of a paused service."
-                )
-                {
-                    Response = typeof(ServiceItem),
-                },
+                ),
                 async request =>
                 {
                     var id = store.Current.ResolveService(request.Http.GetRouteText("service")).Id;
@@ -108,10 +93,7 @@ internal sealed class IngressApiRoutes(
                             request.Aborted
                         )
                     );
-                    return ApiResponse.FromJson(
-                        ServiceItemMapper.ToItem(store.Current, service),
-                        ApiJsonContext.Default.ServiceItem
-                    );
+                    return ServiceItemMapper.ToItem(store.Current, service);
                 }
             );
         }
@@ -126,11 +108,8 @@ internal sealed class IngressApiRoutes(
             null
         );
 
-    private static ApiResponse ToResponse(ObjectChangeOutcome<StoredIngressCertificate> outcome) =>
-        ApiResponse.FromJson(
-            IngressItemMapper.ToItem(ChangeResponseMapper.GetResultOrThrow(outcome)),
-            ApiJsonContext.Default.IngressCertificateItem
-        );
+    private static IngressCertificateItem ToResponse(ObjectChangeOutcome<StoredIngressCertificate> outcome) =>
+        IngressItemMapper.ToItem(ChangeResponseMapper.GetResultOrThrow(outcome));
 
     private static WatchableList<IngressCertificateItem> CreateCertificateList() =>
         new(
@@ -140,9 +119,7 @@ internal sealed class IngressApiRoutes(
             (_, change) =>
                 change is ObjectChange.Of<StoredIngressCertificate> { Latest: var certificate }
                     ? [certificate.Name]
-                    : [],
-            ApiJsonContext.Default.ListResponseIngressCertificateItem,
-            ApiJsonContext.Default.WatchEventIngressCertificateItem
+                    : []
         );
 
     private static WatchableList<IngressRouteItem> CreateRouteList() =>
@@ -157,9 +134,7 @@ internal sealed class IngressApiRoutes(
                         .Union(GetClaims(service)),
                     ObjectChange.Of<ServiceTask> { Latest: var task } => GetClaims(state.Find(task.ServiceId)),
                     _ => [],
-                },
-            ApiJsonContext.Default.ListResponseIngressRouteItem,
-            ApiJsonContext.Default.WatchEventIngressRouteItem
+                }
         )
         {
             PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,

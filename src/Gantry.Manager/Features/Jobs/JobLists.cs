@@ -39,9 +39,7 @@ internal static class JobLists
                         run.ServiceId.ToString(),
                     ],
                     _ => [],
-                },
-            ApiJsonContext.Default.ListResponseJobItem,
-            ApiJsonContext.Default.WatchEventJobItem
+                }
         )
         {
             PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
@@ -55,9 +53,7 @@ internal static class JobLists
             (_, change) =>
                 change is ObjectChange.Of<JobRun> { Latest: var run } && run.ServiceId == service
                     ? [$"{run.Number}"]
-                    : [],
-            ApiJsonContext.Default.ListResponseJobRun,
-            ApiJsonContext.Default.WatchEventJobRun
+                    : []
         );
 
     private static bool IsJob(Service service, bool isScheduled) =>

@@ -1,9 +1,9 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
-using Gantry.Model.Jobs;
 using Gantry.Model.Services;
 using Microsoft.AspNetCore.Http;
 
@@ -20,7 +20,7 @@ internal sealed class JobRoutes(
     public void Map(ApiRouteTable routes)
     {
         routes.MapList(
-            "/v1/jobs",
+            JobApi.List,
             "Returns all jobs, with their schedules and last runs.",
             http => JobLists.Create(store.Current.GetStackFilter(http), http.GetQueryFlag("scheduled"), clock.Wall),
             [404],
@@ -28,41 +28,18 @@ internal sealed class JobRoutes(
             ("scheduled", "If true, only return jobs with a schedule.")
         );
         routes.MapList(
-            "/v1/services/{service}/runs",
+            JobApi.ListRuns,
             "Returns the runs of a job, oldest first.",
             http => JobLists.CreateRunList(store.Current.ResolveService(http.GetRouteText("service")).Id),
             [404, 409]
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/services/{service}/runs",
-            new RouteMetadata(AccessLevel.Write, "Starts a new run of a job.") { Response = typeof(JobRun) },
+            JobApi.Run,
+            new RouteMetadata(AccessLevel.Write, "Starts a new run of a job."),
             async request =>
-                ToRunResponse(
-                    ChangeResponseMapper.GetResultOrThrow(
-                        await jobs.RunAsync(
-                            ResolveServiceId(request),
-                            request.ServiceCondition,
-                            request.Actor,
-                            request.IsDryRun,
-                            request.Aborted
-                        )
-                    )
-                )
-        );
-        routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/services/{service}/runs/cancel",
-            new RouteMetadata(AccessLevel.Write, "Cancels one run of a job, or all unfinished runs.")
-            {
-                Request = typeof(CancelJobRunsRequest),
-                Response = typeof(JobItem),
-            },
-            async request =>
-                ToResponse(
-                    await jobs.CancelAsync(
+                ChangeResponseMapper.GetResultOrThrow(
+                    await jobs.RunAsync(
                         ResolveServiceId(request),
-                        request.Read(ApiJsonContext.Default.CancelJobRunsRequest).Run,
                         request.ServiceCondition,
                         request.Actor,
                         request.IsDryRun,
@@ -71,42 +48,46 @@ internal sealed class JobRoutes(
                 )
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/services/{service}/run-once",
+            JobApi.Cancel,
+            new RouteMetadata(AccessLevel.Write, "Cancels one run of a job, or all unfinished runs."),
+            async request =>
+                ToResponse(
+                    await jobs.CancelAsync(
+                        ResolveServiceId(request),
+                        request.ReadBody().Run,
+                        request.ServiceCondition,
+                        request.Actor,
+                        request.IsDryRun,
+                        request.Aborted
+                    )
+                )
+        );
+        routes.MapMutation(
+            JobApi.RunOnce,
             new RouteMetadata(
                 AccessLevel.Write,
                 "Runs a command once, as a separate job, in a new container with the image and settings of a service."
-            )
-            {
-                Request = typeof(OneOffCommandRequest),
-                Response = typeof(JobRun),
-            },
+            ),
             async request =>
-                ToRunResponse(
-                    ChangeResponseMapper.GetResultOrThrow(
-                        await runOnce.RunAsync(
-                            ResolveServiceId(request),
-                            request.Read(ApiJsonContext.Default.OneOffCommandRequest),
-                            request.ServiceCondition,
-                            request.Caller,
-                            request.IsDryRun,
-                            request.Aborted
-                        )
+                ChangeResponseMapper.GetResultOrThrow(
+                    await runOnce.RunAsync(
+                        ResolveServiceId(request),
+                        request.ReadBody(),
+                        request.ServiceCondition,
+                        request.Caller,
+                        request.IsDryRun,
+                        request.Aborted
                     )
                 )
         );
         foreach (var suspend in (bool[])[true, false])
         {
             routes.MapMutation(
-                HttpMethods.Post,
-                $"/v1/services/{{service}}/{(suspend ? "suspend" : "resume")}",
+                suspend ? JobApi.Suspend : JobApi.Resume,
                 new RouteMetadata(
                     AccessLevel.Write,
                     suspend ? "Suspends the schedule of a job." : "Resumes the schedule of a job."
-                )
-                {
-                    Response = typeof(JobItem),
-                },
+                ),
                 async request =>
                     ToResponse(
                         await jobs.SuspendAsync(
@@ -124,16 +105,7 @@ internal sealed class JobRoutes(
         ServiceId ResolveServiceId(MutatingApiRequest request) =>
             store.Current.ResolveService(request.Http.GetRouteText("service")).Id;
 
-        ApiResponse ToResponse(ObjectChangeOutcome<Service> outcome) =>
-            ApiResponse.FromJson(
-                JobItemMapper.ToItem(
-                    store.Current,
-                    ChangeResponseMapper.GetResultOrThrow(outcome),
-                    clock.Wall.GetUtcNow()
-                ),
-                ApiJsonContext.Default.JobItem
-            );
+        JobItem ToResponse(ObjectChangeOutcome<Service> outcome) =>
+            JobItemMapper.ToItem(store.Current, ChangeResponseMapper.GetResultOrThrow(outcome), clock.Wall.GetUtcNow());
     }
-
-    private static ApiResponse ToRunResponse(JobRun run) => ApiResponse.FromJson(run, ApiJsonContext.Default.JobRun);
 }

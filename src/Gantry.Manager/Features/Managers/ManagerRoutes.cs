@@ -1,3 +1,5 @@
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
@@ -5,7 +7,6 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Managers;
 
@@ -20,29 +21,30 @@ internal sealed class ManagerRoutes(
     IdGenerator ids
 ) : IApiRoutes
 {
-    /// <summary>A manager without a leader answers this path itself; the leader refuses it.</summary>
-    public const string RecoverPath = "/v1/cluster/recover";
-
     public void Map(ApiRouteTable routes)
     {
         MapChange(
             routes,
-            "promote",
+            ClusterApi.Promote,
             "Starts to turn workers into managers.",
             (changes, nodes) => changes.Promote(nodes),
             local.FindPromotionProblem
         );
-        MapChange(routes, "demote", "Starts to turn managers into workers.", (changes, nodes) =>
+        MapChange(routes, ClusterApi.Demote, "Starts to turn managers into workers.", (changes, nodes) =>
             changes.Demote(nodes) ?? FindUncopiedImages(nodes)
         );
-        MapChange(routes, "transfer-leader", "Asks the leader to hand over to another manager.", (changes, nodes) =>
-            nodes is not [var node] ? "Name exactly one node."
-            : node.Id == server.NodeId() ? null
-            : changes.TransferLeadership(node, local.Term)
+        MapChange(
+            routes,
+            ClusterApi.TransferLeader,
+            "Asks the leader to hand over to another manager.",
+            (changes, nodes) =>
+                nodes is not [var node] ? "Name exactly one node."
+                : node.Id == server.NodeId() ? null
+                : changes.TransferLeadership(node, local.Term)
         );
+        // A manager without a leader answers this route itself.
         routes.MapMutation(
-            HttpMethods.Post,
-            RecoverPath,
+            ClusterApi.Recover,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Makes a manager that has lost its quorum the only manager. Works only on its Unix socket."
@@ -65,31 +67,23 @@ internal sealed class ManagerRoutes(
 
     private void MapChange(
         ApiRouteTable routes,
-        string name,
+        ApiRoute<ManagerSelection, ManagerSelection> route,
         string summary,
         Func<ManagerChanges, List<Node>, string?> apply,
         Func<string?>? findProblem = null
     ) =>
-        routes.MapMutation(
-            HttpMethods.Post,
-            $"/v1/cluster/{name}",
-            new RouteMetadata(AccessLevel.Admin, summary)
-            {
-                Request = typeof(ManagerSelection),
-                Response = typeof(ManagerSelection),
-                NeedsCurrentState = true,
-            },
-            request => ChangeAsync(request, apply, findProblem)
+        routes.MapMutation(route, new RouteMetadata(AccessLevel.Admin, summary) { NeedsCurrentState = true }, request =>
+            ChangeAsync(request, apply, findProblem)
         );
 
-    private async Task<ApiResponse> ChangeAsync(
-        MutatingApiRequest request,
+    private async Task<ManagerSelection> ChangeAsync(
+        MutatingApiRequest<ManagerSelection> request,
         Func<ManagerChanges, List<Node>, string?> apply,
         Func<string?>? findProblem
     )
     {
         request.RejectPrecondition("The list of managers");
-        var names = request.Read(ApiJsonContext.Default.ManagerSelection).Nodes;
+        var names = request.ReadBody().Nodes;
         if (findProblem?.Invoke() is { } obstacle)
             throw ApiProblemFactory.CreateRefused(obstacle);
         await health.ConfirmFollowersAsync(request.Aborted);
@@ -112,6 +106,6 @@ internal sealed class ManagerRoutes(
             request.IsDryRun,
             request.Aborted
         );
-        return ApiResponse.FromJson(selection, ApiJsonContext.Default.ManagerSelection);
+        return selection;
     }
 }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.NodeCalls;
@@ -25,10 +26,9 @@ internal sealed class MonitorRoutes(
 
     public void Map(ApiRouteTable routes) =>
         routes.MapRead(
-            "/v1/monitor",
+            MonitorApi.GetStatus,
             "Asks the Prometheus of the monitor stack whether each part of it works.",
-            async (_, ct) => new MonitorStatus(await CheckAsync(ct), managers(), authority.CertificatePem),
-            ApiJsonContext.Default.MonitorStatus
+            async (_, ct) => new MonitorStatus(await CheckAsync(ct), managers(), authority.CertificatePem)
         );
 
     private async Task<IReadOnlyList<MonitorPart>> CheckAsync(CancellationToken ct)

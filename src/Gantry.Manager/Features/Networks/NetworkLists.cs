@@ -23,9 +23,7 @@ internal static class NetworkLists
                             .Select(n => n.Name)
                             .Distinct(),
                     _ => [],
-                },
-            ApiJsonContext.Default.ListResponseNetworkItem,
-            ApiJsonContext.Default.WatchEventNetworkItem
+                }
         )
         {
             PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,

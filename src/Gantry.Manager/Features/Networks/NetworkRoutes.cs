@@ -1,5 +1,5 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Transport;
-using Gantry.Model.Api;
 
 namespace Gantry.Manager.Features.Networks;
 
@@ -10,23 +10,21 @@ internal sealed class NetworkRoutes(NodeConnectivityCollector connectivity) : IA
     {
         var networks = NetworkLists.Create();
         routes.MapRead(
-            "/v1/network-status",
+            NetworkApi.GetStatus,
             "Returns the current network status of each node: its connections to other nodes, and the container addresses to which it routes the traffic for each service.",
             (http, ct) => connectivity.ReadAsync(http.GetQueryText("service"), ct),
-            ApiJsonContext.Default.ClusterNetworkStatus,
             ("service", "Only report problems of this service (full name), and problems that affect whole nodes.")
         );
-        routes.MapList("/v1/networks", "Returns the networks of the cluster.", _ => networks);
+        routes.MapList(NetworkApi.List, "Returns the networks of the cluster.", _ => networks);
         routes.MapItem(
-            "/v1/networks/{network}",
+            NetworkApi.Get,
             "Returns the network with this full name, for example shop_default.",
             (http, state) =>
                 (
                     networks.Find(state, http.GetRouteText("network"))
                         ?? throw ApiProblemFactory.CreateFullNameNotFound("network", http.GetRouteText("network")),
                     null
-                ),
-            ApiJsonContext.Default.NetworkItem
+                )
         );
     }
 }

@@ -1,4 +1,6 @@
 using System.Globalization;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -17,7 +19,7 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
     {
         routes.MapList(
             AccessLevel.Admin,
-            "/v1/operations",
+            OperationApi.List,
             "Returns the node operations that are in progress, and the last 200 that have ended.",
             http => CreateList(http.GetQueryNumber("batch", int.MaxValue)),
             [],
@@ -25,33 +27,29 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
         );
         routes.MapItem(
             AccessLevel.Admin,
-            "/v1/operations/{operation}",
+            OperationApi.Get,
             "Returns one node operation, with its output.",
-            (http, state) => (state.ToItem(Get(state, http)), null),
-            ApiJsonContext.Default.NodeOperationItem
+            (http, state) => (state.ToItem(Get(state, http)), null)
         );
         MapChange(
             routes,
-            "retry",
+            OperationApi.Retry,
             "Queues a failed or cancelled operation again, with the others of its request that did not succeed.",
             NodeOperationTransitions.Retry
         );
         MapChange(
             routes,
-            "cancel",
+            OperationApi.Cancel,
             "Stops an operation. What it has done so far stays.",
             NodeOperationTransitions.Cancel
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/nodes/{node}/reboot",
+            NodeApi.Reboot,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Queues an operation that drains a node, reboots it, and makes it available again."
             )
             {
-                Request = typeof(RebootRequest),
-                Response = typeof(NodeOperationItem),
                 NeedsCurrentState = true,
             },
             request =>
@@ -59,7 +57,7 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
                     RebootHandler.Enqueue(
                         change,
                         change.Tx.State.ResolveNode(request.Http.GetRouteText("node")),
-                        request.Read(ApiJsonContext.Default.RebootRequest).Force
+                        request.ReadBody().Force
                     )
                 )
         );
@@ -88,9 +86,7 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
                 Find(state, id) is { } operation && operation.Batch == (batch ?? operation.Batch)
                     ? state.ToItem(operation)
                     : null,
-            FindTouched,
-            ApiJsonContext.Default.ListResponseNodeOperationItem,
-            ApiJsonContext.Default.WatchEventNodeOperationItem
+            FindTouched
         );
 
     // What an operation waits for depends on its node and on other operations.
@@ -105,22 +101,22 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
 
     private void MapChange(
         ApiRouteTable routes,
-        string verb,
+        ApiRoute<NodeOperationItem> route,
         string summary,
         Action<ChangeContext, NodeOperation> apply
     ) =>
-        routes.MapMutation(
-            HttpMethods.Post,
-            $"/v1/operations/{{operation}}/{verb}",
-            new RouteMetadata(AccessLevel.Admin, summary) { Response = typeof(NodeOperationItem) },
-            request => ChangeAsync(request, change =>
-                {
-                    apply(change, Get(change.Tx.State, request.Http));
-                    return Get(change.Tx.State, request.Http);
-                })
+        routes.MapMutation(route, new RouteMetadata(AccessLevel.Admin, summary), request =>
+            ChangeAsync(request, change =>
+            {
+                apply(change, Get(change.Tx.State, request.Http));
+                return Get(change.Tx.State, request.Http);
+            })
         );
 
-    private async Task<ApiResponse> ChangeAsync(MutatingApiRequest request, Func<ChangeContext, NodeOperation> apply)
+    private async Task<NodeOperationItem> ChangeAsync(
+        MutatingApiRequest request,
+        Func<ChangeContext, NodeOperation> apply
+    )
     {
         request.RejectPrecondition("An operation");
         var item = await store.UpdateAsync(
@@ -132,6 +128,6 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
             request.IsDryRun,
             request.Aborted
         );
-        return ApiResponse.FromJson(item, ApiJsonContext.Default.NodeOperationItem);
+        return item;
     }
 }

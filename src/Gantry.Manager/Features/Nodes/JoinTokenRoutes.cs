@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -16,41 +17,34 @@ internal sealed class JoinTokenRoutes(
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.MapList("/v1/join-tokens", "Returns all join tokens, without the text that machines need to join.", _ =>
-            NodeLists.CreateJoinTokenList(time)
+        routes.MapList(
+            NodeApi.ListJoinTokens,
+            "Returns all join tokens, without the text that machines need to join.",
+            _ => NodeLists.CreateJoinTokenList(time)
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/join-tokens",
+            NodeApi.CreateJoinToken,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Creates a join token. The complete token is only included in this response."
-            )
-            {
-                Request = typeof(CreateJoinTokenRequest),
-                Response = typeof(NewJoinToken),
-            },
-            request => CreateAsync(request)
+            ),
+            CreateAsync
         );
         routes.MapMutation(
-            HttpMethods.Delete,
-            "/v1/join-tokens/{joinToken}",
+            NodeApi.RevokeJoinToken,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Revokes a join token. Machines that have already joined stay in the cluster."
-            )
-            {
-                Response = typeof(JoinTokenItem),
-            },
-            request => RevokeAsync(request)
+            ),
+            RevokeAsync
         );
     }
 
-    private async Task<ApiResponse> CreateAsync(MutatingApiRequest request)
+    private async Task<NewJoinToken> CreateAsync(MutatingApiRequest<CreateJoinTokenRequest> request)
     {
         var (token, text) = ChangeResponseMapper.GetResultOrThrow(
             await joinTokens.CreateAsync(
-                request.Read(ApiJsonContext.Default.CreateJoinTokenRequest),
+                request.ReadBody(),
                 GetPrecondition(request),
                 request.Actor,
                 request.IsDryRun,
@@ -62,19 +56,16 @@ internal sealed class JoinTokenRoutes(
             text.ToString(),
             managers()
         );
-        return ApiResponse.FromJson(created, ApiJsonContext.Default.NewJoinToken);
+        return created;
     }
 
-    private async Task<ApiResponse> RevokeAsync(MutatingApiRequest request)
+    private async Task<JoinTokenItem> RevokeAsync(MutatingApiRequest request)
     {
         var id = store.Current.ResolveJoinToken(request.Http.GetRouteText("joinToken")).Id;
         var token = ChangeResponseMapper.GetResultOrThrow(
             await joinTokens.RevokeAsync(id, GetPrecondition(request), request.Actor, request.IsDryRun, request.Aborted)
         );
-        return ApiResponse.FromJson(
-            JoinTokenItemMapper.ToItem(token, time.GetUtcNow()),
-            ApiJsonContext.Default.JoinTokenItem
-        );
+        return JoinTokenItemMapper.ToItem(token, time.GetUtcNow());
     }
 
     private static JoinTokenEtagPrecondition GetPrecondition(MutatingApiRequest request) =>

@@ -32,9 +32,7 @@ internal static class NodeLists
                         node.ToString(),
                     ],
                     _ => [],
-                },
-            ApiJsonContext.Default.ListResponseNodeItem,
-            ApiJsonContext.Default.WatchEventNodeItem
+                }
         );
 
     /// <param name="node">The node that is being drained.</param>
@@ -57,9 +55,7 @@ internal static class NodeLists
                         .Find(state, node)
                         .Select(t => t.Id.ToString()),
                     _ => [],
-                },
-            ApiJsonContext.Default.ListResponseDrainBlockingTask,
-            ApiJsonContext.Default.WatchEventDrainBlockingTask
+                }
         );
 
     public static WatchableList<JoinTokenItem> CreateJoinTokenList(TimeProvider time) =>
@@ -74,8 +70,6 @@ internal static class NodeLists
                 state.Find(JoinTokenId.Parse(id)) is { } token
                     ? JoinTokenItemMapper.ToItem(token, time.GetUtcNow())
                     : null,
-            (_, change) => change is ObjectChange.Of<JoinToken> { Latest: var token } ? [token.Id.ToString()] : [],
-            ApiJsonContext.Default.ListResponseJoinTokenItem,
-            ApiJsonContext.Default.WatchEventJoinTokenItem
+            (_, change) => change is ObjectChange.Of<JoinToken> { Latest: var token } ? [token.Id.ToString()] : []
         );
 }

@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
@@ -21,41 +22,31 @@ internal sealed class NodeRoutes(
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.MapList("/v1/nodes", "Returns all nodes.", http =>
+        routes.MapList(NodeApi.List, "Returns all nodes.", http =>
             NodeLists.Create(() => FindCurrentNode(http), usages)
         );
         routes.MapItem(
-            "/v1/nodes/{node}",
+            NodeApi.Get,
             "Returns a node. The ETag changes when the availability or labels of the node change.",
-            (http, state) => ToItemWithETag(http, state, state.ResolveNode(http.GetRouteText("node"))),
-            ApiJsonContext.Default.NodeItem
+            (http, state) => ToItemWithETag(http, state, state.ResolveNode(http.GetRouteText("node")))
         );
         routes.MapList(
-            "/v1/nodes/{node}/leaving",
+            NodeApi.ListDrainBlockers,
             "Returns the tasks that still have to move off a draining node, and why they have not moved yet. Empty when all of them have been replaced and the node can be removed.",
             http => NodeLists.CreateDrainList(store.Current.ResolveNode(http.GetRouteText("node")).Id),
             [404, 409]
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/nodes/{node}/update",
-            new RouteMetadata(AccessLevel.Operate, "Updates a node's availability and labels.")
-            {
-                Request = typeof(NodeUpdateRequest),
-                Response = typeof(NodeItem),
-            },
-            request => UpdateAsync(request)
+            NodeApi.Update,
+            new RouteMetadata(AccessLevel.Operate, "Updates a node's availability and labels."),
+            UpdateAsync
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/nodes/{node}/declare-lost",
+            NodeApi.DeclareLost,
             new RouteMetadata(
                 AccessLevel.Operate,
                 "Marks an unreachable node as down immediately, so that its tasks are replaced on other nodes."
-            )
-            {
-                Response = typeof(NodeItem),
-            },
+            ),
             async request =>
                 ToResponse(
                     request,
@@ -71,8 +62,7 @@ internal sealed class NodeRoutes(
                 )
         );
         routes.MapMutation(
-            HttpMethods.Delete,
-            "/v1/nodes/{node}",
+            NodeApi.Remove,
             new RouteMetadata(
                 AccessLevel.Operate,
                 "Removes a node and revokes its certificate. The node must be down, or drained and without tasks."
@@ -85,9 +75,8 @@ internal sealed class NodeRoutes(
                         "If true, removes the node even if it runs tasks or has the only copy of a volume's data."
                     ),
                 ],
-                Response = typeof(NodeItem),
             },
-            request => RemoveAsync(request)
+            RemoveAsync
         );
     }
 
@@ -97,13 +86,13 @@ internal sealed class NodeRoutes(
             $"\"{NodeEtagPrecondition.GetETag(node)}\""
         );
 
-    private async Task<ApiResponse> UpdateAsync(MutatingApiRequest request) =>
+    private async Task<NodeItem> UpdateAsync(MutatingApiRequest<NodeUpdateRequest> request) =>
         ToResponse(
             request,
             ChangeResponseMapper.GetResultOrThrow(
                 await updateNode.RunAsync(
                     ResolveNodeId(request),
-                    request.Read(ApiJsonContext.Default.NodeUpdateRequest),
+                    request.ReadBody(),
                     GetPrecondition(request),
                     request.Actor,
                     request.IsDryRun,
@@ -113,7 +102,7 @@ internal sealed class NodeRoutes(
             [.. QuorumGroup.FindPlacementWarnings(store.Current)]
         );
 
-    private async Task<ApiResponse> RemoveAsync(MutatingApiRequest request)
+    private async Task<NodeItem> RemoveAsync(MutatingApiRequest request)
     {
         var before = store.Current;
         var node = ChangeResponseMapper.GetResultOrThrow(
@@ -135,14 +124,11 @@ internal sealed class NodeRoutes(
     private NodeId ResolveNodeId(MutatingApiRequest request) =>
         store.Current.ResolveNode(request.Http.GetRouteText("node")).Id;
 
-    private ApiResponse ToResponse(MutatingApiRequest request, Node node, List<string>? warnings = null) =>
-        ApiResponse.FromJson(
-            NodeItemMapper.ToItem(store.Current, node, FindCurrentNode(request.Http), usages) with
-            {
-                Warnings = warnings is [] ? null : warnings,
-            },
-            ApiJsonContext.Default.NodeItem
-        );
+    private NodeItem ToResponse(MutatingApiRequest request, Node node, List<string>? warnings = null) =>
+        NodeItemMapper.ToItem(store.Current, node, FindCurrentNode(request.Http), usages) with
+        {
+            Warnings = warnings is [] ? null : warnings,
+        };
 
     private static NodeEtagPrecondition GetPrecondition(MutatingApiRequest request) => new(request.IfMatch);
 }

@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -10,59 +11,44 @@ namespace Gantry.Manager.Features.Notifications;
 /// <summary>The API routes for notification channels. Only administrators choose where the server sends requests.</summary>
 internal sealed class NotificationRoutes(ChannelOperations channels) : IApiRoutes
 {
-    private const string Path = "/v1/notifications/{channel}";
-
     public void Map(ApiRouteTable routes)
     {
-        routes.MapList("/v1/notifications", "Returns the notification channels, with their open alerts.", _ =>
+        routes.MapList(NotificationApi.ListChannels, "Returns the notification channels, with their open alerts.", _ =>
             CreateList()
         );
-        routes.MapItem(
-            Path,
-            "Returns a notification channel, without its URL.",
-            (http, state) =>
-                (ChannelOperations.ToItem(ChannelOperations.Get(state, http.GetRouteText("channel"))), null),
-            ApiJsonContext.Default.ChannelItem
+        routes.MapItem(NotificationApi.GetChannel, "Returns a notification channel, without its URL.", (http, state) =>
+            (ChannelOperations.ToItem(ChannelOperations.Get(state, http.GetRouteText("channel"))), null)
         );
-        Map(
-            HttpMethods.Put,
-            Path,
-            "Adds or replaces a notification channel.",
-            typeof(AddChannelRequest),
-            (name, request) =>
+        routes.MapMutation(
+            NotificationApi.PutChannel,
+            new RouteMetadata(AccessLevel.Admin, "Adds or replaces a notification channel."),
+            request =>
                 channels.AddAsync(
-                    name,
-                    request.Read(ApiJsonContext.Default.AddChannelRequest),
+                    ReadName(request),
+                    request.ReadBody(),
                     request.Actor,
                     request.IsDryRun,
                     request.Aborted
                 )
         );
-        Map(HttpMethods.Post, $"{Path}/test", "Queues a test message for a channel.", null, (name, request) =>
-            channels.TestAsync(name, request.Actor, request.IsDryRun, request.Aborted).AsTask()
+        routes.MapMutation(
+            NotificationApi.TestChannel,
+            new RouteMetadata(AccessLevel.Admin, "Queues a test message for a channel."),
+            async request =>
+                await channels.TestAsync(ReadName(request), request.Actor, request.IsDryRun, request.Aborted)
         );
-        Map(HttpMethods.Delete, Path, "Removes a notification channel.", null, (name, request) =>
-            channels.RemoveAsync(name, request.Actor, request.IsDryRun, request.Aborted).AsTask()
+        routes.MapMutation(
+            NotificationApi.RemoveChannel,
+            new RouteMetadata(AccessLevel.Admin, "Removes a notification channel."),
+            async request =>
+                await channels.RemoveAsync(ReadName(request), request.Actor, request.IsDryRun, request.Aborted)
         );
+    }
 
-        void Map(
-            string method,
-            string pattern,
-            string summary,
-            Type? body,
-            Func<string, MutatingApiRequest, Task<ChannelItem>> change
-        ) =>
-            routes.MapMutation(
-                method,
-                pattern,
-                new RouteMetadata(AccessLevel.Admin, summary) { Request = body, Response = typeof(ChannelItem) },
-                async request =>
-                {
-                    request.RejectPrecondition("A notification channel");
-                    var item = await change(request.Http.GetRouteText("channel"), request);
-                    return ApiResponse.FromJson(item, ApiJsonContext.Default.ChannelItem);
-                }
-            );
+    private static string ReadName(MutatingApiRequest request)
+    {
+        request.RejectPrecondition("A notification channel");
+        return request.Http.GetRouteText("channel");
     }
 
     private static WatchableList<ChannelItem> CreateList() =>
@@ -71,8 +57,6 @@ internal sealed class NotificationRoutes(ChannelOperations channels) : IApiRoute
             item => item.Name,
             (state, name) =>
                 state.FindByName<NotificationChannel>(name) is { } found ? ChannelOperations.ToItem(found) : null,
-            (_, change) => change is ObjectChange.Of<NotificationChannel> { Latest: var channel } ? [channel.Name] : [],
-            ApiJsonContext.Default.ListResponseChannelItem,
-            ApiJsonContext.Default.WatchEventChannelItem
+            (_, change) => change is ObjectChange.Of<NotificationChannel> { Latest: var channel } ? [channel.Name] : []
         );
 }

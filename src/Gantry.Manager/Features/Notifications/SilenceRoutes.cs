@@ -1,10 +1,10 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Notifications;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Notifications;
 
@@ -15,49 +15,42 @@ internal sealed class SilenceRoutes(StateStore store, TimeProvider time) : IApiR
 
     public void Map(ApiRouteTable routes)
     {
-        routes.MapList("/v1/silences", "Returns the silences of notifications.", _ => new WatchableList<Silence>(
-            state => state.GetAll<Silence>(),
-            silence => silence.Subject,
-            (state, subject) => state.FindByName<Silence>(subject),
-            (_, change) => change is ObjectChange.Of<Silence> { Latest: var silence } ? [silence.Subject] : [],
-            ApiJsonContext.Default.ListResponseSilence,
-            ApiJsonContext.Default.WatchEventSilence
-        ));
+        routes.MapList(
+            NotificationApi.ListSilences,
+            "Returns the silences of notifications.",
+            _ => new WatchableList<Silence>(
+                state => state.GetAll<Silence>(),
+                silence => silence.Subject,
+                (state, subject) => state.FindByName<Silence>(subject),
+                (_, change) => change is ObjectChange.Of<Silence> { Latest: var silence } ? [silence.Subject] : []
+            )
+        );
         routes.MapMutation(
-            HttpMethods.Put,
-            "/v1/silences/{subject}",
+            NotificationApi.PutSilence,
             new RouteMetadata(
                 AccessLevel.Operate,
                 "Holds back the alerts of a node, stack, service or certificate, or 'all'."
-            )
-            {
-                Request = typeof(SilenceRequest),
-                Response = typeof(Silence),
-            },
-            request => ChangeAsync(request, Put)
+            ),
+            request => ChangeAsync(request, (tx, subject) => Put(tx, subject, request))
         );
         routes.MapMutation(
-            HttpMethods.Delete,
-            "/v1/silences/{subject}",
-            new RouteMetadata(AccessLevel.Operate, "Ends a silence.") { Response = typeof(Silence) },
-            request => ChangeAsync(request, Remove)
+            NotificationApi.RemoveSilence,
+            new RouteMetadata(AccessLevel.Operate, "Ends a silence."),
+            request => ChangeAsync(request, (tx, subject) => Remove(tx, subject, request))
         );
     }
 
-    private async Task<ApiResponse> ChangeAsync(
-        MutatingApiRequest request,
-        Func<Transaction, string, MutatingApiRequest, Silence> change
-    )
+    private async Task<Silence> ChangeAsync(MutatingApiRequest request, Func<Transaction, string, Silence> change)
     {
         request.RejectPrecondition("A silence");
         var subject = request.Http.GetRouteText("subject");
-        var silence = await store.UpdateAsync(tx => change(tx, subject, request), request.IsDryRun, request.Aborted);
-        return ApiResponse.FromJson(silence, ApiJsonContext.Default.Silence);
+        var silence = await store.UpdateAsync(tx => change(tx, subject), request.IsDryRun, request.Aborted);
+        return silence;
     }
 
-    private Silence Put(Transaction tx, string subject, MutatingApiRequest request)
+    private Silence Put(Transaction tx, string subject, MutatingApiRequest<SilenceRequest> request)
     {
-        var (duration, now) = (request.Read(ApiJsonContext.Default.SilenceRequest).Duration, time.GetUtcNow());
+        var (duration, now) = (request.ReadBody().Duration, time.GetUtcNow());
         if (duration <= TimeSpan.Zero || duration > MaxDuration)
             throw ApiProblemFactory.CreateRefused("A silence must last longer than 0 s, and at most 30 days.");
 

@@ -1,9 +1,9 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.ProjectFiles;
 
@@ -12,23 +12,18 @@ internal sealed class ProjectFileRoutes(ProjectFileStore files) : IApiRoutes
 {
     public void Map(ApiRouteTable routes) =>
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/stacks/{name}/chunks",
+            StackApi.UploadChunks,
             new RouteMetadata(
                 AccessLevel.Write,
                 "Stores the chunks that the plan of a deploy lists as missing. They are deleted unless a deploy uses them within 15 minutes."
-            )
-            {
-                Request = typeof(ChunkUploadRequest),
-                Response = typeof(ChunkUploadResponse),
-            },
+            ),
             UploadAsync
         );
 
-    private async Task<ApiResponse> UploadAsync(MutatingApiRequest request)
+    private async Task<ChunkUploadResponse> UploadAsync(MutatingApiRequest<ChunkUploadRequest> request)
     {
         request.RejectPrecondition("A chunk");
-        var chunks = request.Read(ApiJsonContext.Default.ChunkUploadRequest).Chunks;
+        var chunks = request.ReadBody().Chunks;
         if (
             chunks.Count is 0 or > ProjectTree.MaxFiles
             || chunks.Any(chunk => chunk?.Length is not (> 0 and <= ProjectFile.ChunkBytes))
@@ -44,6 +39,6 @@ internal sealed class ProjectFileRoutes(ProjectFileStore files) : IApiRoutes
                 ChunkPacks.CreatePack(digests.Zip(chunks)),
                 request.Aborted
             );
-        return ApiResponse.FromJson(new ChunkUploadResponse(digests), ApiJsonContext.Default.ChunkUploadResponse);
+        return new ChunkUploadResponse(digests);
     }
 }

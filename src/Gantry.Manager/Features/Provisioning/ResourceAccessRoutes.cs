@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.State;
@@ -26,26 +27,21 @@ internal sealed class ResourceAccessRoutes(
         routes.MapRead(
             AccessLevel.Admin,
             StackScopedRoleAccess.None,
-            "/v1/s3-stores/{resource}/credentials",
+            ResourceApi.GetS3Credentials,
             "Returns the endpoint and the access key of an S3 store. The request is recorded as an event.",
-            GetS3AccessAsync,
-            ApiJsonContext.Default.S3AccessItem
+            GetS3AccessAsync
         );
         routes.MapRead(
             AccessLevel.Admin,
             StackScopedRoleAccess.None,
-            "/v1/k3s-clusters/{resource}/kubeconfig",
+            ResourceApi.GetKubeconfig,
             "Returns the kubeconfig of a K3s cluster's administrator. The request is recorded as an event.",
-            GetKubeconfigAsync,
-            ApiJsonContext.Default.KubeconfigItem
+            GetKubeconfigAsync
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/swarms/{resource}/stacks",
+            ResourceApi.DeployToSwarm,
             new RouteMetadata(AccessLevel.Admin, "Queues an operation that deploys a stack to a Swarm.")
             {
-                Request = typeof(SwarmDeployRequest),
-                Response = typeof(NodeOperationItem),
                 NeedsCurrentState = true,
             },
             DeployAsync
@@ -110,10 +106,10 @@ internal sealed class ResourceAccessRoutes(
         return (resource, secrets);
     }
 
-    private async Task<ApiResponse> DeployAsync(MutatingApiRequest request)
+    private async Task<NodeOperationItem> DeployAsync(MutatingApiRequest<SwarmDeployRequest> request)
     {
         request.RejectPrecondition("A Swarm stack");
-        var deploy = request.Read(ApiJsonContext.Default.SwarmDeployRequest);
+        var deploy = request.ReadBody();
         var item = await store.UpdateAsync(
             tx =>
             {
@@ -128,6 +124,6 @@ internal sealed class ResourceAccessRoutes(
             request.IsDryRun,
             request.Aborted
         );
-        return ApiResponse.FromJson(item, ApiJsonContext.Default.NodeOperationItem);
+        return item;
     }
 }

@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -18,33 +19,25 @@ internal sealed class ResourceRoutes(StateStore store, SharedVolumeHandler volum
     {
         foreach (var names in ResourceKindNames.All)
         {
-            var (kind, item) = (names.Kind, $"/v1/{names.Path}/{{resource}}");
-            routes.MapList($"/v1/{names.Path}", $"Returns the {names.Noun}s.", _ => CreateList(kind));
-            routes.MapItem(
-                item,
-                $"Returns one {names.Noun}.",
-                (http, state) =>
-                {
-                    var resource = Get(state, kind, http);
-                    return (state.ToItem(resource), $"\"{resource.Version}\"");
-                },
-                ApiJsonContext.Default.ResourceItem
-            );
+            var kind = names.Kind;
+            routes.MapList(ResourceApi.List(kind), $"Returns the {names.Noun}s.", _ => CreateList(kind));
+            routes.MapItem(ResourceApi.Get(kind), $"Returns one {names.Noun}.", (http, state) =>
+            {
+                var resource = Get(state, kind, http);
+                return (state.ToItem(resource), $"\"{resource.Version}\"");
+            });
             routes.MapMutation(
-                HttpMethods.Put,
-                item,
+                ResourceApi.Put(kind),
                 CreateMetadata(
                     $"Creates or changes one {names.Noun}, or repairs it if it has failed or drifted. Operations carry that out."
                 ) with
                 {
-                    Request = typeof(ResourceSpec),
                     Headers = ApiRouteTable.CreationHeaders,
                 },
                 request => PutAsync(request, kind)
             );
             routes.MapMutation(
-                HttpMethods.Delete,
-                item,
+                ResourceApi.Remove(kind),
                 CreateMetadata($"Queues the operations that remove one {names.Noun} from its nodes.") with
                 {
                     Query = [("deleteData", "If true, also deletes its data. A Swarm refuses this.")],
@@ -55,7 +48,7 @@ internal sealed class ResourceRoutes(StateStore store, SharedVolumeHandler volum
     }
 
     private static RouteMetadata CreateMetadata(string summary) =>
-        new(AccessLevel.Admin, summary) { Response = typeof(ResourceItem), NeedsCurrentState = true };
+        new(AccessLevel.Admin, summary) { NeedsCurrentState = true };
 
     private static ProvisionedResource Get(Snapshot state, ResourceKind kind, HttpContext http) =>
         state.GetResource(kind, http.GetRouteText("resource"));
@@ -80,9 +73,7 @@ internal sealed class ResourceRoutes(StateStore store, SharedVolumeHandler volum
                         when subject.Split('/') is [var prefix, var name]
                             && prefix == ResourceKindNames.Get(kind).Command => [name],
                     _ => [],
-                },
-            ApiJsonContext.Default.ListResponseResourceItem,
-            ApiJsonContext.Default.WatchEventResourceItem
+                }
         );
 
     private static void CheckPreconditions(MutatingApiRequest request, ProvisionedResource? resource)
@@ -97,9 +88,9 @@ internal sealed class ResourceRoutes(StateStore store, SharedVolumeHandler volum
             );
     }
 
-    private Task<ApiResponse> PutAsync(MutatingApiRequest request, ResourceKind kind)
+    private Task<ResourceItem> PutAsync(MutatingApiRequest<ResourceSpec> request, ResourceKind kind)
     {
-        var (name, spec) = (request.Http.GetRouteText("resource"), request.Read(ApiJsonContext.Default.ResourceSpec));
+        var (name, spec) = (request.Http.GetRouteText("resource"), request.ReadBody());
         return ChangeAsync(request, change =>
         {
             CheckPreconditions(request, change.Tx.State.FindResource(kind, name));
@@ -107,7 +98,7 @@ internal sealed class ResourceRoutes(StateStore store, SharedVolumeHandler volum
         });
     }
 
-    private async Task<ApiResponse> RemoveAsync(MutatingApiRequest request, ResourceKind kind)
+    private async Task<ResourceItem> RemoveAsync(MutatingApiRequest request, ResourceKind kind)
     {
         if (kind == ResourceKind.Volume)
             await volumes.RemoveMountsAsync(
@@ -133,20 +124,17 @@ internal sealed class ResourceRoutes(StateStore store, SharedVolumeHandler volum
         });
     }
 
-    private async Task<ApiResponse> ChangeAsync(
+    private async Task<ResourceItem> ChangeAsync(
         MutatingApiRequest request,
         Func<ChangeContext, ProvisionedResource> apply
     ) =>
-        ApiResponse.FromJson(
-            await store.UpdateAsync(
-                tx =>
-                {
-                    var resource = apply(new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids));
-                    return tx.State.ToItem(resource);
-                },
-                request.IsDryRun,
-                request.Aborted
-            ),
-            ApiJsonContext.Default.ResourceItem
+        await store.UpdateAsync(
+            tx =>
+            {
+                var resource = apply(new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids));
+                return tx.State.ToItem(resource);
+            },
+            request.IsDryRun,
+            request.Aborted
         );
 }

@@ -29,14 +29,9 @@ internal sealed class DistributionRoutes(BlobEndpoints blobs, ManifestEndpoints 
         );
 
         void Map(AccessLevel access, string summary, params string[] methods) =>
-            routes.MapStream(
+            routes.MapUndeclared(
                 $"{Root}/{{**path}}",
-                new RouteMetadata(access, summary)
-                {
-                    ForStacks = StackScopedRoleAccess.Any,
-                    AcceptsAnyQuery = true,
-                    IsLink = true,
-                },
+                new RouteMetadata(access, summary) { ForStacks = StackScopedRoleAccess.Any, AcceptsAnyQuery = true },
                 (http, ct) => ServeAsync(http, isChange: access == AccessLevel.Write, ct),
                 methods
             );

@@ -14,8 +14,6 @@ internal static class RegistryLoginLists
             item => item.Host,
             (state, host) => RegistryLoginItemMapper.GetAll(state).FirstOrDefault(r => r.Host == host),
             (_, change) =>
-                change is ObjectChange.Of<StoredRegistryLogin> { Latest: var registry } ? [registry.GetName()] : [],
-            ApiJsonContext.Default.ListResponseRegistryItem,
-            ApiJsonContext.Default.WatchEventRegistryItem
+                change is ObjectChange.Of<StoredRegistryLogin> { Latest: var registry } ? [registry.GetName()] : []
         );
 }

@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -16,35 +17,25 @@ internal sealed class RegistryLoginRoutes(
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.MapList("/v1/registries", "Returns the registries for which a login is stored.", _ =>
+        routes.MapList(RegistryLoginApi.List, "Returns the registries for which a login is stored.", _ =>
             RegistryLoginLists.Create()
         );
-        routes.MapItem(
-            "/v1/registries/{host}",
-            "Returns the login for a registry, without its password.",
-            Read,
-            ApiJsonContext.Default.RegistryItem
-        );
+        routes.MapItem(RegistryLoginApi.Get, "Returns the login for a registry, without its password.", Read);
         routes.MapMutation(
-            HttpMethods.Put,
-            "/v1/registries/{host}",
+            RegistryLoginApi.Put,
             new RouteMetadata(AccessLevel.Admin, "Checks and stores a registry login. A dry run does not check it.")
             {
-                Request = typeof(RegistryLoginRequest),
-                Response = typeof(RegistryItem),
                 Headers = ApiRouteTable.CreationHeaders,
             },
-            request => LogInAsync(request)
+            LogInAsync
         );
         routes.MapMutation(
-            HttpMethods.Delete,
-            "/v1/registries/{host}",
+            RegistryLoginApi.Remove,
             new RouteMetadata(AccessLevel.Admin, "Removes the stored login for a registry.")
             {
-                Response = typeof(RegistryItem),
                 Headers = ApiRouteTable.CreationHeaders,
             },
-            request => RemoveAsync(request)
+            RemoveAsync
         );
     }
 
@@ -58,9 +49,9 @@ internal sealed class RegistryLoginRoutes(
         return (item, $"\"{state.GetModifiedRevision(StoredObjectKey.FromName<StoredRegistryLogin>(host))}\"");
     }
 
-    private async Task<ApiResponse> LogInAsync(MutatingApiRequest request)
+    private async Task<RegistryItem> LogInAsync(MutatingApiRequest<RegistryLoginRequest> request)
     {
-        var body = request.Read(ApiJsonContext.Default.RegistryLoginRequest);
+        var body = request.ReadBody();
         var login = new RegistryLogin(request.Http.GetRouteText("host"), body.Username, body.Password);
         return ToResponse(
             await loginRegistry.RunAsync(
@@ -74,7 +65,7 @@ internal sealed class RegistryLoginRoutes(
         );
     }
 
-    private async Task<ApiResponse> RemoveAsync(MutatingApiRequest request) =>
+    private async Task<RegistryItem> RemoveAsync(MutatingApiRequest request) =>
         ToResponse(
             await removeRegistry.RunAsync(
                 request.Http.GetRouteText("host"),
@@ -85,11 +76,8 @@ internal sealed class RegistryLoginRoutes(
             )
         );
 
-    private static ApiResponse ToResponse(ObjectChangeOutcome<StoredRegistryLogin> outcome) =>
-        ApiResponse.FromJson(
-            RegistryLoginItemMapper.ToItem(ChangeResponseMapper.GetResultOrThrow(outcome)),
-            ApiJsonContext.Default.RegistryItem
-        );
+    private static RegistryItem ToResponse(ObjectChangeOutcome<StoredRegistryLogin> outcome) =>
+        RegistryLoginItemMapper.ToItem(ChangeResponseMapper.GetResultOrThrow(outcome));
 
     private static RegistryLoginEtagPrecondition GetPrecondition(MutatingApiRequest request) =>
         new(request.GetExpectedRevision("registry"), request.MustBeNew);

@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
@@ -12,28 +13,23 @@ internal sealed class RestoreRoutes(StateStore store, BlobStore blobs, TimeProvi
 {
     public void Map(ApiRouteTable routes) =>
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/cluster/restore/confirm",
+            BackupApi.ConfirmRestore,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Lets a restored manager take over the nodes. Containers that are not in the backup are removed."
-            )
-            {
-                Request = typeof(ConfirmRestoreRequest),
-                Response = typeof(RestoreItem),
-            },
+            ),
             ConfirmAsync
         );
 
-    private async Task<ApiResponse> ConfirmAsync(MutatingApiRequest request)
+    private async Task<RestoreItem> ConfirmAsync(MutatingApiRequest<ConfirmRestoreRequest> request)
     {
         request.RejectPrecondition("A restore");
-        var isForced = request.Read(ApiJsonContext.Default.ConfirmRestoreRequest).Force;
+        var isForced = request.ReadBody().Force;
         var outcome = await store.UpdateAsync(
             tx => RestoreTransitions.Confirm(tx, blobs.Contains, isForced, request.Actor, time.GetUtcNow()),
             request.IsDryRun,
             request.Aborted
         );
-        return ApiResponse.FromJson(ChangeResponseMapper.GetResultOrThrow(outcome), ApiJsonContext.Default.RestoreItem);
+        return ChangeResponseMapper.GetResultOrThrow(outcome);
     }
 }

@@ -32,9 +32,7 @@ internal static class SecretLists
                         .Container.GetGrants(kind)
                         .Select(g => g.Source),
                     _ => [],
-                },
-            ApiJsonContext.Default.ListResponseSecretItem,
-            ApiJsonContext.Default.WatchEventSecretItem
+                }
         )
         {
             PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
@@ -73,9 +71,7 @@ internal static class SecretLists
                         .GetSecretVersions(kind, name)
                         .Select(v => $"{v.Version}"),
                     _ => [],
-                },
-            ApiJsonContext.Default.ListResponseSecretVersionItem,
-            ApiJsonContext.Default.WatchEventSecretVersionItem
+                }
         );
 
     public static WatchableList<SecretConsumerItem> CreateConsumerList(SecretKind kind, string name) =>
@@ -96,8 +92,6 @@ internal static class SecretLists
                         SecretConsumerItem.FormatKey(task.ServiceId, task: null),
                     ],
                     _ => [],
-                },
-            ApiJsonContext.Default.ListResponseSecretConsumerItem,
-            ApiJsonContext.Default.WatchEventSecretConsumerItem
+                }
         );
 }

@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
@@ -22,81 +23,66 @@ internal sealed class SecretRoutes(
 {
     public void Map(ApiRouteTable routes)
     {
-        MapKind(routes, SecretKind.Secret, "/v1/secrets");
-        MapKind(routes, SecretKind.Config, "/v1/configs");
-        MapHistory(routes, SecretKind.Secret, "/v1/secrets");
-        MapHistory(routes, SecretKind.Config, "/v1/configs");
+        MapKind(routes, SecretKind.Secret);
+        MapKind(routes, SecretKind.Config);
+        MapHistory(routes, SecretKind.Secret);
+        MapHistory(routes, SecretKind.Config);
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/unlock",
+            SecretApi.Unlock,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Unlocks the secrets with their passphrase, after the server was started without it. If-Match takes the ETag of /v1/cluster."
             )
             {
-                Request = typeof(UnlockSecretsRequest),
-                Response = typeof(SecretsLockStatus),
                 IsExclusive = true,
             },
             async request =>
-                ApiResponse.FromJson(
-                    ChangeResponseMapper.GetResultOrThrow(
-                        await unlockSecrets.RunAsync(
-                            request.Read(ApiJsonContext.Default.UnlockSecretsRequest),
-                            request.ClusterCondition,
-                            request.Actor,
-                            request.IsDryRun
-                        )
-                    ),
-                    ApiJsonContext.Default.SecretsLockStatus
+                ChangeResponseMapper.GetResultOrThrow(
+                    await unlockSecrets.RunAsync(
+                        request.ReadBody(),
+                        request.ClusterCondition,
+                        request.Actor,
+                        request.IsDryRun
+                    )
                 )
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/data-key/rotate",
+            SecretApi.RotateDataKey,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Encrypts all secrets, configs, registry logins, certificate keys and access keys with a new data key. If-Match takes the ETag of /v1/cluster."
             )
             {
-                Response = typeof(ReencryptionResult),
                 IsExclusive = true,
             },
             async request =>
-                ApiResponse.FromJson(
-                    ChangeResponseMapper.GetResultOrThrow(
-                        await rotateDataKey.RunAsync(
-                            request.ClusterCondition,
-                            request.Actor,
-                            request.IsDryRun,
-                            request.Aborted
-                        )
-                    ),
-                    ApiJsonContext.Default.ReencryptionResult
+                ChangeResponseMapper.GetResultOrThrow(
+                    await rotateDataKey.RunAsync(
+                        request.ClusterCondition,
+                        request.Actor,
+                        request.IsDryRun,
+                        request.Aborted
+                    )
                 )
         );
     }
 
-    private void MapKind(ApiRouteTable routes, SecretKind kind, string path)
+    private void MapKind(ApiRouteTable routes, SecretKind kind)
     {
         var word = SecretKindNames.Format(kind);
-        routes.MapList(path, $"All {word}s, without their values.", _ => SecretLists.Create(kind));
+        routes.MapList(SecretApi.List(kind), $"All {word}s, without their values.", _ => SecretLists.Create(kind));
         routes.MapItem(
-            $"{path}/{{name}}",
+            SecretApi.Get(kind),
             kind == SecretKind.Config ? "A config with its content." : "A secret, without its value.",
-            (http, state) => Read(state, kind, http.GetRouteText("name")),
-            ApiJsonContext.Default.SecretItem
+            (http, state) => Read(state, kind, http.GetRouteText("name"))
         );
         routes.MapMutation(
-            HttpMethods.Put,
-            $"{path}/{{name}}",
+            SecretApi.Put(kind),
             new RouteMetadata(
                 AccessLevel.Write,
                 $"Creates a {word}, or stores a new version of an existing one. Services that use it are updated."
             )
             {
-                Request = typeof(PutSecretRequest),
-                Response = typeof(SecretItem),
                 Headers = ApiRouteTable.CreationHeaders,
             },
             request =>
@@ -104,7 +90,7 @@ internal sealed class SecretRoutes(
                     setSecret.RunAsync(
                         kind,
                         request.Http.GetRouteText("name"),
-                        request.Read(ApiJsonContext.Default.PutSecretRequest),
+                        request.ReadBody(),
                         GetPrecondition(request),
                         request.Caller,
                         request.IsDryRun,
@@ -113,11 +99,9 @@ internal sealed class SecretRoutes(
                 )
         );
         routes.MapMutation(
-            HttpMethods.Delete,
-            $"{path}/{{name}}",
+            SecretApi.Remove(kind),
             new RouteMetadata(AccessLevel.Write, $"Removes a {word}. Fails if a service uses it.")
             {
-                Response = typeof(SecretItem),
                 Headers = ApiRouteTable.CreationHeaders,
             },
             request =>
@@ -134,38 +118,33 @@ internal sealed class SecretRoutes(
         );
     }
 
-    private void MapHistory(ApiRouteTable routes, SecretKind kind, string path)
+    private void MapHistory(ApiRouteTable routes, SecretKind kind)
     {
         var word = SecretKindNames.Format(kind);
         routes.MapList(
-            $"{path}/{{name}}/versions",
+            SecretApi.ListVersions(kind),
             $"The stored versions of a {word}, newest first.",
             http => SecretLists.CreateVersionList(kind, ResolveName(http)),
             [404]
         );
         routes.MapList(
-            $"{path}/{{name}}/uses",
+            SecretApi.ListConsumers(kind),
             $"The services and tasks that use a {word}.",
             http => SecretLists.CreateConsumerList(kind, ResolveName(http)),
             [404]
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            $"{path}/{{name}}/rollback",
+            SecretApi.RollBack(kind),
             new RouteMetadata(
                 AccessLevel.Write,
                 $"Stores the value of an older version of a {word} as a new version, and updates the services that use it."
-            )
-            {
-                Request = typeof(SecretRollbackRequest),
-                Response = typeof(SecretItem),
-            },
+            ),
             request =>
                 ChangeAsync(() =>
                     rollbackSecret.RunAsync(
                         kind,
                         request.Http.GetRouteText("name"),
-                        request.Read(ApiJsonContext.Default.SecretRollbackRequest).Version,
+                        request.ReadBody().Version,
                         GetPrecondition(request),
                         request.Caller,
                         request.IsDryRun,
@@ -174,30 +153,22 @@ internal sealed class SecretRoutes(
                 )
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            $"{path}/{{name}}/prune",
+            SecretApi.Prune(kind),
             new RouteMetadata(
                 AccessLevel.Write,
                 $"Removes all old versions of a {word}, except those that a task still uses."
-            )
-            {
-                Request = typeof(SecretPruneRequest),
-                Response = typeof(SecretPruneResult),
-            },
+            ),
             async request =>
-                ApiResponse.FromJson(
-                    ChangeResponseMapper.GetResultOrThrow(
-                        await pruneSecret.RunAsync(
-                            kind,
-                            request.Http.GetRouteText("name"),
-                            request.Read(ApiJsonContext.Default.SecretPruneRequest).All,
-                            GetPrecondition(request),
-                            request.Actor,
-                            request.IsDryRun,
-                            request.Aborted
-                        )
-                    ),
-                    ApiJsonContext.Default.SecretPruneResult
+                ChangeResponseMapper.GetResultOrThrow(
+                    await pruneSecret.RunAsync(
+                        kind,
+                        request.Http.GetRouteText("name"),
+                        request.ReadBody().All,
+                        GetPrecondition(request),
+                        request.Actor,
+                        request.IsDryRun,
+                        request.Aborted
+                    )
                 )
         );
 
@@ -218,7 +189,7 @@ internal sealed class SecretRoutes(
         );
     }
 
-    private async Task<ApiResponse> ChangeAsync(Func<ValueTask<ObjectChangeOutcome<StoredSecretVersion>>> change)
+    private async Task<SecretItem> ChangeAsync(Func<ValueTask<ObjectChangeOutcome<StoredSecretVersion>>> change)
     {
         var before = store.Current;
         var version = ChangeResponseMapper.GetResultOrThrow(await change());
@@ -227,7 +198,7 @@ internal sealed class SecretRoutes(
         {
             Restarts = [.. SecretItemMapper.FindRestarts(before, state, version)],
         };
-        return ApiResponse.FromJson(item, ApiJsonContext.Default.SecretItem);
+        return item;
     }
 
     private static SecretEtagPrecondition GetPrecondition(MutatingApiRequest request) =>

@@ -54,9 +54,7 @@ internal static class ServiceLists
                         .Where(task => stack is null || task.Stack == stack)
                         .Select(task => task.ServiceId.ToString()),
                     _ => [],
-                },
-            ApiJsonContext.Default.ListResponseServiceItem,
-            ApiJsonContext.Default.WatchEventServiceItem
+                }
         )
         {
             PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,

@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Features.Tasks;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -22,47 +23,41 @@ internal sealed class ServiceRoutes(
     public void Map(ApiRouteTable routes)
     {
         routes.MapList(
-            "/v1/services",
+            ServiceApi.List,
             "Returns all services.",
             http => ServiceLists.Create(store.Current.GetStackFilter(http)),
             [404],
             ("stack", "Only return services of this stack.")
         );
-        var pages = new ServiceListCache();
-        routes.MapCached("/v1/services/{service}", "Returns a service.", typeof(ServiceItem), (http, state) =>
-            Read(http, state, pages)
-        );
-        routes.MapChange<ScaleRequest>(
-            HttpMethods.Post,
-            "/v1/services/{service}/scale",
+        routes.MapItem(ServiceApi.Get, "Returns a service.", Read);
+        routes.MapChange(
+            ServiceApi.Scale,
             "Sets the number of replicas of a service. The next deploy resets it to the value in the compose file.",
             request =>
                 scaleService.RunAsync(
                     ResolveServiceId(request),
-                    request.Read(ApiJsonContext.Default.ScaleRequest).Replicas,
+                    request.ReadBody().Replicas,
                     request.ServiceCondition,
                     request.Actor,
                     request.IsDryRun,
                     request.Aborted
                 )
         );
-        routes.MapChange<ServiceUpdateRequest>(
-            HttpMethods.Post,
-            "/v1/services/{service}/update",
+        routes.MapChange(
+            ServiceApi.Update,
             "Changes the image, environment or number of replicas of a service. The next deploy resets them to the values in the compose file.",
             request =>
                 updateService.RunAsync(
                     ResolveServiceId(request),
-                    request.Read(ApiJsonContext.Default.ServiceUpdateRequest),
+                    request.ReadBody(),
                     request.ServiceCondition,
                     request.Caller,
                     request.IsDryRun,
                     request.Aborted
                 )
         );
-        routes.MapChange<EmptyRequestBody>(
-            HttpMethods.Post,
-            "/v1/services/{service}/restart",
+        routes.MapChange(
+            ServiceApi.Restart,
             "Restarts a service by replacing its tasks, one at a time unless update_config.parallelism is set.",
             request =>
                 restartService.RunAsync(
@@ -73,9 +68,8 @@ internal sealed class ServiceRoutes(
                     request.Aborted
                 )
         );
-        routes.MapChange<EmptyRequestBody>(
-            HttpMethods.Post,
-            "/v1/services/{service}/rollback",
+        routes.MapChange(
+            ServiceApi.RollBack,
             "Rolls a service back to the last version that worked. The next deploy uses the compose file again.",
             request =>
                 rollBackService.RunAsync(
@@ -86,9 +80,8 @@ internal sealed class ServiceRoutes(
                     request.Aborted
                 )
         );
-        routes.MapChange<EmptyRequestBody>(
-            HttpMethods.Delete,
-            "/v1/services/{service}",
+        routes.MapChange(
+            ServiceApi.Remove,
             "Removes a service. The next deploy creates it again if it is still in the compose file.",
             request =>
                 removeService.RunAsync(
@@ -101,13 +94,12 @@ internal sealed class ServiceRoutes(
         );
 
         routes.MapRead(
-            "/v1/services/{service}/explanation",
+            ServiceApi.Explain,
             "Explains why a service is pending, restarting or unhealthy, and how to fix it.",
-            explanations.ExplainServiceAsync,
-            ApiJsonContext.Default.Explanation
+            explanations.ExplainServiceAsync
         );
         routes.MapStream(
-            "/v1/services/{service}/logs",
+            ServiceApi.ReadLogs,
             TaskRoutes.CreateLogsMetadata("The merged logs of all tasks of a service.") with
             {
                 Problems = [404, 409, 503],
@@ -120,11 +112,11 @@ internal sealed class ServiceRoutes(
             store.Current.ResolveService(request.Http.GetRouteText("service")).Id;
     }
 
-    private static (byte[], string) Read(HttpContext http, Snapshot state, ServiceListCache pages)
+    private static (ServiceItem, string?) Read(HttpContext http, Snapshot state)
     {
         var service = state.ResolveService(http.GetRouteText("service"));
         return (
-            pages.GetOrSerialize(state, service),
+            ServiceItemMapper.ToItem(state, service),
             $"\"{state.GetModifiedRevision(StoredObjectKey.FromId(service.Id))}\""
         );
     }

@@ -25,7 +25,6 @@ internal sealed class OidcLogin(
     OidcSettings? settings = null
 )
 {
-    public const string CallbackPath = "/v1/login/sso/callback";
     public const string EmailVerifiedClaim = "email_verified";
     public const string ChallengeParameter = "challenge";
 

@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Transport;
 using Microsoft.AspNetCore.Authentication;
 using Microsoft.AspNetCore.Authentication.OpenIdConnect;
@@ -54,7 +55,7 @@ internal static class SingleSignOnFeature
             OpenIdConnectResponseMode.Query
         );
         options.CorrelationCookie.SameSite = options.NonceCookie.SameSite = SameSiteMode.Lax;
-        options.CallbackPath = OidcLogin.CallbackPath;
+        options.CallbackPath = LoginApi.FinishSso.Path;
         options.Scope.Clear();
         foreach (var scope in settings.Scopes.Prepend(OpenIdConnectScope.OpenId).Distinct())
             options.Scope.Add(scope);

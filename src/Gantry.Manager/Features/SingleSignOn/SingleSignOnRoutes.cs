@@ -1,8 +1,8 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.SingleSignOn;
 
@@ -14,13 +14,12 @@ internal sealed class SingleSignOnRoutes(OidcLogin login) : IApiRoutes
         routes.MapRead(
             AccessLevel.Public,
             StackScopedRoleAccess.None,
-            "/v1/login/methods",
+            LoginApi.GetMethods,
             "Returns whether single sign-on is set up.",
-            (_, _) => Task.FromResult(new LoginMethods(login.IsEnabled)),
-            ApiJsonContext.Default.LoginMethods
+            (_, _) => Task.FromResult(new LoginMethods(login.IsEnabled))
         );
         routes.MapStream(
-            "/v1/login/sso",
+            LoginApi.BeginSso,
             new RouteMetadata(AccessLevel.Public, "Redirects a browser to the identity provider.")
             {
                 Query =
@@ -35,7 +34,7 @@ internal sealed class SingleSignOnRoutes(OidcLogin login) : IApiRoutes
             (http, _) => login.BeginAsync(http)
         );
         routes.MapStream(
-            OidcLogin.CallbackPath,
+            LoginApi.FinishSso,
             new RouteMetadata(AccessLevel.Public, "Receives a browser from the identity provider.")
             {
                 AcceptsAnyQuery = true,
@@ -44,22 +43,16 @@ internal sealed class SingleSignOnRoutes(OidcLogin login) : IApiRoutes
             (http, _) => login.ReceiveAsync(http)
         );
         routes.MapStream(
-            "/v1/login/sso/token",
-            new RouteMetadata(AccessLevel.Public, "Exchanges the code of a login for a token.")
-            {
-                Request = typeof(SsoTokenRequest),
-                Response = typeof(LoginResponse),
-            },
+            LoginApi.RedeemSsoCode,
+            new RouteMetadata(AccessLevel.Public, "Exchanges the code of a login for a token."),
             async (http, ct) =>
             {
-                var request = (await MutatingApiRequest.ReadAsync(http)).Read(ApiJsonContext.Default.SsoTokenRequest);
+                var request = (await MutatingApiRequest.ReadAsync(http)).Read<SsoTokenRequest>();
                 await ApiRouteTable.WriteAsync(
                     http,
-                    await login.RedeemAsync(request, RouteAccessCheck.GetClientAddress(http), ct),
-                    ApiJsonContext.Default.LoginResponse
+                    await login.RedeemAsync(request, RouteAccessCheck.GetClientAddress(http), ct)
                 );
-            },
-            HttpMethods.Post
+            }
         );
     }
 }

@@ -28,9 +28,7 @@ internal static class StackLists
                     ObjectChange.Of<JobRun> run => [run.Latest.Stack],
                     ObjectChange.Of<Node> node => state.GetAffectedTasks(node).Select(task => task.Stack),
                     _ => [],
-                },
-            ApiJsonContext.Default.ListResponseStackItem,
-            ApiJsonContext.Default.WatchEventStackItem
+                }
         )
         {
             PartFor = (_, item, caller) => caller.CanSee(item.Name) ? item : null,
@@ -44,8 +42,6 @@ internal static class StackLists
             (state, change) =>
                 change is ObjectChange.Of<StackRevision> or ObjectChange.Of<Deployment>
                     ? StackItemMapper.ListRevisions(state, stack).Select(r => $"{r.Revision}")
-                    : [],
-            ApiJsonContext.Default.ListResponseStackRevisionItem,
-            ApiJsonContext.Default.WatchEventStackRevisionItem
+                    : []
         );
 }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gantry.Client.Routes;
 using Gantry.Compose;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Services;
@@ -25,35 +26,33 @@ internal sealed class StackRoutes(
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.MapList("/v1/stacks", "Returns all stacks.", _ => StackLists.Create());
+        routes.MapList(StackApi.List, "Returns all stacks.", _ => StackLists.Create());
         routes.MapItem(
-            "/v1/stacks/{name}",
+            StackApi.Get,
             "Returns a stack. The ETag changes when the stack is deployed, stopped, started or removed.",
-            (http, state) => ToItemWithETag(state, state.ResolveStack(http.GetRouteText("name"))),
-            ApiJsonContext.Default.StackItem
+            (http, state) => ToItemWithETag(state, state.ResolveStack(http.GetRouteText("name")))
         );
         routes.MapList(
-            "/v1/stacks/{name}/services",
+            StackApi.ListServices,
             "Returns the services of a stack.",
             http => ServiceLists.Create(store.Current.ResolveStack(http.GetRouteText("name")).Name),
             [404]
         );
         routes.MapStream(
-            "/v1/stacks/{name}/logs",
+            StackApi.ReadLogs,
             TaskRoutes.CreateLogsMetadata("The merged logs of all tasks of a stack.") with
             {
                 Problems = [404, 503],
             },
             logs.WriteStackLogsAsync
         );
-        routes.MapChange<DeployRequest>(
-            HttpMethods.Put,
-            "/v1/stacks/{name}",
+        routes.MapChange(
+            StackApi.Deploy,
             "Deploys a stack from compose files. Deploying the same files again changes nothing.",
             request =>
                 deployStack.RunAsync(
                     request.Http.GetRouteText("name"),
-                    request.Read(ApiJsonContext.Default.DeployRequest),
+                    request.ReadBody(),
                     request.StackCondition,
                     request.Caller,
                     request.IsDryRun,
@@ -61,9 +60,8 @@ internal sealed class StackRoutes(
                 ),
             ApiRouteTable.CreationHeaders
         );
-        routes.MapChange<EmptyRequestBody>(
-            HttpMethods.Delete,
-            "/v1/stacks/{name}",
+        routes.MapChange(
+            StackApi.Remove,
             "Removes a stack and all its services, containers and networks.",
             request =>
                 removeStack.RunAsync(
@@ -77,9 +75,8 @@ internal sealed class StackRoutes(
             ApiRouteTable.CreationHeaders,
             ("volumes", "If true, also removes the volumes of the stack and their data.")
         );
-        routes.MapChange<EmptyRequestBody>(
-            HttpMethods.Post,
-            "/v1/stacks/{name}/stop",
+        routes.MapChange(
+            StackApi.Stop,
             "Stops all tasks of a stack without removing the stack.",
             request =>
                 stopStack.RunAsync(
@@ -92,9 +89,8 @@ internal sealed class StackRoutes(
                 ),
             ApiRouteTable.CreationHeaders
         );
-        routes.MapChange<EmptyRequestBody>(
-            HttpMethods.Post,
-            "/v1/stacks/{name}/start",
+        routes.MapChange(
+            StackApi.Start,
             "Starts a stopped stack.",
             request =>
                 stopStack.RunAsync(
@@ -107,9 +103,8 @@ internal sealed class StackRoutes(
                 ),
             ApiRouteTable.CreationHeaders
         );
-        routes.MapChange<EmptyRequestBody>(
-            HttpMethods.Post,
-            WebhookAuthenticator.Route,
+        routes.MapChange(
+            StackApi.Redeploy,
             "Deploys a stack again, with the newest image that the registry has for each tag. Webhooks that are signed with an access key can use this path too.",
             request =>
                 deployStack.RedeployAsync(
@@ -125,9 +120,8 @@ internal sealed class StackRoutes(
                 "For webhooks: ID of the access key. Set the text of this key as the secret of the webhook. Gantry checks the signature in X-Hub-Signature-256 and ignores the content of the body."
             )
         );
-        routes.MapChange<EmptyRequestBody>(
-            HttpMethods.Post,
-            "/v1/stacks/{name}/rollback",
+        routes.MapChange(
+            StackApi.RollBack,
             "Rolls a stack back to an earlier revision, which becomes a new revision. Canary steps and one-time jobs are skipped.",
             request =>
                 rollBackStack.RunAsync(
@@ -147,7 +141,7 @@ internal sealed class StackRoutes(
             ("runJobs", "If true, also runs the pre_deploy commands and other one-time jobs of that revision.")
         );
         routes.MapList(
-            "/v1/stacks/{name}/revisions",
+            StackApi.ListRevisions,
             "Returns the stored revisions of a stack, newest first.",
             http => StackLists.CreateRevisionList(store.Current.ResolveStack(http.GetRouteText("name")).Name),
             [404]
@@ -157,7 +151,7 @@ internal sealed class StackRoutes(
         routes.MapRead(
             AccessLevel.Write,
             StackScopedRoleAccess.None,
-            "/v1/stacks/{name}/files",
+            StackApi.GetFiles,
             "Returns the compose files of a stack as they were deployed, and the files that they refer to.",
             (http, _) =>
             {
@@ -167,23 +161,20 @@ internal sealed class StackRoutes(
                         $"The compose files of stack '{stack.Name}' are not stored on the server."
                     );
                 return Task.FromResult(deployStack.GetFiles(revision));
-            },
-            ApiJsonContext.Default.StackFiles
+            }
         );
         routes.MapRead(
             AccessLevel.Write,
             StackScopedRoleAccess.None,
-            "/v1/stacks/{name}/config",
+            StackApi.GetConfig,
             "Returns a stack as one compose file, as it is now: with the changes made by scaling, updates and rollbacks.",
             ReadConfigAsync,
-            ApiJsonContext.Default.StackConfig,
             ("format", "yaml (default) or json.")
         );
         routes.MapRead(
-            "/v1/stacks/{name}/diff",
+            StackApi.Diff,
             "Returns the differences between two revisions of a stack.",
             (http, _) => Task.FromResult(CompareRevisions(http, store.Current)),
-            ApiJsonContext.Default.StackRevisionDifference,
             ("from", "Number of the older revision (default: the one before 'to')."),
             ("to", "Number of the newer revision (default: the current one).")
         );

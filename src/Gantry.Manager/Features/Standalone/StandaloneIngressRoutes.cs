@@ -1,3 +1,5 @@
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Compose;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Stacks;
@@ -14,20 +16,24 @@ internal sealed class StandaloneIngressRoutes(StateStore store, DeployStackOpera
 {
     public void Map(ApiRouteTable routes)
     {
-        MapEdit(routes, "create", "Adds a route to", editor => editor.Create());
-        MapEdit(routes, "update", "Changes a route of", editor => editor.Update());
-        MapEdit(routes, "remove", "Removes a route from", editor => editor.Remove());
+        MapEdit(routes, IngressApi.CreateRoute, "Adds a route to", editor => editor.Create());
+        MapEdit(routes, IngressApi.UpdateRoute, "Changes a route of", editor => editor.Update());
+        MapEdit(routes, IngressApi.RemoveRoute, "Removes a route from", editor => editor.Remove());
     }
 
-    private void MapEdit(ApiRouteTable routes, string verb, string summary, Action<IngressRouteEditor> edit) =>
-        routes.MapChange<IngressRouteRequest>(
-            HttpMethods.Post,
-            $"/v1/services/{{service}}/ingress/{verb}",
+    private void MapEdit(
+        ApiRouteTable routes,
+        ApiRoute<IngressRouteRequest, StackChangeResponse> route,
+        string summary,
+        Action<IngressRouteEditor> edit
+    ) =>
+        routes.MapChange(
+            route,
             $"{summary} a service that has no compose file. No container restarts.",
             async request =>
             {
                 request.RejectPrecondition("A route");
-                var body = request.Read(ApiJsonContext.Default.IngressRouteRequest);
+                var body = request.ReadBody();
                 var service = store.Current.ResolveService(request.Http.GetRouteText("service"), request.Caller);
                 var current = await StackConfigReader.ReadAsync(
                     store,

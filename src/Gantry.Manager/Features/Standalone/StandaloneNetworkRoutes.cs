@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Networks;
 using Gantry.Manager.State;
@@ -5,7 +6,6 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Standalone;
 
@@ -15,34 +15,22 @@ internal sealed class StandaloneNetworkRoutes(StateStore store, TimeProvider tim
     public void Map(ApiRouteTable routes)
     {
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/networks",
-            new RouteMetadata(AccessLevel.Operate, "Creates a network over all nodes that belongs to no stack.")
-            {
-                Request = typeof(CreateNetworkRequest),
-                Response = typeof(NetworkItem),
-            },
-            request =>
-                ChangeAsync(request, change =>
-                    NetworkChanges.Create(change, request.Read(ApiJsonContext.Default.CreateNetworkRequest))
-                )
+            NetworkApi.Create,
+            new RouteMetadata(AccessLevel.Operate, "Creates a network over all nodes that belongs to no stack."),
+            request => ChangeAsync(request, change => NetworkChanges.Create(change, request.ReadBody()))
         );
         routes.MapMutation(
-            HttpMethods.Delete,
-            "/v1/networks/{network}",
+            NetworkApi.Remove,
             new RouteMetadata(
                 AccessLevel.Operate,
                 "Removes a network that belongs to no stack, and that no service uses."
-            )
-            {
-                Response = typeof(NetworkItem),
-            },
+            ),
             request =>
                 ChangeAsync(request, change => NetworkChanges.Remove(change, request.Http.GetRouteText("network")))
         );
     }
 
-    private async Task<ApiResponse> ChangeAsync(MutatingApiRequest request, Func<ChangeContext, Network> apply)
+    private async Task<NetworkItem> ChangeAsync(MutatingApiRequest request, Func<ChangeContext, Network> apply)
     {
         request.RejectPrecondition("A network");
         var network = await store.UpdateAsync(
@@ -50,9 +38,6 @@ internal sealed class StandaloneNetworkRoutes(StateStore store, TimeProvider tim
             request.IsDryRun,
             request.Aborted
         );
-        return ApiResponse.FromJson(
-            NetworkItemMapper.ToItem(store.Current, network),
-            ApiJsonContext.Default.NetworkItem
-        );
+        return NetworkItemMapper.ToItem(store.Current, network);
     }
 }

@@ -1,3 +1,5 @@
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Features.Tasks;
@@ -23,16 +25,13 @@ internal sealed class StandaloneTaskRoutes(
 
     public void Map(ApiRouteTable routes)
     {
-        routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/tasks",
+        routes.MapRawMutation(
+            TaskApi.Run,
             new RouteMetadata(
                 AccessLevel.Write,
                 "Creates a task, and returns it before it runs. A dry run only checks the request, and returns no content."
             )
             {
-                Request = typeof(RunTaskRequest),
-                Response = typeof(TaskItem),
                 SuccessStatus = StatusCodes.Status201Created,
                 NeedsCurrentState = true,
                 Query = [("node", "Run the task on this node.")],
@@ -40,23 +39,22 @@ internal sealed class StandaloneTaskRoutes(
             request => RunAsync(request, request.Caller, FindNode(request))
         );
         MapLocal(routes, HttpMethods.Post, "tasks", RunAsync);
-        MapLocal(routes, HttpMethods.Delete, "tasks/{task}", StopAsync);
-        MapStop(routes, HttpMethods.Post, "/v1/tasks/{task}/stop", "Stops a task. The task of a service is replaced.");
+        MapLocal(routes, HttpMethods.Delete, "tasks/{task}", async (request, caller, node) =>
+            ApiResponse.FromJson(await StopAsync(request, caller, node))
+        );
+        MapStop(routes, TaskApi.Stop, "Stops a task. The task of a service is replaced.");
         MapStop(
             routes,
-            HttpMethods.Delete,
-            "/v1/tasks/{task}",
+            TaskApi.Remove,
             "Stops and removes a task that was created on its own. The task of a service is stopped and replaced."
         );
     }
 
-    private void MapStop(ApiRouteTable routes, string method, string pattern, string summary) =>
+    private void MapStop(ApiRouteTable routes, ApiRoute<TaskItem> route, string summary) =>
         routes.MapMutation(
-            method,
-            pattern,
+            route,
             new RouteMetadata(AccessLevel.Write, summary)
             {
-                Response = typeof(TaskItem),
                 Query = [("node", "Fail unless the task is on this node.")],
                 NeedsCurrentState = true,
             },
@@ -95,7 +93,7 @@ internal sealed class StandaloneTaskRoutes(
     private NodeId? FindNode(MutatingApiRequest request) =>
         request.Http.GetQueryText("node") is { } name ? store.Current.ResolveNode(name).Id : null;
 
-    private async Task<ApiResponse> StopAsync(MutatingApiRequest request, Caller caller, NodeId? node)
+    private async Task<TaskItem> StopAsync(MutatingApiRequest request, Caller caller, NodeId? node)
     {
         request.RejectPrecondition("A task");
         var item = await store.UpdateAsync(
@@ -115,7 +113,7 @@ internal sealed class StandaloneTaskRoutes(
             request.IsDryRun,
             request.Aborted
         );
-        return ApiResponse.FromJson(item, ApiJsonContext.Default.TaskItem);
+        return item;
     }
 
     // A task that does not fit has no node yet.
@@ -127,7 +125,7 @@ internal sealed class StandaloneTaskRoutes(
     private async Task<ApiResponse> RunAsync(MutatingApiRequest request, Caller caller, NodeId? node)
     {
         request.RejectPrecondition("A new task");
-        var file = TaskFileBuilder.Build(request.Read(ApiJsonContext.Default.RunTaskRequest), node);
+        var file = TaskFileBuilder.Build(request.Read<RunTaskRequest>(), node);
         var report = await deploy.RunAsync(
             file.StackName,
             new DeployRequest(file.ToBundle()) { Origin = StackOrigin.Task },
@@ -141,15 +139,11 @@ internal sealed class StandaloneTaskRoutes(
                 $"The name '{file.StackName}' is used by another task, service or stack. Remove that, or choose another name."
             );
 
-        // Throws if the deploy was refused.
-        ChangeResponseMapper.ToResponse(report, isMinimal: true);
+        ChangeResponseMapper.ThrowIfRefused(report);
         if (request.IsDryRun)
             return new ApiResponse(StatusCodes.Status204NoContent, []);
         var task = await WaitForTaskAsync(file.StackName, request.Aborted);
-        return ApiResponse.FromJson(task, ApiJsonContext.Default.TaskItem) with
-        {
-            Status = StatusCodes.Status201Created,
-        };
+        return ApiResponse.FromJson(task) with { Status = StatusCodes.Status201Created };
     }
 
     // Only the reconcile loop creates tasks.

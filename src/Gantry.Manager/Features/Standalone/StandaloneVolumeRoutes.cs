@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.State;
@@ -6,7 +7,6 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Volumes;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Standalone;
 
@@ -15,27 +15,24 @@ internal sealed partial class StandaloneVolumeRoutes(StateStore store, TimeProvi
 {
     public void Map(ApiRouteTable routes) =>
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/volumes",
+            VolumeApi.Create,
             new RouteMetadata(
                 AccessLevel.Operate,
                 "Creates a volume that belongs to no stack. Its data is on the node of the first task that mounts it."
             )
             {
-                Request = typeof(CreateVolumeRequest),
-                Response = typeof(VolumeItem),
                 NeedsCurrentState = true,
             },
             async request =>
             {
                 request.RejectPrecondition("A new volume");
-                var spec = ToSpec(request.Read(ApiJsonContext.Default.CreateVolumeRequest));
+                var spec = ToSpec(request.ReadBody());
                 var item = await store.UpdateAsync(
                     tx => Create(new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids), spec),
                     request.IsDryRun,
                     request.Aborted
                 );
-                return ApiResponse.FromJson(item, ApiJsonContext.Default.VolumeItem);
+                return item;
             }
         );
 

@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Jobs;
 using Gantry.Manager.NodeCalls;
@@ -14,8 +15,6 @@ namespace Gantry.Manager.Features.Tasks;
 /// <summary>Forwards the streams of an exec session between a WebSocket and the worker that runs the command.</summary>
 internal sealed class ExecBridge(StateStore store, NodeClient nodeClient, TimeProvider time, JobOperations jobs)
 {
-    public const string Protocol = "gantry.exec.v1";
-
     private const int MaxProgramLength = 100;
 
     private static readonly TimeSpan CloseTimeout = TimeSpan.FromSeconds(2);
@@ -25,13 +24,15 @@ internal sealed class ExecBridge(StateStore store, NodeClient nodeClient, TimePr
         var task = ResolveRunningTask(http);
         if (!http.WebSockets.IsWebSocketRequest)
             throw ApiProblemFactory.CreateInvalidRequest(
-                $"Commands in containers need a WebSocket with sub-protocol {Protocol}: send an upgrade request, or use 'gantry exec'."
+                $"Commands in containers need a WebSocket with sub-protocol {TaskApi.ExecProtocol}: send an upgrade request, or use 'gantry exec'."
             );
-        if (!http.WebSockets.WebSocketRequestedProtocols.Contains(Protocol))
-            throw ApiProblemFactory.CreateInvalidRequest($"The WebSocket must request sub-protocol {Protocol}.");
+        if (!http.WebSockets.WebSocketRequestedProtocols.Contains(TaskApi.ExecProtocol))
+            throw ApiProblemFactory.CreateInvalidRequest(
+                $"The WebSocket must request sub-protocol {TaskApi.ExecProtocol}."
+            );
 
         await using var worker = await nodeClient.OpenAsync(task.NodeId!.Value, new NodeCommand.Exec(task.Id), ct);
-        using var socket = await http.WebSockets.AcceptWebSocketAsync(Protocol);
+        using var socket = await http.WebSockets.AcceptWebSocketAsync(TaskApi.ExecProtocol);
         using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var line = new ExecStreamPair(socket, worker);
         var typing = line.RelayInputAsync(request => AdmitAsync(http, task, request, ct), stopCts.Token);

@@ -29,9 +29,7 @@ internal static class TaskLists
                         .Where(filter.Matches)
                         .Select(task => task.Id.ToString()),
                     _ => [],
-                },
-            ApiJsonContext.Default.ListResponseTaskItem,
-            ApiJsonContext.Default.WatchEventTaskItem
+                }
         )
         {
             PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,

@@ -1,7 +1,7 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
-using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Microsoft.AspNetCore.Http;
 
@@ -18,7 +18,7 @@ internal sealed class TaskRoutes(
     public void Map(ApiRouteTable routes)
     {
         routes.MapList(
-            "/v1/tasks",
+            TaskApi.List,
             "Returns the current task of each replica and, on request, the stopped and failed ones.",
             http => TaskLists.Create(ParseFilter(http)),
             [404, 409],
@@ -28,21 +28,17 @@ internal sealed class TaskRoutes(
             ("previous", "If true, also returns the stopped and failed tasks of each replica."),
             ("all", "If true, also returns all stopped and failed tasks, even those of replicas that no longer exist.")
         );
-        routes.MapItem(
-            "/v1/tasks/{task}",
-            "Returns a task.",
-            (http, state) => (TaskItemMapper.ToItem(state, state.ResolveTask(http.GetRouteText("task"))), null),
-            ApiJsonContext.Default.TaskItem
+        routes.MapItem(TaskApi.Get, "Returns a task.", (http, state) =>
+            (TaskItemMapper.ToItem(state, state.ResolveTask(http.GetRouteText("task"))), null)
         );
 
         routes.MapRead(
-            "/v1/tasks/{task}/explanation",
+            TaskApi.Explain,
             "Explains why a task is pending, restarting or unhealthy, and how to fix it.",
-            explanations.ExplainTaskAsync,
-            ApiJsonContext.Default.Explanation
+            explanations.ExplainTaskAsync
         );
         routes.MapStream(
-            "/v1/tasks/{task}/logs",
+            TaskApi.ReadLogs,
             CreateLogsMetadata("The logs of a running or finished task.") with
             {
                 Problems = [404, 409, 410, 503],
@@ -50,18 +46,16 @@ internal sealed class TaskRoutes(
             logs.WriteTaskLogsAsync
         );
         routes.MapStream(
-            "/v1/tasks/{task}/exec",
+            TaskApi.Exec,
             new RouteMetadata(
                 AccessLevel.Write,
-                $"Runs a command in the task's container, over a WebSocket with sub-protocol {ExecBridge.Protocol}."
+                $"Runs a command in the task's container, over a WebSocket with sub-protocol {TaskApi.ExecProtocol}."
             )
             {
                 ContentType = "application/octet-stream",
                 Problems = [404, 409, 422, 503],
             },
-            exec.RunAsync,
-            HttpMethods.Get,
-            HttpMethods.Connect
+            exec.RunAsync
         );
 
         TaskFilter ParseFilter(HttpContext http)
@@ -84,10 +78,5 @@ internal sealed class TaskRoutes(
     }
 
     public static RouteMetadata CreateLogsMetadata(string summary) =>
-        new(AccessLevel.Read, summary)
-        {
-            Query = TaskLogResponseWriter.Query,
-            Response = typeof(LogLine),
-            ContentType = "application/x-ndjson",
-        };
+        new(AccessLevel.Read, summary) { Query = TaskLogResponseWriter.Query, ContentType = "application/x-ndjson" };
 }

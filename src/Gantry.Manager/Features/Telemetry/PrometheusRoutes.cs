@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Managers;
 using Gantry.Manager.State;
@@ -14,7 +15,7 @@ internal sealed class PrometheusRoutes(StateStore store, LocalManager local) : I
     public void Map(ApiRouteTable routes)
     {
         routes.MapStream(
-            PrometheusTargetFinder.MetricsPath,
+            MonitorApi.GetMetrics,
             new RouteMetadata(AccessLevel.Read, "Returns the metrics of the leader, in the text format of Prometheus.")
             {
                 ContentType = "text/plain",
@@ -22,10 +23,9 @@ internal sealed class PrometheusRoutes(StateStore store, LocalManager local) : I
             (http, _) => http.RequestServices.GetRequiredService<TelemetryExporter>().ServeMetricsAsync(http)
         );
         routes.MapRead(
-            "/v1/prometheus/targets",
+            MonitorApi.ListTargets,
             "Returns the leader, and the tasks with the label prometheus.io/scrape=true, for the HTTP service discovery of Prometheus.",
             ListTargets,
-            ApiJsonContext.Default.IReadOnlyListPrometheusTargetGroup,
             (
                 "networks",
                 "The networks that Prometheus is on, separated by commas. A task's address on one of them is preferred."

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gantry.Client.Routes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Networks;
@@ -10,8 +11,6 @@ namespace Gantry.Manager.Features.Telemetry;
 /// <summary>Finds what Prometheus should scrape. Pure.</summary>
 internal static class PrometheusTargetFinder
 {
-    public const string MetricsPath = "/v1/prometheus/metrics";
-
     // Tasks cannot set this label, so a job that sends Gantry's token can rely on it.
     private const string RoleLabel = "__meta_gantry_role";
     private const string Prefix = "prometheus.io/";
@@ -24,7 +23,7 @@ internal static class PrometheusTargetFinder
             {
                 [RoleLabel] = "leader",
                 ["__scheme__"] = "https",
-                ["__metrics_path__"] = MetricsPath,
+                ["__metrics_path__"] = MonitorApi.GetMetrics.Path,
                 ["job"] = "gantry",
                 ["instance"] = "leader",
             }

@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Tasks;
 using Gantry.Manager.NodeCalls;
@@ -27,46 +28,41 @@ internal sealed class ResourceUsageRoutes(StateStore store, NodeClient nodeClien
     {
         var history = usages.History;
         routes.MapRead(
-            "/v1/usage",
+            MonitorApi.GetClusterUsage,
             "Returns the resource usage of the cluster over time: the sum of its nodes.",
             http => history.GetClusterHistory(GetRequestedWindow(http)),
-            ApiJsonContext.Default.ResourceUsageHistory,
             WindowParameter
         );
         routes.MapRead(
-            "/v1/nodes/{node}/usage",
+            MonitorApi.GetNodeUsage,
             "Returns the resource usage of a node over time, including processes that do not belong to its tasks.",
             http =>
                 history.GetHistory(store.Current.ResolveNode(http.GetRouteText("node")).Id, GetRequestedWindow(http)),
-            ApiJsonContext.Default.ResourceUsageHistory,
             WindowParameter
         );
         routes.MapRead(
-            "/v1/services/{service}/usage",
+            MonitorApi.GetServiceUsage,
             "Returns the resource usage of a service over time: the sum of its tasks.",
             http =>
                 history.GetHistory(
                     store.Current.ResolveService(http.GetRouteText("service")).Id,
                     GetRequestedWindow(http)
                 ),
-            ApiJsonContext.Default.ResourceUsageHistory,
             WindowParameter
         );
         routes.MapRead(
             AccessLevel.Read,
             StackScopedRoleAccess.Filtered,
-            "/v1/usage/services",
+            MonitorApi.ListServiceUsage,
             "Returns the resource usage of every service in the last ten seconds, and its CPU usage in the last hour.",
-            (http, _) => Task.FromResult(GetServiceUsage(http.Caller)),
-            ApiJsonContext.Default.ListResponseServiceResourceUsage
+            (http, _) => Task.FromResult(GetServiceUsage(http.Caller))
         );
         routes.MapRead(
             AccessLevel.Read,
             StackScopedRoleAccess.Filtered,
-            "/v1/usage/tasks",
+            MonitorApi.ListTaskUsage,
             "Current resource usage of running tasks. The field 'missing' lists the nodes that did not respond.",
             (http, ct) => GetTaskUsageAsync(http, ct),
-            ApiJsonContext.Default.ListResponseTaskResourceUsage,
             ("stack", "Only return tasks of this stack."),
             ("service", "Only return tasks of this service.")
         );

@@ -1,4 +1,5 @@
 using System.Net.WebSockets;
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Managers;
 using Gantry.Manager.NodeCalls;
@@ -26,14 +27,11 @@ internal sealed class UpgradeRoutes(
 
     public void Map(ApiRouteTable routes)
     {
-        routes.MapItem(
-            "/v1/cluster/upgrade",
-            "Returns the running upgrade, or the last one.",
-            (_, state) => (ToStatus(state, state.FindByName<ClusterUpgrade>(ClusterUpgrade.Name)), null),
-            ApiJsonContext.Default.UpgradeStatus
+        routes.MapItem(ClusterApi.GetUpgrade, "Returns the running upgrade, or the last one.", (_, state) =>
+            (ToStatus(state, state.FindByName<ClusterUpgrade>(ClusterUpgrade.Name)), null)
         );
         routes.MapStream(
-            "/v1/cluster/upgrade/binary",
+            ClusterApi.UploadBinary,
             new RouteMetadata(
                 AccessLevel.Admin,
                 $"Copies a Gantry binary to all nodes. Send it over a WebSocket with sub-protocol {NodeUpgradeResult.Protocol}."
@@ -45,16 +43,11 @@ internal sealed class UpgradeRoutes(
             UploadAsync
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/cluster/upgrade",
+            ClusterApi.StartUpgrade,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Checks the uploaded binary on all nodes, and starts an upgrade to it."
-            )
-            {
-                Request = typeof(StartUpgradeRequest),
-                Response = typeof(UpgradeStatus),
-            },
+            ),
             StartAsync
         );
     }
@@ -82,10 +75,10 @@ internal sealed class UpgradeRoutes(
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
     }
 
-    private async Task<ApiResponse> StartAsync(MutatingApiRequest request)
+    private async Task<UpgradeStatus> StartAsync(MutatingApiRequest<StartUpgradeRequest> request)
     {
         request.RejectPrecondition("An upgrade");
-        var (checksum, seconds) = request.Read(ApiJsonContext.Default.StartUpgradeRequest);
+        var (checksum, seconds) = request.ReadBody();
         if (seconds is < MinTimeoutSeconds or > MaxTimeoutSeconds)
             throw ApiProblemFactory.CreateRefused(
                 $"The node timeout must be between {MinTimeoutSeconds} and {MaxTimeoutSeconds} seconds."
@@ -111,10 +104,7 @@ internal sealed class UpgradeRoutes(
             request.IsDryRun,
             request.Aborted
         );
-        return ApiResponse.FromJson(
-            ToStatus(store.Current, ChangeResponseMapper.GetResultOrThrow(outcome)),
-            ApiJsonContext.Default.UpgradeStatus
-        );
+        return ToStatus(store.Current, ChangeResponseMapper.GetResultOrThrow(outcome));
     }
 
     private List<Node> GetNodesOrRefuse()

@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -19,105 +20,70 @@ internal sealed class CredentialRoutes(
     public void Map(ApiRouteTable routes)
     {
         routes.MapStream(
-            "/v1/login",
+            LoginApi.LogIn,
             new RouteMetadata(
                 AccessLevel.Public,
                 "Logs in with a user name and password, and returns a token or sets a session cookie."
             )
             {
-                Request = typeof(LoginRequest),
-                Response = typeof(LoginResponse),
                 Problems = [429],
             },
-            logins.LogInAsync,
-            HttpMethods.Post
+            logins.LogInAsync
         );
         routes.MapStream(
-            "/v1/logout",
+            LoginApi.LogOut,
             new RouteMetadata(AccessLevel.Self, "Revokes the session or token of this request."),
-            logins.LogOutAsync,
-            HttpMethods.Post
+            logins.LogOutAsync
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/me/password",
-            new RouteMetadata(AccessLevel.Self, "Changes your own password and ends your sessions.")
-            {
-                Request = typeof(ChangePasswordRequest),
-                Response = typeof(UserItem),
-            },
-            async request =>
-                ApiResponse.FromJson(
-                    UserItemMapper.ToItem(await logins.ChangePasswordAsync(request)),
-                    ApiJsonContext.Default.UserItem
-                )
+            LoginApi.ChangePassword,
+            new RouteMetadata(AccessLevel.Self, "Changes your own password and ends your sessions."),
+            async request => UserItemMapper.ToItem(await logins.ChangePasswordAsync(request))
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/me/totp",
-            new RouteMetadata(AccessLevel.Self, "Turns one-time passwords on or off for your own logins.")
-            {
-                Request = typeof(TotpRequest),
-                Response = typeof(UserItem),
-            },
-            async request =>
-                ApiResponse.FromJson(
-                    UserItemMapper.ToItem(await logins.ChangeTotpAsync(request)),
-                    ApiJsonContext.Default.UserItem
-                )
+            LoginApi.ChangeTotp,
+            new RouteMetadata(AccessLevel.Self, "Turns one-time passwords on or off for your own logins."),
+            async request => UserItemMapper.ToItem(await logins.ChangeTotpAsync(request))
         );
         routes.MapRead(
             AccessLevel.Self,
             StackScopedRoleAccess.None,
-            "/v1/me",
+            LoginApi.GetCaller,
             "Returns your user name and permissions.",
-            (http, _) => Task.FromResult(UserItemMapper.ToItem(http.Caller)),
-            ApiJsonContext.Default.CallerItem
+            (http, _) => Task.FromResult(UserItemMapper.ToItem(http.Caller))
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/first-user-code",
+            LoginApi.GetWebUiAccess,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Returns the address of the web UI and, if there are no users yet, the code for creating the first user there."
-            )
-            {
-                Response = typeof(WebUiAccessResponse),
-            },
+            ),
             request =>
             {
                 request.RejectPrecondition("The code");
                 return Task.FromResult(
-                    ApiResponse.FromJson(
-                        new WebUiAccessResponse(server.PageAddress(), credentialOperations.FirstUserCode),
-                        ApiJsonContext.Default.WebUiAccessResponse
-                    )
+                    new WebUiAccessResponse(server.PageAddress(), credentialOperations.FirstUserCode)
                 );
             }
         );
 
         routes.MapList(
             AccessLevel.Self,
-            "/v1/credentials",
+            UserApi.ListCredentials,
             "Returns your sessions, tokens and access keys. Administrators get those of all users.",
             http => CreateCredentialList(http.Caller),
             []
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/credentials",
+            UserApi.CreateCredential,
             new RouteMetadata(
                 AccessLevel.Self,
                 "Creates an API token or an access key. The complete token or key is only included in this response."
-            )
-            {
-                Request = typeof(CreateCredentialRequest),
-                Response = typeof(NewCredential),
-            },
+            ),
             async request =>
             {
                 request.RejectPrecondition("A token");
-                var body = request.Read(ApiJsonContext.Default.CreateCredentialRequest);
+                var body = request.ReadBody();
                 RejectLimitedCaller(request.Caller);
                 if (body.User is { } other && other != request.Caller.Name && request.Caller.Access < AccessLevel.Admin)
                     throw ApiProblemFactory.CreateForbidden(
@@ -132,22 +98,15 @@ internal sealed class CredentialRoutes(
                         request.Aborted
                     )
                 );
-                return ApiResponse.FromJson(
-                    new NewCredential(UserItemMapper.ToItem(created), encoded.ToString()),
-                    ApiJsonContext.Default.NewCredential
-                );
+                return new NewCredential(UserItemMapper.ToItem(created), encoded.ToString());
             }
         );
         routes.MapMutation(
-            HttpMethods.Delete,
-            "/v1/credentials/{credential}",
+            UserApi.RevokeCredential,
             new RouteMetadata(
                 AccessLevel.Self,
                 "Revokes a session, token or access key. Open connections that use it are closed within seconds."
-            )
-            {
-                Response = typeof(UserCredentialItem),
-            },
+            ),
             async request =>
             {
                 request.RejectPrecondition("A token");
@@ -158,18 +117,15 @@ internal sealed class CredentialRoutes(
                 );
                 if (credential.Id != request.Caller.Credential)
                     RejectLimitedCaller(request.Caller);
-                return ApiResponse.FromJson(
-                    UserItemMapper.ToItem(
-                        ChangeResponseMapper.GetResultOrThrow(
-                            await credentialOperations.RevokeAsync(
-                                credential.Id,
-                                request.Actor,
-                                request.IsDryRun,
-                                request.Aborted
-                            )
+                return UserItemMapper.ToItem(
+                    ChangeResponseMapper.GetResultOrThrow(
+                        await credentialOperations.RevokeAsync(
+                            credential.Id,
+                            request.Actor,
+                            request.IsDryRun,
+                            request.Aborted
                         )
-                    ),
-                    ApiJsonContext.Default.UserCredentialItem
+                    )
                 );
             }
         );
@@ -222,8 +178,6 @@ internal sealed class CredentialRoutes(
                     ? UserItemMapper.ToItem(credential)
                     : null,
             (_, change) =>
-                change is ObjectChange.Of<Credential> { Latest: var credential } ? [credential.Id.ToString()] : [],
-            ApiJsonContext.Default.ListResponseUserCredentialItem,
-            ApiJsonContext.Default.WatchEventUserCredentialItem
+                change is ObjectChange.Of<Credential> { Latest: var credential } ? [credential.Id.ToString()] : []
         );
 }

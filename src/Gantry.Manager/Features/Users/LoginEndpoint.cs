@@ -27,7 +27,7 @@ internal sealed class LoginEndpoint(
 
     public async Task LogInAsync(HttpContext http, CancellationToken ct)
     {
-        var request = (await MutatingApiRequest.ReadAsync(http)).Read(ApiJsonContext.Default.LoginRequest);
+        var request = (await MutatingApiRequest.ReadAsync(http)).Read<LoginRequest>();
         var address = Begin(http, request.User);
         if (request.Code is { } code)
             await CreateFirstAsync(request, code, address, ct);
@@ -45,8 +45,7 @@ internal sealed class LoginEndpoint(
             await SetCookieAsync(http, credential, encoded);
         await ApiRouteTable.WriteAsync(
             http,
-            new LoginResponse(UserItemMapper.ToItem(credential), request.Browser ? null : encoded.ToString()),
-            ApiJsonContext.Default.LoginResponse
+            new LoginResponse(UserItemMapper.ToItem(credential), request.Browser ? null : encoded.ToString())
         );
     }
 
@@ -57,7 +56,7 @@ internal sealed class LoginEndpoint(
     {
         request.RejectPrecondition("A password");
         var (body, name, address) = (
-            request.Read(ApiJsonContext.Default.ChangePasswordRequest),
+            request.Read<ChangePasswordRequest>(),
             request.Caller.Name,
             request.Http.Connection.RemoteIpAddress
         );
@@ -81,7 +80,7 @@ internal sealed class LoginEndpoint(
     public async Task<User> ChangeTotpAsync(MutatingApiRequest request)
     {
         request.RejectPrecondition("A one-time password");
-        var (body, name) = (request.Read(ApiJsonContext.Default.TotpRequest), request.Caller.Name);
+        var (body, name) = (request.Read<TotpRequest>(), request.Caller.Name);
         Begin(request.Http, name);
         if (!await MatchesAsync(name, body.Password, request.Aborted))
             throw ApiProblemFactory.CreateWrongPassword("Wrong password.");

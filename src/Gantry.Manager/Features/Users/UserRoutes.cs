@@ -1,4 +1,4 @@
-using System.Text.Json.Serialization.Metadata;
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -15,25 +15,18 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
 {
     public void Map(ApiRouteTable routes)
     {
-        routes.MapList(AccessLevel.Admin, "/v1/users", "Returns users, with their roles.", _ => CreateUserList(), []);
-        routes.MapItem(
-            AccessLevel.Admin,
-            "/v1/users/{user}",
-            "Returns a user.",
-            (http, state) => (Find(state, http.GetRouteText("user")), null),
-            ApiJsonContext.Default.UserItem
+        routes.MapList(AccessLevel.Admin, UserApi.List, "Returns users, with their roles.", _ => CreateUserList(), []);
+        routes.MapItem(AccessLevel.Admin, UserApi.Get, "Returns a user.", (http, state) =>
+            (Find(state, http.GetRouteText("user")), null)
         );
         routes.MapMutation(
-            HttpMethods.Put,
-            "/v1/users/{user}",
+            UserApi.Put,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Creates a user, or changes the roles, groups, allow rules or password of an existing one. With If-Match: *, it must exist."
             )
             {
                 Headers = ApiRouteTable.CreationHeaders,
-                Request = typeof(PutUserRequest),
-                Response = typeof(UserItem),
             },
             request =>
                 ChangeAsync(
@@ -42,23 +35,18 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
                     () =>
                         userOperations.StoreAsync(
                             GetName(request, "user"),
-                            request.Read(ApiJsonContext.Default.PutUserRequest),
+                            request.ReadBody(),
                             request.ExistenceCondition,
                             request.Actor,
                             request.IsDryRun,
                             request.Aborted
                         ),
-                    UserItemMapper.ToItem,
-                    ApiJsonContext.Default.UserItem
+                    UserItemMapper.ToItem
                 )
         );
         routes.MapMutation(
-            HttpMethods.Delete,
-            "/v1/users/{user}",
-            new RouteMetadata(AccessLevel.Admin, "Removes a user and all their sessions, tokens and keys.")
-            {
-                Response = typeof(UserItem),
-            },
+            UserApi.Remove,
+            new RouteMetadata(AccessLevel.Admin, "Removes a user and all their sessions, tokens and keys."),
             request =>
                 ChangeAsync(
                     request,
@@ -70,51 +58,41 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
                             request.IsDryRun,
                             request.Aborted
                         ),
-                    UserItemMapper.ToItem,
-                    ApiJsonContext.Default.UserItem
+                    UserItemMapper.ToItem
                 )
         );
         routes.MapRead(
             AccessLevel.Admin,
             StackScopedRoleAccess.None,
-            "/v1/roles",
+            UserApi.ListRoles,
             "Returns all roles, with their permissions and users.",
             (http, _) =>
-                Task.FromResult(new ListResponse<UserRoleItem>(ListRoles(http), store.Current.Revision.ToString())),
-            ApiJsonContext.Default.ListResponseUserRoleItem
+                Task.FromResult(new ListResponse<UserRoleItem>(ListRoles(http), store.Current.Revision.ToString()))
         );
-        routes.MapItem(
-            AccessLevel.Admin,
-            "/v1/roles/{role}",
-            "Returns a role.",
-            (http, _) =>
-                (
-                    ListRoles(http).FirstOrDefault(r => RoleGrant.FormatRole(r.Name) == http.GetRouteText("role"))
-                        ?? throw ApiProblemFactory.CreateNotFound(
-                            $"Role '{http.GetRouteText("role")}' not found. List roles with 'gantry role ls'."
-                        ),
-                    null
-                ),
-            ApiJsonContext.Default.UserRoleItem
+        routes.MapItem(AccessLevel.Admin, UserApi.GetRole, "Returns a role.", (http, _) =>
+            (
+                ListRoles(http).FirstOrDefault(r => RoleGrant.FormatRole(r.Name) == http.GetRouteText("role"))
+                    ?? throw ApiProblemFactory.CreateNotFound(
+                        $"Role '{http.GetRouteText("role")}' not found. List roles with 'gantry role ls'."
+                    ),
+                null
+            )
         );
         routes.MapList(
             AccessLevel.Admin,
-            "/v1/groups",
+            UserApi.ListGroups,
             "Returns user groups, and the roles that they give their members.",
             _ => CreateGroupList(),
             []
         );
         routes.MapMutation(
-            HttpMethods.Put,
-            "/v1/groups/{group}",
+            UserApi.PutGroup,
             new RouteMetadata(
                 AccessLevel.Admin,
                 "Creates a group, or changes its roles and allow rules. With If-Match: *, it must exist."
             )
             {
                 Headers = ApiRouteTable.CreationHeaders,
-                Request = typeof(PutUserGroupRequest),
-                Response = typeof(UserGroupItem),
             },
             request =>
                 ChangeAsync(
@@ -123,23 +101,18 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
                     () =>
                         userOperations.StoreGroupAsync(
                             GetName(request, "group"),
-                            request.Read(ApiJsonContext.Default.PutUserGroupRequest),
+                            request.ReadBody(),
                             request.ExistenceCondition,
                             request.Actor,
                             request.IsDryRun,
                             request.Aborted
                         ),
-                    g => UserItemMapper.ToItem(store.Current, g),
-                    ApiJsonContext.Default.UserGroupItem
+                    g => UserItemMapper.ToItem(store.Current, g)
                 )
         );
         routes.MapMutation(
-            HttpMethods.Delete,
-            "/v1/groups/{group}",
-            new RouteMetadata(AccessLevel.Admin, "Removes a user group. Fails if it still has users.")
-            {
-                Response = typeof(UserGroupItem),
-            },
+            UserApi.RemoveGroup,
+            new RouteMetadata(AccessLevel.Admin, "Removes a user group. Fails if it still has users."),
             request =>
                 ChangeAsync(
                     request,
@@ -151,8 +124,7 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
                             request.IsDryRun,
                             request.Aborted
                         ),
-                    g => UserItemMapper.ToItem(store.Current, g),
-                    ApiJsonContext.Default.UserGroupItem
+                    g => UserItemMapper.ToItem(store.Current, g)
                 )
         );
     }
@@ -170,16 +142,15 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
             ? UserItemMapper.ToItem(user)
             : throw ApiProblemFactory.CreateNotFound($"User '{name}' not found. List users with 'gantry user ls'.");
 
-    private static async Task<ApiResponse> ChangeAsync<T, TItem>(
+    private static async Task<TItem> ChangeAsync<T, TItem>(
         MutatingApiRequest request,
         string subject,
         Func<ValueTask<ObjectChangeOutcome<T>>> change,
-        Func<T, TItem> view,
-        JsonTypeInfo<TItem> type
+        Func<T, TItem> view
     )
     {
         request.RejectPrecondition(subject);
-        return ApiResponse.FromJson(view(ChangeResponseMapper.GetResultOrThrow(await change())), type);
+        return view(ChangeResponseMapper.GetResultOrThrow(await change()));
     }
 
     private static WatchableList<UserItem> CreateUserList() =>
@@ -187,9 +158,7 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
             state => state.Users.Select(UserItemMapper.ToItem),
             item => item.Name,
             (state, name) => state.FindUser(name) is { } user ? UserItemMapper.ToItem(user) : null,
-            (_, change) => change is ObjectChange.Of<User> { Latest: var user } ? [user.Name] : [],
-            ApiJsonContext.Default.ListResponseUserItem,
-            ApiJsonContext.Default.WatchEventUserItem
+            (_, change) => change is ObjectChange.Of<User> { Latest: var user } ? [user.Name] : []
         );
 
     private static WatchableList<UserGroupItem> CreateGroupList() =>
@@ -203,8 +172,6 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
                     ObjectChange.Of<UserGroup> { Latest: var group } => [group.Name],
                     ObjectChange.Of<User> user => (user.Old?.Groups ?? []).Union(user.New?.Groups ?? []),
                     _ => [],
-                },
-            ApiJsonContext.Default.ListResponseUserGroupItem,
-            ApiJsonContext.Default.WatchEventUserGroupItem
+                }
         );
 }

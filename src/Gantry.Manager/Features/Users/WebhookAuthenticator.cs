@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
@@ -13,7 +14,6 @@ namespace Gantry.Manager.Features.Users;
 /// </summary>
 internal sealed class WebhookAuthenticator(CredentialOperations credentials)
 {
-    public const string Route = "/v1/stacks/{name}/redeploy";
     public const string KeyParameter = "key";
 
     private const string Header = "X-Hub-Signature-256";
@@ -25,7 +25,7 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials)
     public async Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
         if (
-            http.GetEndpoint()?.DisplayName != $"{HttpMethods.Post} {Route}"
+            http.GetEndpoint()?.DisplayName != $"{HttpMethods.Post} {StackApi.Redeploy.Path}"
             || http.Request.Query[KeyParameter].ToString() is not { Length: > 0 } key
         )
         {

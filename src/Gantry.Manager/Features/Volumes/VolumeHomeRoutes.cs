@@ -1,3 +1,5 @@
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Volumes;
@@ -20,95 +22,74 @@ internal sealed class VolumeHomeRoutes(
     public void Map(ApiRouteTable routes)
     {
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/volumes/{volume}/move",
+            VolumeApi.Move,
             Describe(
-                "Starts to move the data of a volume to another node. The member move of the volume shows its progress and result.",
-                typeof(VolumeMoveRequest)
+                "Starts to move the data of a volume to another node. The member move of the volume shows its progress and result."
             ),
             request =>
-                ChangeAsync(
-                    request,
-                    () => request.Read(ApiJsonContext.Default.VolumeMoveRequest),
-                    (context, name, body) =>
-                        VolumeHomeOperations.Move(
-                            context,
-                            name,
-                            FindNode(context, body.From),
-                            context.Tx.State.ResolveNode(body.To)
-                        )
+                ChangeAsync(request, request.ReadBody, (context, name, body) =>
+                    VolumeHomeOperations.Move(
+                        context,
+                        name,
+                        FindNode(context, body.From),
+                        context.Tx.State.ResolveNode(body.To)
+                    )
                 )
         );
         routes.MapMutation(
-            HttpMethods.Delete,
-            "/v1/volumes/{volume}/move",
-            Describe("Cancels the move of a volume. Its data stays where it is.", request: null),
+            VolumeApi.CancelMove,
+            Describe("Cancels the move of a volume. Its data stays where it is."),
             request =>
                 ChangeAsync(
                     request,
-                    () => new EmptyRequestBody(),
+                    () => new NoContent(),
                     (context, name, _) => VolumeHomeOperations.CancelMove(context, name)
                 )
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/volumes/{volume}/use",
+            VolumeApi.Use,
             Describe(
-                "Makes the copy of a volume on one node the current one. The previous one is kept as a stale copy.",
-                typeof(VolumeUseRequest)
+                "Makes the copy of a volume on one node the current one. The previous one is kept as a stale copy."
             ),
             request =>
-                ChangeAsync(
-                    request,
-                    () => request.Read(ApiJsonContext.Default.VolumeUseRequest),
-                    (context, name, body) =>
-                        VolumeHomeOperations.Use(
-                            context,
-                            name,
-                            context.Tx.State.ResolveNode(body.Node),
-                            FindNode(context, body.From)
-                        )
+                ChangeAsync(request, request.ReadBody, (context, name, body) =>
+                    VolumeHomeOperations.Use(
+                        context,
+                        name,
+                        context.Tx.State.ResolveNode(body.Node),
+                        FindNode(context, body.From)
+                    )
                 )
         );
         routes.MapMutation(
-            HttpMethods.Post,
-            "/v1/volumes/{volume}/reset",
+            VolumeApi.Reset,
             Describe(
-                "Gives up the lost data of a volume, so that its tasks start with an empty one. No copy is deleted.",
-                typeof(VolumeResetRequest)
+                "Gives up the lost data of a volume, so that its tasks start with an empty one. No copy is deleted."
             ),
             request =>
-                ChangeAsync(
-                    request,
-                    () => request.Read(ApiJsonContext.Default.VolumeResetRequest),
-                    (context, name, body) => VolumeHomeOperations.Reset(context, name, FindNode(context, body.Node))
+                ChangeAsync(request, request.ReadBody, (context, name, body) =>
+                    VolumeHomeOperations.Reset(context, name, FindNode(context, body.Node))
                 )
         );
         routes.MapRead(
-            "/v1/nodes/{node}/drain-plan",
+            NodeApi.GetDrainPlan,
             "Returns the volumes and tasks that cannot leave a node by themselves if it is drained.",
             http =>
                 DrainPlanBuilder.Build(
                     store.Current,
                     store.Current.ResolveNode(http.GetRouteText("node")),
                     time.GetUtcNow()
-                ),
-            ApiJsonContext.Default.DrainPlan
+                )
         );
     }
 
-    private static RouteMetadata Describe(string summary, Type? request) =>
-        new(AccessLevel.Operate, summary)
-        {
-            Request = request,
-            Response = typeof(VolumeItem),
-            NeedsCurrentState = true,
-        };
+    private static RouteMetadata Describe(string summary) =>
+        new(AccessLevel.Operate, summary) { NeedsCurrentState = true };
 
     private static Node? FindNode(ChangeContext context, string? name) =>
         name is null ? null : context.Tx.State.ResolveNode(name);
 
-    private async Task<ApiResponse> ChangeAsync<TBody>(
+    private async Task<VolumeItem> ChangeAsync<TBody>(
         MutatingApiRequest request,
         Func<TBody> readBody,
         Func<ChangeContext, string, TBody, string?> change
@@ -116,7 +97,7 @@ internal sealed class VolumeHomeRoutes(
     {
         request.RejectPrecondition("A volume");
         var (name, body) = (request.Http.GetRouteText("volume"), readBody());
-        if (body is not EmptyRequestBody)
+        if (body is not NoContent)
             await volumeCopies.RefreshAsync([name], request.Aborted);
         if (VolumeItemMapper.Find(store.Current, name) is null && store.Current.FindCopies(name).Count == 0)
             throw ApiProblemFactory.CreateNotFound($"No volume '{name}' found. List volumes with 'gantry volume ls'.");
@@ -132,6 +113,6 @@ internal sealed class VolumeHomeRoutes(
 
         // Clients follow the restart in the task list, so the list must already show it.
         await volumeCopies.WaitForStopRequestsAsync(name, request.Aborted);
-        return ApiResponse.FromJson(item, ApiJsonContext.Default.VolumeItem);
+        return item;
     }
 }

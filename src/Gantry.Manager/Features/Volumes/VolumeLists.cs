@@ -30,9 +30,7 @@ internal static class VolumeLists
                             || !ReferenceEquals(node.Old?.VolumeCopies, node.New?.VolumeCopies) => GetVolumes(node.Old)
                         .Union(GetVolumes(node.New)),
                     _ => [],
-                },
-            ApiJsonContext.Default.ListResponseVolumeItem,
-            ApiJsonContext.Default.WatchEventVolumeItem
+                }
         )
         {
             PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,

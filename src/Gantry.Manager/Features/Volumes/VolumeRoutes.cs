@@ -1,7 +1,7 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
-using Gantry.Model.Api;
 using Gantry.Model.Provisioning;
 using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Http;
@@ -19,27 +19,21 @@ internal sealed class VolumeRoutes(
     public void Map(ApiRouteTable routes)
     {
         var volumes = VolumeLists.Create();
-        routes.MapList("/v1/volumes", "Returns the volumes of the cluster.", _ => volumes);
-        routes.MapItem(
-            "/v1/volumes/{volume}",
-            "Returns the volume with this full name, for example shop_data.",
-            (http, state) =>
-                (
-                    volumes.Find(state, http.GetRouteText("volume"))
-                        ?? throw ApiProblemFactory.CreateFullNameNotFound("volume", http.GetRouteText("volume")),
-                    null
-                ),
-            ApiJsonContext.Default.VolumeItem
+        routes.MapList(VolumeApi.List, "Returns the volumes of the cluster.", _ => volumes);
+        routes.MapItem(VolumeApi.Get, "Returns the volume with this full name, for example shop_data.", (http, state) =>
+            (
+                volumes.Find(state, http.GetRouteText("volume"))
+                    ?? throw ApiProblemFactory.CreateFullNameNotFound("volume", http.GetRouteText("volume")),
+                null
+            )
         );
         routes.MapMutation(
-            HttpMethods.Delete,
-            "/v1/volumes/{volume}",
+            VolumeApi.Remove,
             new RouteMetadata(
                 AccessLevel.Write,
                 "Removes a volume and its data. Fails if a service uses the data; a stale copy can always be removed."
             )
             {
-                Response = typeof(VolumeItem),
                 NeedsCurrentState = true,
                 Query = [("node", "Only remove the volume from this node (default: from all nodes).")],
             },
@@ -67,28 +61,20 @@ internal sealed class VolumeRoutes(
                         request.Aborted
                     )
                 );
-                return ApiResponse.FromJson(
-                    item with
-                    {
-                        Nodes = removed,
-                        StaleNodes = [.. item.StaleNodes.Intersect(removed)],
-                    },
-                    ApiJsonContext.Default.VolumeItem
-                );
+                return item with { Nodes = removed, StaleNodes = [.. item.StaleNodes.Intersect(removed)] };
             }
         );
         routes.MapRead(
-            "/v1/volume-uses",
+            VolumeApi.GetDiskUsage,
             "How many containers mount each volume on each node and, with size=true, the size of each volume.",
             (http, ct) => diskUsage.ReadAsync(http.GetQueryFlag("size"), ct),
-            ApiJsonContext.Default.VolumeDiskUsageResponse,
             (
                 "size",
                 "If true, includes the sizes. Docker has to read all files in the volumes for this, which can take minutes."
             )
         );
         routes.MapStream(
-            "/v1/volumes/{volume}/archive",
+            VolumeApi.BackUp,
             new RouteMetadata(
                 AccessLevel.Write,
                 "Returns the content of a volume as a tar archive. Its last entry contains the checksum of everything before it."
@@ -105,7 +91,7 @@ internal sealed class VolumeRoutes(
             backups.BackUpAsync
         );
         routes.MapStream(
-            "/v1/volumes/{volume}/restore",
+            VolumeApi.Restore,
             new RouteMetadata(
                 AccessLevel.Write,
                 $"Replaces the content of a volume with a backup. Send the backup over a WebSocket with sub-protocol {VolumeOperationResult.Protocol}."
@@ -125,9 +111,7 @@ internal sealed class VolumeRoutes(
                     ),
                 ],
             },
-            backups.RestoreAsync,
-            HttpMethods.Get,
-            HttpMethods.Connect
+            backups.RestoreAsync
         );
     }
 }

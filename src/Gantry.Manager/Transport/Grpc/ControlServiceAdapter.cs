@@ -2,6 +2,7 @@ using System.Net.ServerSentEvents;
 using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
@@ -34,7 +35,7 @@ internal sealed class ControlServiceAdapter(RequestDelegate rest)
             var json = buffer.ToArray();
 
             // The response to a change does not repeat, and may contain a token.
-            return GrpcRouteTable.Routes[method.Name].StartsWith(HttpMethods.Get, StringComparison.Ordinal)
+            return GrpcRouteTable.Routes[method.Name].Method == HttpMethod.Get
                 ? _responses.GetOrAdd(method.OutputType, json, EncodeBody)
                 : EncodeBody();
 
@@ -57,7 +58,12 @@ internal sealed class ControlServiceAdapter(RequestDelegate rest)
     /// <summary>Checks the credentials of a call whose message has not been read yet.</summary>
     public async Task<bool> IsAuthenticatedAsync(HttpContext call)
     {
-        await using var exchange = new RestExchange(rest, new(HttpMethods.Get, "/v1/me"), call, call.RequestAborted);
+        await using var exchange = new RestExchange(
+            rest,
+            new(HttpMethods.Get, LoginApi.GetCaller.Path),
+            call,
+            call.RequestAborted
+        );
         await (await exchange.WaitForResponseAsync(call.RequestAborted)).CopyToAsync(Stream.Null, call.RequestAborted);
         return exchange.StatusCode == StatusCodes.Status200OK;
     }
@@ -69,10 +75,7 @@ internal sealed class ControlServiceAdapter(RequestDelegate rest)
         Func<Stream, bool, Task<T>> read
     )
     {
-        var (request, ct) = (
-            RestRequest.FromMessage(GrpcRouteTable.Routes[method.Name], message),
-            call.CancellationToken
-        );
+        var (request, ct) = (RestRequest.FromMessage(method, message), call.CancellationToken);
         await using var exchange = new RestExchange(rest, request, call.GetHttpContext(), ct);
         try
         {

@@ -54,6 +54,6 @@ internal static class GrpcApi
 
     private static async ValueTask<bool> MayUploadAsync(HttpContext http, ControlServiceAdapter adapter) =>
         http.GetEndpoint()?.Metadata.GetMetadata<MethodDescriptor>() is { } method
-        && RestRequest.TakesBody(GrpcRouteTable.Routes[method.Name].Split(' ')[0])
+        && RestRequest.TakesBody(GrpcRouteTable.Routes[method.Name].Method.Method)
         && await adapter.IsAuthenticatedAsync(http);
 }

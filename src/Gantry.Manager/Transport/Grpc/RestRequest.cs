@@ -14,22 +14,21 @@ namespace Gantry.Manager.Transport.Grpc;
 internal sealed record RestRequest(string Method, string Path, QueryString Query = default, byte[]? Body = null)
 {
     /// <summary>
-    /// Fields go into the path if the route names them. The others go into the query of GET and DELETE, and otherwise
+    /// The first field goes into the path if that has a placeholder. The others go into the query of GET and DELETE, and otherwise
     /// into the body.
     /// </summary>
-    /// <param name="route">An entry of <see cref="GrpcRouteTable"/>.</param>
     /// <exception cref="RpcException">A field of the path is not a name.</exception>
-    public static RestRequest FromMessage(string route, IMessage message)
+    public static RestRequest FromMessage(MethodDescriptor call, IMessage message)
     {
-        var parts = route.Split(' ', '?');
-        var (method, path) = (parts[0], parts[1]);
-        var query = parts.Length > 2 ? new QueryString($"?{parts[2]}") : QueryString.Empty;
+        var route = GrpcRouteTable.Routes[call.Name];
+        var (method, path) = (route.Method.Method, route.Path);
+        var query = IsWatch(call) ? new QueryString("?watch=true") : QueryString.Empty;
         List<FieldDescriptor> body = [];
         foreach (var field in message.Descriptor.Fields.InFieldNumberOrder())
         {
-            var (placeholder, value) = ($"{{{field.Name}}}", field.Accessor.GetValue(message));
-            if (parts[1].Contains(placeholder, StringComparison.Ordinal))
-                path = path.Replace(placeholder, ToSegment(field, (string)value), StringComparison.Ordinal);
+            var value = field.Accessor.GetValue(message);
+            if (field.FieldNumber == 1 && route.Path.Split('{', '}') is [var before, _, var after])
+                path = before + ToSegment(field, (string)value) + after;
             else if (TakesBody(method) && field.Name != "dry_run")
                 body.Add(field);
             else if (IsSet(field, message))
@@ -38,6 +37,8 @@ internal sealed record RestRequest(string Method, string Path, QueryString Query
 
         return new RestRequest(method, path, query, body.Count == 0 ? null : Serialize(message, body));
     }
+
+    public static bool IsWatch(MethodDescriptor call) => call.Name.StartsWith("Watch", StringComparison.Ordinal);
 
     public static bool TakesBody(string method) => HttpMethods.IsPost(method) || HttpMethods.IsPut(method);
 

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Json;
 using System.Text.Json;
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.State;
@@ -570,7 +571,7 @@ public sealed class StackHostPrivilegeDetectorTests
 
         (await PutAsync(rig, Web("privileged: true"), "", ana)).EnsureSuccessStatusCode().Dispose();
 
-        Assert.Contains((await rig.GetAsync("/v1/events", ApiJsonContext.Default.ListResponseEventItem)).Items, e =>
+        Assert.Contains((await rig.CallAsync(EventApi.List)).Items, e =>
             e.Event is { Type: EventType.StackDeployed, Actor: "ana", Stack: "shop" }
         );
         Assert.Equal(["privileged: true"], rig.Store.Current.FindStack("shop")?.GrantedAccess);

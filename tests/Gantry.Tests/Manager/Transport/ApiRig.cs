@@ -4,6 +4,7 @@ using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Gantry.Client;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
@@ -56,6 +57,8 @@ internal sealed class ApiRig : IAsyncDisposable
     public WebApplication App { get; private set; } = null!;
 
     public HttpClient Http { get; private set; } = null!;
+
+    public GantryClient Client => new(Http, TimeProvider.System);
 
     /// <summary>The access level of requests without the header <c>X-Caller: nobody</c>.</summary>
     public AccessLevel Rights { get; set; } = AccessLevel.Admin;
@@ -163,6 +166,8 @@ internal sealed class ApiRig : IAsyncDisposable
 
         return Encoding.UTF8.GetString(answers.ToArray());
     }
+
+    public Task<T> CallAsync<T>(ApiRequest<T> request) => Client.CallAsync(request, Ct);
 
     public async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type)
     {

@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 
@@ -24,53 +25,27 @@ public sealed class ControlApiTests
         var change = await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse);
         await rig.WhenAsync(state => state.Find(change.DeploymentId!.Value)?.State == DeploymentState.Succeeded);
 
-        var service = Assert.Single(
-            (await rig.GetAsync("/v1/services?stack=shop", ApiJsonContext.Default.ListResponseServiceItem)).Items
-        );
+        var service = Assert.Single((await rig.CallAsync(ServiceApi.List.WithQuery("stack", "shop"))).Items);
         Assert.Equal(
             ("shop_web", "running", 2, 2),
             (service.FullName, service.State, service.Wanted, service.InService)
         );
         Assert.Equal(
             ["shop_web.1", "shop_web.2"],
-            (await rig.GetAsync("/v1/tasks?service=web", ApiJsonContext.Default.ListResponseTaskItem)).Items.Select(t =>
-                t.Name
-            )
+            (await rig.CallAsync(TaskApi.List.WithQuery("service", "web"))).Items.Select(t => t.Name)
         );
-        Assert.Equal("running", (await rig.GetAsync("/v1/stacks/shop", ApiJsonContext.Default.StackItem)).State);
-        Assert.Equal(
-            2,
-            Assert.Single((await rig.GetAsync("/v1/nodes", ApiJsonContext.Default.ListResponseNodeItem)).Items).Tasks
-        );
+        Assert.Equal("running", (await rig.CallAsync(StackApi.Get.For("shop"))).State);
+        Assert.Equal(2, Assert.Single((await rig.CallAsync(NodeApi.List)).Items).Tasks);
         Assert.Equal(
             DeploymentState.Succeeded,
-            (await rig.GetAsync($"/v1/deployments/{change.DeploymentId}", ApiJsonContext.Default.Deployment)).State
+            (await rig.CallAsync(DeploymentApi.Get.For($"{change.DeploymentId}"))).State
         );
-        Assert.Equal(
-            2,
-            Assert
-                .Single((await rig.GetAsync("/v1/deployments", ApiJsonContext.Default.ListResponseDeployment)).Items)
-                .Tasks.Count
+        Assert.Equal(2, Assert.Single((await rig.CallAsync(DeploymentApi.List)).Items).Tasks.Count);
+        Assert.Empty(Assert.Single((await rig.CallAsync(DeploymentApi.List.WithQuery("brief", true))).Items).Tasks);
+        Assert.Contains((await rig.CallAsync(EventApi.List.WithQuery("stack", "shop"))).Items, e =>
+            e.Event.Type == "stack.deployed"
         );
-        Assert.Empty(
-            Assert
-                .Single(
-                    (
-                        await rig.GetAsync("/v1/deployments?brief=true", ApiJsonContext.Default.ListResponseDeployment)
-                    ).Items
-                )
-                .Tasks
-        );
-        Assert.Contains(
-            (await rig.GetAsync("/v1/events?stack=shop", ApiJsonContext.Default.ListResponseEventItem)).Items,
-            e => e.Event.Type == "stack.deployed"
-        );
-        Assert.Equal(
-            "web:1",
-            Assert
-                .Single((await rig.GetAsync("/v1/images", ApiJsonContext.Default.ListResponseImageItem)).Items)
-                .Reference
-        );
+        Assert.Equal("web:1", Assert.Single((await rig.CallAsync(ImageApi.List)).Items).Reference);
     }
 
     [Fact]
@@ -98,9 +73,7 @@ public sealed class ControlApiTests
             TestContext.Current.CancellationToken
         );
 
-        var image = Assert.Single(
-            (await rig.GetAsync("/v1/images", ApiJsonContext.Default.ListResponseImageItem)).Items
-        );
+        var image = Assert.Single((await rig.CallAsync(ImageApi.List)).Items);
 
         Assert.Equal(["shop_later", "shop_web"], image.UsedBy);
     }
@@ -307,7 +280,7 @@ public sealed class ControlApiTests
             (
                 await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", $$"""{"replicas":{{replicas}}}""")
             ).Dispose();
-            Assert.Equal(replicas, (await rig.GetAsync("/v1/services/web", ApiJsonContext.Default.ServiceItem)).Wanted);
+            Assert.Equal(replicas, (await rig.CallAsync(ServiceApi.Get.For("web"))).Wanted);
         }
     }
 
@@ -378,7 +351,7 @@ public sealed class ControlApiTests
         (await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/start")).Dispose();
         await rig.WhenInServiceAsync("shop", 4);
 
-        var service = await rig.GetAsync("/v1/services/web", ApiJsonContext.Default.ServiceItem);
+        var service = await rig.CallAsync(ServiceApi.Get.For("web"));
         Assert.Equal(["replicas 4 (file: 2)", "image web:2 (file: web:1)"], service.Overrides);
     }
 
@@ -391,7 +364,7 @@ public sealed class ControlApiTests
         await DeployShopAsync(rig);
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/shop_web/scale", """{"replicas":3}""")).Dispose();
         await rig.WhenInServiceAsync("shop", 3);
-        var tasks = await rig.GetAsync("/v1/tasks?service=web", ApiJsonContext.Default.ListResponseTaskItem);
+        var tasks = await rig.CallAsync(TaskApi.List.WithQuery("service", "web"));
         Assert.All(tasks.Items, task => Assert.Equal(["replicas 3 (file: 2)"], task.Overrides));
 
         var change = await ApiRig.ReadAsync(

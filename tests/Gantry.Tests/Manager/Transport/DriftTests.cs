@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Networks;
 using Gantry.Model.Volumes;
@@ -62,10 +63,8 @@ public sealed class DriftTests
         (await rig.DeployAsync("shop", Web)).Dispose();
         await rig.WaitUntilFinishedAsync();
 
-        var network = await rig.GetAsync("/v1/networks/shop_back", ApiJsonContext.Default.NetworkItem);
-        var volume = Assert.Single(
-            (await rig.GetAsync("/v1/volumes", ApiJsonContext.Default.ListResponseVolumeItem)).Items
-        );
+        var network = await rig.CallAsync(NetworkApi.Get.For("shop_back"));
+        var volume = Assert.Single((await rig.CallAsync(VolumeApi.List)).Items);
 
         Assert.Equal("internal: false → true; options: +com.docker.network.driver.mtu", network.Drift["n1"]);
         Assert.Equal("options: +o +type", volume.Drift["n1"]);
@@ -79,8 +78,8 @@ public sealed class DriftTests
             rig.Store.Current.FindVolume("shop_data")!.Spec
         );
 
-        Assert.Empty((await rig.GetAsync("/v1/networks/shop_back", ApiJsonContext.Default.NetworkItem)).Drift);
-        Assert.Empty((await rig.GetAsync("/v1/volumes/shop_data", ApiJsonContext.Default.VolumeItem)).Drift);
+        Assert.Empty((await rig.CallAsync(NetworkApi.Get.For("shop_back"))).Drift);
+        Assert.Empty((await rig.CallAsync(VolumeApi.Get.For("shop_data"))).Drift);
         Assert.Empty((await StrictAsync(rig)).Warnings);
     }
 

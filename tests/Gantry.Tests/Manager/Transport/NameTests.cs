@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
@@ -31,14 +32,10 @@ public sealed class NameTests
                     "shop_Web.1",
                 ]
         )
-            Assert.EndsWith(
-                name,
-                (await rig.GetAsync($"/v1/tasks/{name}", ApiJsonContext.Default.TaskItem)).Name,
-                StringComparison.Ordinal
-            );
+            Assert.EndsWith(name, (await rig.CallAsync(TaskApi.Get.For($"{name}"))).Name, StringComparison.Ordinal);
         Assert.Equal(
             "peer0.org1.example.com",
-            (await rig.GetAsync("/v1/services/shop_peer0.org1.example.com", ApiJsonContext.Default.ServiceItem)).Name
+            (await rig.CallAsync(ServiceApi.Get.For("shop_peer0.org1.example.com"))).Name
         );
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Registries;
 
@@ -20,15 +21,9 @@ public sealed class SingleItemTests
         (await rig.SendAsync(HttpMethod.Put, "/v1/registries/localhost:5000", Login)).Dispose();
         await rig.WhenInServiceAsync("shop", 1);
 
-        Assert.Equal("shop", (await rig.GetAsync("/v1/volumes/shop_data", ApiJsonContext.Default.VolumeItem)).Stack);
-        Assert.Equal(
-            "shop",
-            (await rig.GetAsync("/v1/networks/shop_default", ApiJsonContext.Default.NetworkItem)).Stack
-        );
-        Assert.Equal(
-            "ann",
-            (await rig.GetAsync("/v1/registries/localhost:5000", ApiJsonContext.Default.RegistryItem)).Username
-        );
+        Assert.Equal("shop", (await rig.CallAsync(VolumeApi.Get.For("shop_data"))).Stack);
+        Assert.Equal("shop", (await rig.CallAsync(NetworkApi.Get.For("shop_default"))).Stack);
+        Assert.Equal("ann", (await rig.CallAsync(RegistryLoginApi.Get.For("localhost:5000"))).Username);
     }
 
     [Theory]

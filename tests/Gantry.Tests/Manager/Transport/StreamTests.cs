@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json;
+using Gantry.Client.Routes;
 using Gantry.Manager.Transport.OpenApi;
 using Gantry.Model.Api;
 using Gantry.Model.Wire;
@@ -255,7 +256,7 @@ public sealed class StreamTests
         Assert.Equal(["cat"], started.Command);
 
         // S51: an event records who opened a shell, and in which service.
-        var events = await rig.GetAsync("/v1/events?type=task.exec", ApiJsonContext.Default.ListResponseEventItem);
+        var events = await rig.CallAsync(EventApi.List.WithQuery("type", "task.exec"));
         Assert.Equal(
             ("ann", "shop", "web"),
             (Assert.Single(events.Items).Event.Actor, events.Items[0].Event.Stack, events.Items[0].Event.Service)
@@ -296,13 +297,10 @@ public sealed class StreamTests
         await using var rig = await CreateDeployedRigAsync();
         rig.Worker = _ => Lines([("last words", 1)]);
 
-        var explanation = await rig.GetAsync("/v1/tasks/shop_web.1/explanation", ApiJsonContext.Default.Explanation);
+        var explanation = await rig.CallAsync(TaskApi.Explain.For("shop_web.1"));
 
         Assert.Equal(["last words"], explanation.LastLogLines);
-        Assert.Equal(
-            "running",
-            (await rig.GetAsync("/v1/services/web/explanation", ApiJsonContext.Default.Explanation)).State
-        );
+        Assert.Equal("running", (await rig.CallAsync(ServiceApi.Explain.For("web"))).State);
     }
 
     [Fact]

@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 
 namespace Gantry.Tests.Manager.Transport;
@@ -138,15 +139,9 @@ public sealed class StrictRequestTests
         (await rig.SendAsync(HttpMethod.Delete, "/v1/stacks/shop")).Dispose();
         await rig.WhenAsync(state => state.FindStack("shop") is null);
 
-        Assert.NotEmpty(
-            (await rig.GetAsync("/v1/events?stack=shop", ApiJsonContext.Default.ListResponseEventItem)).Items
-        );
-        Assert.Empty(
-            (await rig.GetAsync("/v1/events?stack=nosuch", ApiJsonContext.Default.ListResponseEventItem)).Items
-        );
-        Assert.Empty(
-            (await rig.GetAsync("/v1/deployments?stack=nosuch", ApiJsonContext.Default.ListResponseDeployment)).Items
-        );
+        Assert.NotEmpty((await rig.CallAsync(EventApi.List.WithQuery("stack", "shop"))).Items);
+        Assert.Empty((await rig.CallAsync(EventApi.List.WithQuery("stack", "nosuch"))).Items);
+        Assert.Empty((await rig.CallAsync(DeploymentApi.List.WithQuery("stack", "nosuch"))).Items);
     }
 
     [Fact]
@@ -171,9 +166,7 @@ public sealed class StrictRequestTests
         (await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/stop")).Dispose();
         (await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n1/update", """{"availability":"drain"}""")).Dispose();
 
-        var last = Assert.Single(
-            (await rig.GetAsync("/v1/events?limit=1", ApiJsonContext.Default.ListResponseEventItem)).Items
-        );
+        var last = Assert.Single((await rig.CallAsync(EventApi.List.WithQuery("limit", "1"))).Items);
         var found = Assert.Single(
             (await rig.GetAsync($"/v1/events?limit=1&{query}", ApiJsonContext.Default.ListResponseEventItem)).Items
         );

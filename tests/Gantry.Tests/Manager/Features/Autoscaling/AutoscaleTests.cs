@@ -1,7 +1,7 @@
 using System.Net;
+using Gantry.Client.Routes;
 using Gantry.Manager.Features.Autoscaling;
 using Gantry.Manager.State;
-using Gantry.Model.Api;
 using Gantry.Model.Ingress;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
@@ -149,7 +149,7 @@ public sealed class AutoscaleTests : IAsyncLifetime
         await _rig.WhenAsync(_ => Service.ImageVolumePaths.Count > 0);
 
         Assert.Equal(1, await MeasureAsync(cores: 2));
-        var item = await _rig.GetAsync("/v1/services/shop_web", ApiJsonContext.Default.ServiceItem);
+        var item = await _rig.CallAsync(ServiceApi.Get.For("shop_web"));
         Assert.Contains("/db", item.Blocked, StringComparison.Ordinal);
     }
 

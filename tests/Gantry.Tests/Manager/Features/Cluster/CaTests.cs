@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
@@ -21,7 +22,7 @@ public sealed class CaTests
     public async Task Nodes_pending_CA_rotation_are_listed_except_for_the_local_worker()
     {
         await using var rig = await ApiRig.StartAsync();
-        var calm = await rig.GetAsync("/v1/ca", ApiJsonContext.Default.CaItem);
+        var calm = await rig.CallAsync(ClusterApi.GetCa);
         await rig.Store.UpdateAsync(
             tx =>
             {
@@ -61,7 +62,7 @@ public sealed class CaTests
             Ct
         );
 
-        var under = await rig.GetAsync("/v1/ca", ApiJsonContext.Default.CaItem);
+        var under = await rig.CallAsync(ClusterApi.GetCa);
 
         Assert.Null(calm.Rotation);
         Assert.Equal(64, calm.Fingerprint.Length);

@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
@@ -20,7 +21,7 @@ public sealed class ClusterTests
         await SetForeignAsync(rig, "10.128.62.0/24");
         await rig.DeployShopAsync();
 
-        var cluster = await rig.GetAsync("/v1/cluster", ApiJsonContext.Default.ClusterItem);
+        var cluster = await rig.CallAsync(ClusterApi.Get);
 
         Assert.Equal(
             ("10.128.0.0/9", 511, SchedulingStrategy.Spread),
@@ -65,10 +66,7 @@ public sealed class ClusterTests
     public async Task The_node_certificate_lifetime_can_be_read_and_changed()
     {
         await using var rig = await ApiRig.StartAsync();
-        Assert.Equal(
-            TimeSpan.FromDays(90),
-            (await rig.GetAsync("/v1/cluster", ApiJsonContext.Default.ClusterItem)).NodeCertificateLife
-        );
+        Assert.Equal(TimeSpan.FromDays(90), (await rig.CallAsync(ClusterApi.Get)).NodeCertificateLife);
 
         using var response = await rig.SendAsync(
             HttpMethod.Post,
@@ -181,7 +179,7 @@ public sealed class ClusterTests
             """{"heartbeatEvery":"00:00:00.5"}"""
         );
 
-        var shown = await rig.GetAsync("/v1/cluster", ApiJsonContext.Default.ClusterItem);
+        var shown = await rig.CallAsync(ClusterApi.Get);
         Assert.Equal(
             "heartbeat interval 500 ms, suspected after 3 s, down after 12 s, grace period after a manager restart 15 s",
             shown.Liveness.ToString()

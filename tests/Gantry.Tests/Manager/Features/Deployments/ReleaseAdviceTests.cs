@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Tests.Cli;
 using Gantry.Tests.Manager.Transport;
@@ -49,7 +50,7 @@ public sealed class ReleaseAdviceTests
             .EnsureSuccessStatusCode()
             .Dispose();
         await rig.WhenAsync(state => state.Services.Any());
-        var jobs = await rig.GetAsync("/v1/jobs", ApiJsonContext.Default.ListResponseJobItem);
+        var jobs = await rig.CallAsync(JobApi.List);
         var runs = Gantry
             .Model.Jobs.CronSchedule.FromPolicy(rig.Store.Current.Services.Single().Spec.Cron!)!
             .GetRunsAtClockChange(DateTimeOffset.Parse("2027-03-27T12:00:00Z", CultureInfo.InvariantCulture));

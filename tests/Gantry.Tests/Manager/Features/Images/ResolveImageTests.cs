@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
 using System.Text.Json;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Stacks;
@@ -201,7 +202,7 @@ public sealed class ResolveImageTests
             (change.Kind, Assert.Single(change.Reasons))
         );
         Assert.Empty(change.Tasks);
-        Assert.True((await rig.GetAsync("/v1/services/web", ApiJsonContext.Default.ServiceItem)).Spec.ImageByName);
+        Assert.True((await rig.CallAsync(ServiceApi.Get.For("web"))).Spec.ImageByName);
         Assert.Equal([null], await IdentitiesAsync(rig));
     }
 
@@ -258,7 +259,7 @@ public sealed class ResolveImageTests
         );
 
     private static async Task<IEnumerable<string?>> IdentitiesAsync(ApiRig rig) =>
-        (await rig.GetAsync("/v1/images", ApiJsonContext.Default.ListResponseImageItem)).Items.Select(i => i.Identity);
+        (await rig.CallAsync(ImageApi.List)).Items.Select(i => i.Identity);
 
     private static string Format(StackChangePlan plan) =>
         JsonSerializer.Serialize(plan, ApiJsonContext.Default.StackChangePlan);

@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -96,7 +97,7 @@ public sealed class NodeLifeTests
         Assert.Equal((HttpStatusCode.UnprocessableEntity, HttpStatusCode.OK), (response.StatusCode, forced.StatusCode));
         Assert.Contains(
             "gantry volume reset shop_data",
-            (await rig.GetAsync("/v1/volumes/shop_data", ApiJsonContext.Default.VolumeItem)).Problem,
+            (await rig.CallAsync(VolumeApi.Get.For("shop_data"))).Problem,
             StringComparison.Ordinal
         );
     }

@@ -1,4 +1,4 @@
-using Gantry.Model.Api;
+using Gantry.Client.Routes;
 using Gantry.Tests.Manager.Transport;
 
 namespace Gantry.Tests.Manager.Features.RegistryLogins;
@@ -30,7 +30,7 @@ public sealed class UpdateLoginTests
             )
         ).Dispose();
 
-        var retained = (await rig.GetAsync("/v1/registries", ApiJsonContext.Default.ListResponseRegistryItem)).Items;
+        var retained = (await rig.CallAsync(RegistryLoginApi.List)).Items;
         Assert.Equal(
             username,
             string.Join(',', retained.Where(r => r.Host == "shop@r.example").Select(r => r.Username))

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text;
 using System.Text.Json;
+using Gantry.Client.Routes;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Model.Api;
 using Gantry.Model.Secrets;
@@ -104,18 +105,16 @@ public sealed class SecretTests
         );
 
         await rig.WaitUntilFinishedAsync();
-        var use = Assert.Single(
-            (await rig.GetAsync("/v1/secrets/key/uses", ApiJsonContext.Default.ListResponseSecretConsumerItem)).Items
-        );
+        var use = Assert.Single((await rig.CallAsync(SecretApi.ListConsumers(SecretKind.Secret).For("key"))).Items);
         Assert.Equal(
             ("shop_web", 3, "shop_web.1", "n1", "running"),
             (use.Service, use.Version, use.Task, use.Node, use.State)
         );
         Assert.Equal(
             [(3, true, "shop_web"), (2, false, ""), (1, false, "")],
-            (
-                await rig.GetAsync("/v1/secrets/key/versions", ApiJsonContext.Default.ListResponseSecretVersionItem)
-            ).Items.Select(v => (v.Version, v.IsCurrent, string.Join(' ', v.UsedBy)))
+            (await rig.CallAsync(SecretApi.ListVersions(SecretKind.Secret).For("key"))).Items.Select(v =>
+                (v.Version, v.IsCurrent, string.Join(' ', v.UsedBy))
+            )
         );
     }
 

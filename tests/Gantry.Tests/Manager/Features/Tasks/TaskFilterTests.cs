@@ -1,6 +1,6 @@
+using Gantry.Client.Routes;
 using Gantry.Manager.Features.Tasks;
 using Gantry.Manager.State;
-using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
@@ -75,11 +75,8 @@ public sealed class TaskFilterTests
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/restart")).EnsureSuccessStatusCode().Dispose();
         await rig.WaitUntilFinishedAsync();
 
-        var current = await rig.GetAsync("/v1/tasks?service=web", ApiJsonContext.Default.ListResponseTaskItem);
-        var withPrevious = await rig.GetAsync(
-            "/v1/tasks?service=web&previous=true",
-            ApiJsonContext.Default.ListResponseTaskItem
-        );
+        var current = await rig.CallAsync(TaskApi.List.WithQuery("service", "web"));
+        var withPrevious = await rig.CallAsync(TaskApi.List.WithQuery("service", "web").WithQuery("previous", true));
 
         Assert.Equal(2 * current.Items.Count, withPrevious.Items.Count);
         Assert.All(withPrevious.Items.ExceptBy(current.Items.Select(t => t.Id), t => t.Id), t =>

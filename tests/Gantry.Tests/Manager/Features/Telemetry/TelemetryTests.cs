@@ -1,6 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Gantry.Client.Routes;
 using Gantry.Manager.Features.Telemetry;
 using Gantry.Manager.Transport;
 using Gantry.Manager.Transport.OpenApi;
@@ -124,7 +125,7 @@ public sealed partial class TelemetryTests : IAsyncLifetime
         Assert.Contains($"gantry_node_load1{{node=\"{node.Name}\"}} 1.5", lines);
         Assert.Contains($"gantry_node_disk_used_bytes{{node=\"{node.Name}\"}} 7000", lines);
         Assert.Contains("gantry_service_cpu_cores{service=\"shop_web\",stack=\"shop\"} 0.125", lines);
-        var shown = await _rig.GetAsync("/v1/nodes", ApiJsonContext.Default.ListResponseNodeItem);
+        var shown = await _rig.CallAsync(NodeApi.List);
         Assert.Equal((3_000, 7_000), (shown.Items[0].Usage.MemoryUsedBytes, shown.Items[0].Usage.DiskUsedBytes));
         Assert.Equal(NodeResourceUsage.None, _rig.Store.Current.Find(node.Id)?.Usage);
     }
@@ -163,10 +164,7 @@ public sealed partial class TelemetryTests : IAsyncLifetime
         (await _rig.DeployAsync("shop", Compose)).EnsureSuccessStatusCode().Dispose();
         await _rig.WhenInServiceAsync("shop", 2);
 
-        var groups = await _rig.GetAsync(
-            "/v1/prometheus/targets",
-            ApiJsonContext.Default.IReadOnlyListPrometheusTargetGroup
-        );
+        var groups = await _rig.CallAsync(MonitorApi.ListTargets);
 
         Assert.Equal(["leader", "task"], groups.Select(group => group.Labels["__meta_gantry_role"]));
         Assert.Equal(["192.0.2.1:9100"], groups[1].Targets);

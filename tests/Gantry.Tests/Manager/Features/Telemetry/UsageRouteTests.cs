@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
@@ -22,26 +23,17 @@ public sealed class UsageRouteTests
         );
         rig.Usages.History.Record(rig.Store.Current, rig.Usages, TimeProvider.System.GetUtcNow());
 
-        var cluster = await rig.GetAsync("/v1/usage", ApiJsonContext.Default.ResourceUsageHistory);
-        var day = await rig.GetAsync("/v1/nodes/n1/usage?last=24h", ApiJsonContext.Default.ResourceUsageHistory);
-        var web = await rig.GetAsync(
-            "/v1/services/shop_web/usage?last=90m",
-            ApiJsonContext.Default.ResourceUsageHistory
-        );
+        var cluster = await rig.CallAsync(MonitorApi.GetClusterUsage);
+        var day = await rig.CallAsync(MonitorApi.GetNodeUsage.For("n1").WithQuery("last", "24h"));
+        var web = await rig.CallAsync(MonitorApi.GetServiceUsage.For("shop_web").WithQuery("last", "90m"));
 
-        var service = Assert.Single(
-            (await rig.GetAsync("/v1/usage/services", ApiJsonContext.Default.ListResponseServiceResourceUsage)).Items
-        );
+        var service = Assert.Single((await rig.CallAsync(MonitorApi.ListServiceUsage)).Items);
         Assert.Equal(
             ("shop_web", 1, 0.25),
             (service.Service, service.Tasks, Math.Round(service.Latest?.CpuCores ?? 0, 2))
         );
         Assert.Equal([.. Enumerable.Repeat<double?>(null, 11), service.Latest?.CpuCores], service.CpuLastHour);
-        Assert.Equal(
-            2,
-            (await rig.GetAsync("/v1/nodes/n1", ApiJsonContext.Default.NodeItem)).CpuLastHour[^1] ?? 0,
-            tolerance: 0.002
-        );
+        Assert.Equal(2, (await rig.CallAsync(NodeApi.Get.For("n1"))).CpuLastHour[^1] ?? 0, tolerance: 0.002);
 
         Assert.Equal((10, 2), (cluster.StepSeconds, Math.Round(Assert.Single(cluster.Points).CpuCores, 2)));
         Assert.Equal((300, 2), (day.StepSeconds, Math.Round(Assert.Single(day.Points).CpuCores, 2)));

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using System.Text.Json;
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Model.Api;
 using Gantry.Model.Registries;
@@ -127,9 +128,7 @@ public sealed class UserTests
             .EnsureSuccessStatusCode()
             .Dispose();
 
-        var roles = (
-            await rig.GetAsync("/v1/roles", ApiJsonContext.Default.ListResponseUserRoleItem)
-        ).Items.ToDictionary(r => r.Name);
+        var roles = (await rig.CallAsync(UserApi.ListRoles)).Items.ToDictionary(r => r.Name);
 
         Assert.Equal([Role.Viewer, Role.Deployer, Role.Operator, Role.Admin], roles.Keys);
         Assert.Equal(new UserRoleHolder("dora", "shop", null), Assert.Single(roles[Role.Deployer].Holders));
@@ -145,10 +144,7 @@ public sealed class UserTests
         );
         Assert.Equal(Role.Deployer, roles[Role.Admin].Actions.Single(a => a.Route == "PUT /v1/stacks/{name}").Since);
         Assert.DoesNotContain(roles[Role.Viewer].Actions, a => a.Route == "PUT /v1/stacks/{name}");
-        Assert.Equal(
-            Role.Operator,
-            (await rig.GetAsync("/v1/roles/operator", ApiJsonContext.Default.UserRoleItem)).Name
-        );
+        Assert.Equal(Role.Operator, (await rig.CallAsync(UserApi.GetRole.For("operator"))).Name);
         using var unknown = await rig.SendAsync(HttpMethod.Get, "/v1/roles/king");
         Assert.Equal(HttpStatusCode.NotFound, unknown.StatusCode);
     }

@@ -1,4 +1,4 @@
-using Gantry.Model.Api;
+using Gantry.Client.Routes;
 using Gantry.Model.Volumes;
 using Gantry.Tests.Manager.Transport;
 
@@ -20,19 +20,15 @@ public sealed class KeptVolumeTests
             Ct
         );
 
-        var retained = Assert.Single(
-            (await rig.GetAsync("/v1/volumes", ApiJsonContext.Default.ListResponseVolumeItem)).Items
-        );
+        var retained = Assert.Single((await rig.CallAsync(VolumeApi.List)).Items);
         Assert.Equal(("shop_data", null, true), (retained.Name, retained.Stack, retained.Kept));
         Assert.Equal(["n1"], retained.Nodes);
-        Assert.True((await rig.GetAsync("/v1/volumes/shop_data", ApiJsonContext.Default.VolumeItem)).Kept);
+        Assert.True((await rig.CallAsync(VolumeApi.Get.For("shop_data"))).Kept);
 
         (await rig.DeployAsync("shop", Web)).Dispose();
         await rig.WhenInServiceAsync("shop", 1);
 
-        var used = Assert.Single(
-            (await rig.GetAsync("/v1/volumes", ApiJsonContext.Default.ListResponseVolumeItem)).Items
-        );
+        var used = Assert.Single((await rig.CallAsync(VolumeApi.List)).Items);
         Assert.Equal(("shop", false), (used.Stack, used.Kept));
     }
 

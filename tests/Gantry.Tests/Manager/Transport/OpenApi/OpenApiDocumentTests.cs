@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Gantry.Client.Routes;
 using Gantry.Manager.Transport.OpenApi;
 using Gantry.Model.Api;
 using Gantry.Tests.Testing;
@@ -200,9 +201,7 @@ public sealed class OpenApiDocumentTests
 
     private static async Task<string> PathAsync(ApiRig rig, Operation operation)
     {
-        var deployment = (await rig.GetAsync("/v1/deployments", ApiJsonContext.Default.ListResponseDeployment))
-            .Items[0]
-            .Id.ToString();
+        var deployment = (await rig.CallAsync(DeploymentApi.List)).Items[0].Id.ToString();
         return DryRunTests
             .FillPattern(operation.Pattern)
             .Replace("{task}", "shop_web.1", StringComparison.Ordinal)

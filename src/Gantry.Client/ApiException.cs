@@ -1,11 +1,15 @@
 using System.Net;
 
-namespace Gantry.Web.Client;
+namespace Gantry.Client;
 
 /// <summary>A request to the control API failed.</summary>
 /// <param name="status">The HTTP status, or 0 if there was no response.</param>
-public sealed class ApiException(HttpStatusCode status, string message, IReadOnlyList<string> problems)
-    : Exception(message)
+public sealed class ApiException(
+    HttpStatusCode status,
+    string message,
+    IReadOnlyList<string> problems,
+    Exception? cause = null
+) : Exception(message, cause)
 {
     public HttpStatusCode Status => status;
 
