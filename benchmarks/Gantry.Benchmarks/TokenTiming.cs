@@ -1,4 +1,3 @@
-using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.State;
@@ -33,8 +32,7 @@ internal static class TokenTiming
         await new UserOperations(store, run.Time).StoreAsync("ann", user, default, actor, dryRun: false, ct);
         var credentials = new CredentialOperations(store, new DataKeyCipher(new byte[32]), ids, run.Time);
         var request = new CreateCredentialRequest(CredentialKind.Token, "laptop");
-        var created = await credentials.CreateAsync("ann", request, actor, dryRun: false, ct);
-        var (_, token) = ((ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded)created).Item;
+        var (_, token) = await credentials.CreateAsync("ann", request, actor, dryRun: false, ct);
 
         var percent = 100 * Math.Abs(MeasureCorrelation(credentials, token, run.Time));
         return [new Figure("correlation of matched length and rejection time", percent, Bound.AtMost, 5, "%")];

@@ -23,21 +23,6 @@ internal static class ChangeResponseMapper
         return ToSuccessResponse(report, isMinimal);
     }
 
-    /// <exception cref="ApiProblemException">Nothing was changed.</exception>
-    public static T GetResultOrThrow<T>(ObjectChangeOutcome<T> outcome) =>
-        outcome switch
-        {
-            ObjectChangeOutcome<T>.Succeeded(var item) => item,
-            ObjectChangeOutcome<T>.NotFound(var reason) => throw ApiProblemFactory.CreateNotFound(reason),
-            ObjectChangeOutcome<T>.PreconditionFailed(var reason) => throw ApiProblemFactory.CreatePreconditionFailed(
-                reason
-            ),
-            ObjectChangeOutcome<T>.LoginFailed(var reason) => throw ApiProblemFactory.CreateRegistryLoginFailed(reason),
-            ObjectChangeOutcome<T>.Rejected(var reason) => throw ApiProblemFactory.CreateRefused(reason),
-            ObjectChangeOutcome<T>.Forbidden(var reason) => throw ApiProblemFactory.CreateForbidden(reason),
-            _ => throw new UnreachableException($"Unexpected result of the change: {outcome}."),
-        };
-
     private static ApiProblemException ToProblem(StackChangeOutcome refusal) =>
         refusal switch
         {

@@ -83,7 +83,7 @@ internal sealed class IdempotencyStore(StateStore store, DataKeyCipher cipher, T
                 },
                 isMinimal: true
             ),
-            ObjectChangeOutcome<JobRun>.Succeeded(var run) => ApiResponse.FromJson(run),
+            JobRun run => ApiResponse.FromJson(run),
             _ => null,
         };
 

@@ -1,4 +1,3 @@
-using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Managers;
@@ -6,9 +5,9 @@ using Gantry.Manager.Features.Users;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
 using Gantry.Manager.State.Sqlite;
+using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Managers;
-using Gantry.Model.Users;
 using Gantry.Nodes.Managers;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
@@ -97,12 +96,18 @@ internal sealed partial class SingleManagerRole(NodeContext node, ManagerHost ho
         if (_settings.Administrator.Token is { } token && !term.Token.Matches(token))
             LogOtherToken(node.Logs.CreateLogger<SingleManagerRole>());
         if (
-            _settings.Administrator is { User: { } user, Password: { } password }
-            && !term.Store.Current.HasFirstUser()
-            && await term.GetService<UserOperations>().CreateFirstAsync(password, new Actor(user), ct)
-                is ObjectChangeOutcome<User>.Rejected(var reason)
+            _settings.Administrator is not { User: { } user, Password: { } password }
+            || term.Store.Current.HasFirstUser()
         )
-            throw new NodeException(NodeFailure.InvalidSettings, $"Cannot create --admin-user: {reason}");
+            return;
+        try
+        {
+            await term.GetService<UserOperations>().CreateFirstAsync(password, new Actor(user), ct);
+        }
+        catch (ApiProblemException ex)
+        {
+            throw new NodeException(NodeFailure.InvalidSettings, $"Cannot create --admin-user: {ex.Message}");
+        }
     }
 
     private void SaveToken(AdminToken token)

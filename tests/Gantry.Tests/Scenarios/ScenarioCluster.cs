@@ -15,6 +15,7 @@ using Gantry.Manager.Orchestration.Planning.Explaining;
 using Gantry.Manager.Orchestration.Planning.Rebalancing;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
@@ -331,19 +332,17 @@ internal sealed class ScenarioCluster : IAsyncDisposable
         }
 
         var deployment = _store.Current.GetDeployments(stack).Last(d => d.Service is null).Id;
-        Assert.IsType<ObjectChangeOutcome<Deployment>.Succeeded>(
-            await _store.UpdateAsync(
-                tx =>
-                    RolloutControlOperation.Apply(
-                        tx,
-                        deployment,
-                        Enum.Parse<RolloutAction>(verb, ignoreCase: true),
-                        StackEtagPrecondition.None,
-                        new Actor("ana"),
-                        Now
-                    ),
-                ct
-            )
+        await _store.UpdateAsync(
+            tx =>
+                RolloutControlOperation.Apply(
+                    tx,
+                    deployment,
+                    Enum.Parse<RolloutAction>(verb, ignoreCase: true),
+                    StackEtagPrecondition.None,
+                    new Actor("ana"),
+                    Now
+                ),
+            ct
         );
         await SettleAsync(ct);
     }
@@ -390,14 +389,10 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             ct
         );
 
-    private async Task ChangeNodeAsync(
-        string name,
-        Func<Transaction, NodeId, ObjectChangeOutcome<Node>> apply,
-        CancellationToken ct
-    )
+    private async Task ChangeNodeAsync(string name, Func<Transaction, NodeId, Node> apply, CancellationToken ct)
     {
         var id = _store.Current.Nodes.Single(n => n.Name == name).Id;
-        Assert.IsType<ObjectChangeOutcome<Node>.Succeeded>(await _store.UpdateAsync(tx => apply(tx, id), ct));
+        await _store.UpdateAsync(tx => apply(tx, id), ct);
         await SettleAsync(ct);
     }
 
@@ -662,10 +657,11 @@ internal sealed class ScenarioCluster : IAsyncDisposable
             tx =>
             {
                 var context = new ChangeContext(tx, new Actor("ana"), Now, _ids);
-                return verb == "run" ? DescribeRejection(JobOperations.Run(context, id, ServiceEtagPrecondition.None))
+                return verb == "run"
+                        ? DescribeRejection(() => JobOperations.Run(context, id, ServiceEtagPrecondition.None))
                     : verb == "cancel"
-                        ? DescribeRejection(JobOperations.Cancel(context, id, null, ServiceEtagPrecondition.None))
-                    : DescribeRejection(
+                        ? DescribeRejection(() => JobOperations.Cancel(context, id, null, ServiceEtagPrecondition.None))
+                    : DescribeRejection(() =>
                         JobOperations.Suspend(context, id, verb == "suspend", ServiceEtagPrecondition.None)
                     );
             },
@@ -675,8 +671,18 @@ internal sealed class ScenarioCluster : IAsyncDisposable
         return rejection;
     }
 
-    private static string DescribeRejection<T>(ObjectChangeOutcome<T> outcome) =>
-        outcome is ObjectChangeOutcome<T>.Rejected(var reason) ? $"{reason}\n" : "";
+    private static string DescribeRejection(Action change)
+    {
+        try
+        {
+            change();
+            return "";
+        }
+        catch (ApiProblemException ex)
+        {
+            return $"{ex.Message}\n";
+        }
+    }
 
     private string Runs() =>
         string.Concat(

@@ -2,7 +2,6 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Cluster;
@@ -109,21 +108,19 @@ internal sealed class LinkRig : IAsyncDisposable
     }
 
     public async Task<EncodedJoinToken> CreateTokenAsync(TimeSpan? lifetime = null, int uses = 1) =>
-        Assert
-            .IsType<ObjectChangeOutcome<(JoinToken Token, EncodedJoinToken Text)>.Succeeded>(
-                await Tokens.CreateAsync(
-                    new CreateJoinTokenRequest(
-                        NodeRole.Worker,
-                        (int)(lifetime ?? TimeSpan.FromHours(1)).TotalSeconds,
-                        uses
-                    ),
-                    default,
-                    new Actor("ana"),
-                    dryRun: false,
-                    Ct
-                )
+        (
+            await Tokens.CreateAsync(
+                new CreateJoinTokenRequest(
+                    NodeRole.Worker,
+                    (int)(lifetime ?? TimeSpan.FromHours(1)).TotalSeconds,
+                    uses
+                ),
+                default,
+                new Actor("ana"),
+                dryRun: false,
+                Ct
             )
-            .Item.Text;
+        ).Text;
 
     /// <summary>A data folder that has joined nothing yet.</summary>
     public NodeCredentialsStore NewFolder() => new(_folder.CreateSubdirectory($"node{_folders++}").FullName);

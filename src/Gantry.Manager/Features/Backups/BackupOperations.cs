@@ -1,6 +1,7 @@
 using Gantry.Backup.Archive;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
 
@@ -15,17 +16,12 @@ internal sealed class BackupOperations(
 )
 {
     /// <summary>Makes a scheduled backup due now.</summary>
-    public ValueTask<ObjectChangeOutcome<BackupPlan>> RequestAsync(
-        string name,
-        Actor actor,
-        bool dryRun,
-        CancellationToken ct
-    ) =>
-        store.UpdateAsync<ObjectChangeOutcome<BackupPlan>>(
+    public ValueTask<BackupPlan> RequestAsync(string name, Actor actor, bool dryRun, CancellationToken ct) =>
+        store.UpdateAsync(
             tx =>
             {
                 if (BackupPlan.FindAll(tx.State).FirstOrDefault(p => p.Name == name) is not { } plan)
-                    return new ObjectChangeOutcome<BackupPlan>.NotFound(
+                    throw ApiProblemFactory.CreateNotFound(
                         $"No service '{name}' with x-gantry.backup found. List the backups with 'gantry cluster status'."
                     );
                 var status = plan.Status with { Requests = plan.Status.Requests + 1 };
@@ -37,7 +33,7 @@ internal sealed class BackupOperations(
                         $"{actor} requested a backup of {name}."
                     )
                 );
-                return new ObjectChangeOutcome<BackupPlan>.Succeeded(plan with { Status = status });
+                return plan with { Status = status };
             },
             dryRun,
             ct

@@ -107,6 +107,5 @@ internal sealed class BackupRoutes(
         return ToResponse(await updateSettings.RunAsync(settings, request.Actor, request.IsDryRun, request.Aborted));
     }
 
-    private BackupItem ToResponse(ObjectChangeOutcome<BackupPlan> outcome) =>
-        ChangeResponseMapper.GetResultOrThrow(outcome).ToItem(clock.Wall.GetUtcNow());
+    private BackupItem ToResponse(BackupPlan plan) => plan.ToItem(clock.Wall.GetUtcNow());
 }

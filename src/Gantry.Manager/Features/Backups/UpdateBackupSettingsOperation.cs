@@ -4,6 +4,7 @@ using Gantry.Backup.Storage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
@@ -17,7 +18,7 @@ internal sealed class UpdateBackupSettingsOperation(StateStore store, DataKeyCip
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(30);
 
     /// <param name="dryRun">Validates the request, but does not contact the S3 server.</param>
-    public async Task<ObjectChangeOutcome<BackupPlan>> RunAsync(
+    public async Task<BackupPlan> RunAsync(
         BackupSettingsRequest request,
         Actor actor,
         bool dryRun,
@@ -28,10 +29,8 @@ internal sealed class UpdateBackupSettingsOperation(StateStore store, DataKeyCip
             (ValidateSchedule(request) ?? ValidateS3(request) ?? (dryRun ? null : await ProbeAsync(request, ct))) is
             { } problem
         )
-            return new ObjectChangeOutcome<BackupPlan>.Rejected(problem);
-        return new ObjectChangeOutcome<BackupPlan>.Succeeded(
-            await store.UpdateAsync(tx => Apply(tx, request, actor), dryRun, ct)
-        );
+            throw ApiProblemFactory.CreateRefused(problem);
+        return await store.UpdateAsync(tx => Apply(tx, request, actor), dryRun, ct);
     }
 
     private static string? ValidateS3(BackupSettingsRequest request) =>

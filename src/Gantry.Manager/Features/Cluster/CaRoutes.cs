@@ -35,14 +35,12 @@ internal sealed class CaRoutes(StateStore store, ClusterCertificateAuthority aut
 
     private async Task<CaItem> RotateAsync(MutatingApiRequest<CaRotateRequest> request)
     {
-        var settings = ChangeResponseMapper.GetResultOrThrow(
-            await rotateCa.RunAsync(
-                request.ReadBody(),
-                request.ClusterCondition,
-                request.Actor,
-                request.IsDryRun,
-                request.Aborted
-            )
+        var settings = await rotateCa.RunAsync(
+            request.ReadBody(),
+            request.ClusterCondition,
+            request.Actor,
+            request.IsDryRun,
+            request.Aborted
         );
         return CaItemMapper.ToItem(store.Current, settings, authority);
     }

@@ -33,14 +33,12 @@ internal sealed class ClusterRoutes(StateStore store, UpdateClusterSettingsOpera
 
     private async Task<ClusterItem> UpdateAsync(MutatingApiRequest<ClusterUpdateRequest> request)
     {
-        var settings = ChangeResponseMapper.GetResultOrThrow(
-            await updateCluster.RunAsync(
-                request.ReadBody(),
-                request.ClusterCondition,
-                request.Actor,
-                request.IsDryRun,
-                request.Aborted
-            )
+        var settings = await updateCluster.RunAsync(
+            request.ReadBody(),
+            request.ClusterCondition,
+            request.Actor,
+            request.IsDryRun,
+            request.Aborted
         );
         return ClusterItemMapper.ToItem(store.Current, settings);
     }

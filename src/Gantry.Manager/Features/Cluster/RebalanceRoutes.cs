@@ -24,14 +24,12 @@ internal sealed class RebalanceRoutes(StateStore store, RebalanceTasksOperation 
 
     private async Task<RebalanceResponse> RebalanceAsync(MutatingApiRequest<RebalanceRequest> request)
     {
-        var plan = ChangeResponseMapper.GetResultOrThrow(
-            await rebalance.RunAsync(
-                request.ReadBody(),
-                request.ClusterCondition,
-                request.Actor,
-                request.IsDryRun,
-                request.Aborted
-            )
+        var plan = await rebalance.RunAsync(
+            request.ReadBody(),
+            request.ClusterCondition,
+            request.Actor,
+            request.IsDryRun,
+            request.Aborted
         );
         List<RebalanceMove> moves =
         [

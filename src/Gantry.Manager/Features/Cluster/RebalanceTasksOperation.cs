@@ -1,6 +1,7 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Planning.Rebalancing;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 
@@ -15,7 +16,7 @@ internal sealed class RebalanceTasksOperation(StateStore store, TimeProvider tim
     private const int MaxMoves = 100;
 
     /// <param name="dryRun">Only returns the moves that would be made.</param>
-    public ValueTask<ObjectChangeOutcome<RebalancePlan>> RunAsync(
+    public ValueTask<RebalancePlan> RunAsync(
         RebalanceRequest request,
         ClusterEtagPrecondition condition,
         Actor actor,
@@ -23,7 +24,7 @@ internal sealed class RebalanceTasksOperation(StateStore store, TimeProvider tim
         CancellationToken ct
     ) => store.UpdateAsync(tx => Apply(tx, request, condition, actor, time.GetUtcNow()), dryRun, ct);
 
-    internal static ObjectChangeOutcome<RebalancePlan> Apply(
+    internal static RebalancePlan Apply(
         Transaction tx,
         RebalanceRequest request,
         ClusterEtagPrecondition condition,
@@ -32,14 +33,14 @@ internal sealed class RebalanceTasksOperation(StateStore store, TimeProvider tim
     )
     {
         if (condition.Check(tx.State) is { } conflict)
-            return new ObjectChangeOutcome<RebalancePlan>.PreconditionFailed(conflict);
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         if (request.Moves is < 1 or > MaxMoves || request.PerService is < 1 or > MaxMoves)
-            return new ObjectChangeOutcome<RebalancePlan>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 $"The number of tasks to move, in total and per service, must be from 1 to {MaxMoves}."
             );
 
         var plan = RebalancePlan.Create(tx.State, request.Moves, request.PerService, now);
         Rebalancer.Put(tx, plan, actor, now);
-        return new ObjectChangeOutcome<RebalancePlan>.Succeeded(plan);
+        return plan;
     }
 }

@@ -1,6 +1,7 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Settings;
@@ -14,7 +15,7 @@ internal sealed class RotateCaOperation(StateStore store, ClusterCertificateAuth
 {
     /// <summary>Idempotent: while a rotation is in progress, no second one starts.</summary>
     /// <param name="dryRun">Only returns the settings as they would be.</param>
-    public ValueTask<ObjectChangeOutcome<ClusterSettings>> RunAsync(
+    public ValueTask<ClusterSettings> RunAsync(
         CaRotateRequest request,
         ClusterEtagPrecondition condition,
         Actor actor,
@@ -22,7 +23,7 @@ internal sealed class RotateCaOperation(StateStore store, ClusterCertificateAuth
         CancellationToken ct
     ) => store.UpdateAsync(tx => Apply(tx, request, condition, actor), dryRun, ct);
 
-    private ObjectChangeOutcome<ClusterSettings> Apply(
+    private ClusterSettings Apply(
         Transaction tx,
         CaRotateRequest request,
         ClusterEtagPrecondition condition,
@@ -30,15 +31,15 @@ internal sealed class RotateCaOperation(StateStore store, ClusterCertificateAuth
     )
     {
         if (condition.Check(tx.State) is { } conflict)
-            return new ObjectChangeOutcome<ClusterSettings>.PreconditionFailed(conflict);
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         return request.Finish ? Finish(tx, actor) : Begin(tx, actor);
     }
 
-    private ObjectChangeOutcome<ClusterSettings> Begin(Transaction tx, Actor actor)
+    private ClusterSettings Begin(Transaction tx, Actor actor)
     {
         var settings = tx.State.Settings;
         if (settings.CaRotation is not null)
-            return new ObjectChangeOutcome<ClusterSettings>.Succeeded(settings);
+            return settings;
         var now = time.GetUtcNow();
         var next = settings with { CaRotation = new CaRotation(authority.Fingerprint, now, actor.Name) };
         tx.Put(next);
@@ -49,18 +50,16 @@ internal sealed class RotateCaOperation(StateStore store, ClusterCertificateAuth
                 $"{actor} started a rotation of the cluster's CA: both CAs are accepted until every node uses the new one."
             )
         );
-        return new ObjectChangeOutcome<ClusterSettings>.Succeeded(next);
+        return next;
     }
 
-    private ObjectChangeOutcome<ClusterSettings> Finish(Transaction tx, Actor actor)
+    private ClusterSettings Finish(Transaction tx, Actor actor)
     {
         var settings = tx.State.Settings;
         if (settings.CaRotation is not { } rotation)
-            return new ObjectChangeOutcome<ClusterSettings>.Rejected(
-                "No CA rotation is in progress. Start one with 'gantry ca rotate'."
-            );
+            throw ApiProblemFactory.CreateRefused("No CA rotation is in progress. Start one with 'gantry ca rotate'.");
         if (rotation.IsFinishing)
-            return new ObjectChangeOutcome<ClusterSettings>.Succeeded(settings);
+            return settings;
         var next = settings with { CaRotation = rotation with { IsFinishing = true } };
         tx.Put(next);
         var missing = string.Join(", ", rotation.GetPendingNodes(tx.State.Nodes).Select(n => n.Name));
@@ -75,6 +74,6 @@ internal sealed class RotateCaOperation(StateStore store, ClusterCertificateAuth
                 $"{actor} finished the rotation of the cluster's CA {left}."
             )
         );
-        return new ObjectChangeOutcome<ClusterSettings>.Succeeded(next);
+        return next;
     }
 }

@@ -2,6 +2,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.Orchestration.Allocate;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
@@ -22,7 +23,7 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
     private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(825);
 
     /// <param name="dryRun">Only returns the settings as they would be.</param>
-    public ValueTask<ObjectChangeOutcome<ClusterSettings>> RunAsync(
+    public ValueTask<ClusterSettings> RunAsync(
         ClusterUpdateRequest request,
         ClusterEtagPrecondition condition,
         Actor actor,
@@ -30,7 +31,7 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
         CancellationToken ct
     ) => store.UpdateAsync(tx => Apply(tx, request, condition, actor, time.GetUtcNow()), dryRun, ct);
 
-    internal static ObjectChangeOutcome<ClusterSettings> Apply(
+    internal static ClusterSettings Apply(
         Transaction tx,
         ClusterUpdateRequest request,
         ClusterEtagPrecondition condition,
@@ -39,17 +40,17 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
     )
     {
         if (condition.Check(tx.State) is { } conflict)
-            return new ObjectChangeOutcome<ClusterSettings>.PreconditionFailed(conflict);
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         if ((Validate(tx.State, request) ?? InstanceTypeChanges.Validate(tx.State.Settings, request)) is { } invalid)
-            return new ObjectChangeOutcome<ClusterSettings>.Rejected(invalid);
+            throw ApiProblemFactory.CreateRefused(invalid);
 
         if (request.Name is { } name && NodeIdentityRules.ValidateName(name) is { } rule)
-            return new ObjectChangeOutcome<ClusterSettings>.Rejected($"Invalid cluster name: {rule}.");
+            throw ApiProblemFactory.CreateRefused($"Invalid cluster name: {rule}.");
 
         var settings = tx.State.Settings;
         var liveness = MergeHeartbeatSettings(settings, request);
         if (liveness.Validate() is { } impossible)
-            return new ObjectChangeOutcome<ClusterSettings>.Rejected(impossible);
+            throw ApiProblemFactory.CreateRefused(impossible);
         var next = Merge(settings, request, liveness);
         if (next != settings)
         {
@@ -63,7 +64,7 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
             );
         }
 
-        return new ObjectChangeOutcome<ClusterSettings>.Succeeded(next);
+        return next;
     }
 
     private static ClusterSettings Merge(

@@ -59,15 +59,13 @@ internal sealed class DeploymentRoutes(StateStore store, TimeProvider time, Roll
                 async request =>
                 {
                     var id = store.Current.ResolveDeployment(request.Http.GetRouteText("deployment")).Id;
-                    return ChangeResponseMapper.GetResultOrThrow(
-                        await changeRollout.RunAsync(
-                            id,
-                            action,
-                            request.StackCondition,
-                            request.Actor,
-                            request.IsDryRun,
-                            request.Aborted
-                        )
+                    return await changeRollout.RunAsync(
+                        id,
+                        action,
+                        request.StackCondition,
+                        request.Actor,
+                        request.IsDryRun,
+                        request.Aborted
                     );
                 }
             );

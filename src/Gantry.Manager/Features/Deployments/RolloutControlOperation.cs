@@ -1,5 +1,6 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -13,7 +14,7 @@ namespace Gantry.Manager.Features.Deployments;
 internal sealed class RolloutControlOperation(StateStore store, TimeProvider time)
 {
     /// <param name="dryRun">Only returns the deployment as it would be.</param>
-    public ValueTask<ObjectChangeOutcome<Deployment>> RunAsync(
+    public ValueTask<Deployment> RunAsync(
         DeploymentId id,
         RolloutAction action,
         StackEtagPrecondition condition,
@@ -22,7 +23,7 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
         CancellationToken ct
     ) => store.UpdateAsync(tx => Apply(tx, id, action, condition, actor, time.GetUtcNow()), dryRun, ct);
 
-    internal static ObjectChangeOutcome<Deployment> Apply(
+    internal static Deployment Apply(
         Transaction tx,
         DeploymentId id,
         RolloutAction action,
@@ -32,13 +33,13 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
     )
     {
         if (tx.State.Find(id) is not { } deployment)
-            return new ObjectChangeOutcome<Deployment>.NotFound(
+            throw ApiProblemFactory.CreateNotFound(
                 $"Deployment '{id}' no longer exists. List deployments with 'gantry deployment ls'."
             );
         if (condition.Check(deployment.Stack, tx.State.FindStack(deployment.Stack)) is { } conflict)
-            return new ObjectChangeOutcome<Deployment>.PreconditionFailed(conflict);
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         if (deployment.State != DeploymentState.Running)
-            return new ObjectChangeOutcome<Deployment>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 $"Deployment {id.Value.Shown} of {deployment.Stack} has already {Format(deployment.State)}. To return to an earlier version: gantry stack rollback {deployment.Stack}"
             );
 
@@ -47,7 +48,7 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
             .Where(s => (deployment.Service is null || deployment.Service == s.Name) && tx.Allows(s, action))
             .ToList();
         if (changed.Count == 0)
-            return new ObjectChangeOutcome<Deployment>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 $"Deployment {id.Value.Shown} of {deployment.Stack} has no update to {Format(action)}{(action == RolloutAction.Promote ? ": only a canary that has reached a step is promoted" : "")}."
             );
 
@@ -67,7 +68,7 @@ internal sealed class RolloutControlOperation(StateStore store, TimeProvider tim
                 Service = deployment.Service,
             }
         );
-        return new ObjectChangeOutcome<Deployment>.Succeeded(deployment);
+        return deployment;
     }
 
     private static bool HasUpgradedItsData(Transaction tx, Service service) =>

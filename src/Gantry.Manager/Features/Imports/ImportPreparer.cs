@@ -31,15 +31,13 @@ internal sealed class ImportPreparer(StoreSecretOperation storeSecret, StackDepl
                 )
                     NetworkChanges.Create(change, network);
                 foreach (var (node, labels) in plan.Labels)
-                    ChangeResponseMapper.GetResultOrThrow(
-                        UpdateNodeSettingsOperation.Apply(
-                            change.Tx,
-                            node,
-                            new NodeUpdateRequest(LabelAdd: labels),
-                            NodeEtagPrecondition.None,
-                            change.Actor,
-                            change.Now
-                        )
+                    UpdateNodeSettingsOperation.Apply(
+                        change.Tx,
+                        node,
+                        new NodeUpdateRequest(LabelAdd: labels),
+                        NodeEtagPrecondition.None,
+                        change.Actor,
+                        change.Now
                     );
             },
             ct
@@ -92,16 +90,14 @@ internal sealed class ImportPreparer(StoreSecretOperation storeSecret, StackDepl
         var noun = SecretKindNames.Format(kind);
         if (attempt.State.FindSecret(kind, name) is not { } existing)
         {
-            ChangeResponseMapper.GetResultOrThrow(
-                await storeSecret.RunAsync(
-                    kind,
-                    name,
-                    new PutSecretRequest(value),
-                    new SecretEtagPrecondition(Seen: null, MustBeNew: true),
-                    attempt.Caller,
-                    dryRun: false,
-                    ct
-                )
+            await storeSecret.RunAsync(
+                kind,
+                name,
+                new PutSecretRequest(value),
+                new SecretEtagPrecondition(Seen: null, MustBeNew: true),
+                attempt.Caller,
+                dryRun: false,
+                ct
             );
             await attempt.LogAsync($"Copied {noun} {name}.", ct);
         }

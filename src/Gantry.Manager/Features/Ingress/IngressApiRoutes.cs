@@ -42,7 +42,7 @@ internal sealed class IngressApiRoutes(
             async request =>
             {
                 request.RejectPrecondition("A certificate");
-                return ToResponse(
+                return IngressItemMapper.ToItem(
                     await storeCertificate.RunAsync(
                         request.Http.GetRouteText("name"),
                         request.ReadBody(),
@@ -60,7 +60,7 @@ internal sealed class IngressApiRoutes(
             async request =>
             {
                 request.RejectPrecondition("A certificate");
-                return ToResponse(
+                return IngressItemMapper.ToItem(
                     await removeCertificate.RunAsync(
                         request.Http.GetRouteText("name"),
                         request.Actor,
@@ -83,15 +83,13 @@ internal sealed class IngressApiRoutes(
                 async request =>
                 {
                     var id = store.Current.ResolveService(request.Http.GetRouteText("service")).Id;
-                    var service = ChangeResponseMapper.GetResultOrThrow(
-                        await pauseIngress.RunAsync(
-                            id,
-                            isPaused,
-                            request.ServiceCondition,
-                            request.Actor,
-                            request.IsDryRun,
-                            request.Aborted
-                        )
+                    var service = await pauseIngress.RunAsync(
+                        id,
+                        isPaused,
+                        request.ServiceCondition,
+                        request.Actor,
+                        request.IsDryRun,
+                        request.Aborted
                     );
                     return ServiceItemMapper.ToItem(store.Current, service);
                 }
@@ -107,9 +105,6 @@ internal sealed class IngressApiRoutes(
                 ),
             null
         );
-
-    private static IngressCertificateItem ToResponse(ObjectChangeOutcome<StoredIngressCertificate> outcome) =>
-        IngressItemMapper.ToItem(ChangeResponseMapper.GetResultOrThrow(outcome));
 
     private static WatchableList<IngressCertificateItem> CreateCertificateList() =>
         new(

@@ -1,5 +1,6 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
@@ -9,7 +10,7 @@ namespace Gantry.Manager.Features.Ingress;
 /// <summary>Pauses or resumes external requests to a service. Safe to repeat.</summary>
 internal sealed class PauseServiceIngressOperation(StateStore store, TimeProvider time)
 {
-    public ValueTask<ObjectChangeOutcome<Service>> RunAsync(
+    public ValueTask<Service> RunAsync(
         ServiceId id,
         bool isPaused,
         ServiceEtagPrecondition condition,
@@ -18,24 +19,18 @@ internal sealed class PauseServiceIngressOperation(StateStore store, TimeProvide
         CancellationToken ct
     ) => store.UpdateAsync(tx => Apply(tx, id, isPaused, condition, actor), dryRun, ct);
 
-    private ObjectChangeOutcome<Service> Apply(
-        Transaction tx,
-        ServiceId id,
-        bool isPaused,
-        ServiceEtagPrecondition condition,
-        Actor actor
-    )
+    private Service Apply(Transaction tx, ServiceId id, bool isPaused, ServiceEtagPrecondition condition, Actor actor)
     {
         if (tx.State.Find(id) is not { IsRemoved: false } service)
-            return new ObjectChangeOutcome<Service>.NotFound($"Service '{id}' was removed.");
+            throw ApiProblemFactory.CreateNotFound($"Service '{id}' was removed.");
         if (condition.Check(tx.State, service) is { } conflict)
-            return new ObjectChangeOutcome<Service>.PreconditionFailed(conflict);
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         if (service.Spec.Ingress.Count == 0)
-            return new ObjectChangeOutcome<Service>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 $"Service '{service.FullName}' has no routes. Add x-gantry.ingress to the service in the compose file."
             );
         if (service.IsIngressPaused == isPaused)
-            return new ObjectChangeOutcome<Service>.Succeeded(service);
+            return service;
         var next = service with { IsIngressPaused = isPaused };
         tx.Put(next);
         tx.AddEvent(
@@ -49,6 +44,6 @@ internal sealed class PauseServiceIngressOperation(StateStore store, TimeProvide
                 Service = service.Name,
             }
         );
-        return new ObjectChangeOutcome<Service>.Succeeded(next);
+        return next;
     }
 }

@@ -1,5 +1,6 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Certificates;
 using Gantry.Model.Events;
 
@@ -8,21 +9,17 @@ namespace Gantry.Manager.Features.Ingress;
 /// <summary>Removes a certificate. Refused while a route names it.</summary>
 internal sealed class RemoveCertificateOperation(StateStore store, TimeProvider time)
 {
-    public ValueTask<ObjectChangeOutcome<StoredIngressCertificate>> RunAsync(
-        string name,
-        Actor actor,
-        bool dryRun,
-        CancellationToken ct
-    ) => store.UpdateAsync(tx => Apply(tx, name, actor), dryRun, ct);
+    public ValueTask<StoredIngressCertificate> RunAsync(string name, Actor actor, bool dryRun, CancellationToken ct) =>
+        store.UpdateAsync(tx => Apply(tx, name, actor), dryRun, ct);
 
-    private ObjectChangeOutcome<StoredIngressCertificate> Apply(Transaction tx, string name, Actor actor)
+    private StoredIngressCertificate Apply(Transaction tx, string name, Actor actor)
     {
         if (tx.State.FindCertificate(name) is not { } existing)
-            return new ObjectChangeOutcome<StoredIngressCertificate>.NotFound(
+            throw ApiProblemFactory.CreateNotFound(
                 $"Certificate '{name}' not found. List certificates with 'gantry certificate ls'."
             );
         if (tx.State.FindDeclaredServices(service => service.Ingress.Any(route => route.Tls == name)) is [var user, ..])
-            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 $"Certificate {name} is used by service {user}. Remove it from the compose file of the service and deploy again first."
             );
         tx.Remove(existing);
@@ -44,6 +41,6 @@ internal sealed class RemoveCertificateOperation(StateStore store, TimeProvider 
                 $"{actor} removed the certificate {name}."
             )
         );
-        return new ObjectChangeOutcome<StoredIngressCertificate>.Succeeded(existing);
+        return existing;
     }
 }

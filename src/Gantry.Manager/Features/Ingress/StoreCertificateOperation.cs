@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Certificates;
 using Gantry.Model.Events;
@@ -13,7 +14,7 @@ namespace Gantry.Manager.Features.Ingress;
 /// <summary>Stores or replaces a user-supplied certificate and encrypts its key. Nodes serve it immediately.</summary>
 internal sealed partial class StoreCertificateOperation(StateStore store, DataKeyCipher cipher, TimeProvider time)
 {
-    public ValueTask<ObjectChangeOutcome<StoredIngressCertificate>> RunAsync(
+    public ValueTask<StoredIngressCertificate> RunAsync(
         string name,
         PutCertificateRequest request,
         ExistencePrecondition precondition,
@@ -23,18 +24,15 @@ internal sealed partial class StoreCertificateOperation(StateStore store, DataKe
     ) =>
         store.UpdateAsync(
             tx =>
-                precondition.Check("certificate", name, tx.State.FindCertificate(name))
-                ?? Apply(tx, name, request, actor),
+            {
+                precondition.Require("certificate", name, tx.State.FindCertificate(name));
+                return Apply(tx, name, request, actor);
+            },
             dryRun,
             ct
         );
 
-    private ObjectChangeOutcome<StoredIngressCertificate> Apply(
-        Transaction tx,
-        string name,
-        PutCertificateRequest request,
-        Actor actor
-    )
+    private StoredIngressCertificate Apply(Transaction tx, string name, PutCertificateRequest request, Actor actor)
     {
         var now = time.GetUtcNow();
         if (
@@ -45,11 +43,11 @@ internal sealed partial class StoreCertificateOperation(StateStore store, DataKe
                     or IngressTlsKeywords.Off
                     or GeneratedIngressCertificateNames.Authority
         )
-            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 $"'{name}' is not a valid certificate name: use letters, digits and . _ - only. The names {IngressTlsKeywords.Auto}, {IngressTlsKeywords.Internal}, {IngressTlsKeywords.Off} and {GeneratedIngressCertificateNames.Authority} are reserved."
             );
         if (LabelValidator.Validate("A certificate", request.Labels) is { } problem)
-            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected(problem);
+            throw ApiProblemFactory.CreateRefused(problem);
         var before = tx.State.FindCertificate(name)
             ?? new StoredIngressCertificate(name, IngressCertificateSource.File, now);
         StoredIngressCertificate next;
@@ -64,15 +62,13 @@ internal sealed partial class StoreCertificateOperation(StateStore store, DataKe
         catch (Exception ex)
             when (ex is CryptographicException and not AuthenticationTagMismatchException or ArgumentException)
         {
-            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 $"Cannot read the certificate or its key: {ex.Message} Both must be in PEM format, and the key must not be encrypted."
             );
         }
 
         if (next.ValidUntil <= now)
-            return new ObjectChangeOutcome<StoredIngressCertificate>.Rejected(
-                $"The certificate expired at {next.ValidUntil:u}."
-            );
+            throw ApiProblemFactory.CreateRefused($"The certificate expired at {next.ValidUntil:u}.");
         tx.Put(next);
         tx.AddEvent(
             actor.CreateEvent(
@@ -81,7 +77,7 @@ internal sealed partial class StoreCertificateOperation(StateStore store, DataKe
                 $"{actor} stored the certificate {name}, which is valid until {next.ValidUntil:u}."
             )
         );
-        return new ObjectChangeOutcome<StoredIngressCertificate>.Succeeded(next);
+        return next;
     }
 
     [GeneratedRegex(@"\A[A-Za-z0-9][A-Za-z0-9._-]{0,62}\z")]

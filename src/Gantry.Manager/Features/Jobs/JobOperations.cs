@@ -1,5 +1,6 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
@@ -11,7 +12,7 @@ namespace Gantry.Manager.Features.Jobs;
 internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvider time)
 {
     /// <summary>Starts another run of a job, with its current revision.</summary>
-    public ValueTask<ObjectChangeOutcome<JobRun>> RunAsync(
+    public ValueTask<JobRun> RunAsync(
         ServiceId id,
         ServiceEtagPrecondition condition,
         Actor actor,
@@ -21,7 +22,7 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
 
     /// <summary>Cancels one run, or all that have not finished.</summary>
     /// <param name="number">The run to cancel, or null for all runs.</param>
-    public ValueTask<ObjectChangeOutcome<Service>> CancelAsync(
+    public ValueTask<Service> CancelAsync(
         ServiceId id,
         int? number,
         ServiceEtagPrecondition condition,
@@ -36,7 +37,7 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
         );
 
     /// <summary>Suspends the schedule of a service, or resumes it.</summary>
-    public ValueTask<ObjectChangeOutcome<Service>> SuspendAsync(
+    public ValueTask<Service> SuspendAsync(
         ServiceId id,
         bool suspend,
         ServiceEtagPrecondition condition,
@@ -50,21 +51,15 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
             ct
         );
 
-    internal static ObjectChangeOutcome<JobRun> Run(
-        ChangeContext context,
-        ServiceId id,
-        ServiceEtagPrecondition condition
-    )
+    internal static JobRun Run(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition)
     {
-        var (service, rejection) = ResolveJob<JobRun>(context, id, condition);
-        if (rejection is not null)
-            return rejection;
+        var service = ResolveJob(context, id, condition);
         if (service.IsStopped)
-            return new ObjectChangeOutcome<JobRun>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 $"Service '{service.FullName}' is stopped. Start it with 'gantry stack start {service.Stack}'."
             );
         if (service.WantedReplicas == 0)
-            return new ObjectChangeOutcome<JobRun>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 $"Service '{service.FullName}' has 0 completions: there is nothing to run. Scale it with 'gantry service scale {service.FullName}=1'."
             );
 
@@ -79,26 +74,19 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
             service.Stack,
             service.Name
         );
-        return new ObjectChangeOutcome<JobRun>.Succeeded(run);
+        return run;
     }
 
-    internal static ObjectChangeOutcome<Service> Cancel(
-        ChangeContext context,
-        ServiceId id,
-        int? number,
-        ServiceEtagPrecondition condition
-    )
+    internal static Service Cancel(ChangeContext context, ServiceId id, int? number, ServiceEtagPrecondition condition)
     {
-        var (service, rejection) = ResolveJob<Service>(context, id, condition);
-        if (rejection is not null)
-            return rejection;
+        var service = ResolveJob(context, id, condition);
         var runs = context
             .Tx.State.GetRuns(id)
             .Where(r => !r.HasFinished && (number is null || r.Number == number))
             .ToList();
         if (runs.Count == 0)
         {
-            return new ObjectChangeOutcome<Service>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 number is null
                     ? $"No run of '{service.FullName}' is in progress."
                     : $"Run {number} of '{service.FullName}' is not in progress. List its runs with 'gantry job history {service.FullName}'."
@@ -123,25 +111,23 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
             );
         }
 
-        return new ObjectChangeOutcome<Service>.Succeeded(service);
+        return service;
     }
 
-    internal static ObjectChangeOutcome<Service> Suspend(
+    internal static Service Suspend(
         ChangeContext context,
         ServiceId id,
         bool suspend,
         ServiceEtagPrecondition condition
     )
     {
-        var (service, rejection) = ResolveJob<Service>(context, id, condition);
-        if (rejection is not null)
-            return rejection;
+        var service = ResolveJob(context, id, condition);
         if (service.Spec.Cron is null)
-            return new ObjectChangeOutcome<Service>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 $"Service '{service.FullName}' has no schedule. Add x-gantry.cron to the service in the compose file."
             );
         if (service.IsCronSuspended == suspend)
-            return new ObjectChangeOutcome<Service>.Succeeded(service);
+            return service;
         var next = service with { IsCronSuspended = suspend };
         context.Tx.Put(next);
         context.RecordEvent(
@@ -150,33 +136,22 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
             service.Stack,
             service.Name
         );
-        return new ObjectChangeOutcome<Service>.Succeeded(next);
+        return next;
     }
 
-    /// <returns>The service, or why it cannot be used.</returns>
-    private static (Service Service, ObjectChangeOutcome<T>? Refusal) ResolveJob<T>(
-        ChangeContext context,
-        ServiceId id,
-        ServiceEtagPrecondition condition
-    )
+    private static Service ResolveJob(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition)
     {
         var state = context.Tx.State;
         if (state.Find(id) is not { IsRemoved: false } service)
-            return (
-                null!,
-                new ObjectChangeOutcome<T>.NotFound(
-                    $"Service '{state.Find(id)?.FullName ?? id.ToString()}' was removed."
-                )
+            throw ApiProblemFactory.CreateNotFound(
+                $"Service '{state.Find(id)?.FullName ?? id.ToString()}' was removed."
             );
         if (condition.Check(state, service) is { } conflict)
-            return (service, new ObjectChangeOutcome<T>.PreconditionFailed(conflict));
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         return service.Spec.Mode.IsJob
-            ? (service, null)
-            : (
-                service,
-                new ObjectChangeOutcome<T>.Rejected(
-                    $"Service '{service.FullName}' is not a job. Set deploy.mode to replicated-job in the compose file, or restart the service with 'gantry service restart {service.FullName}'."
-                )
+            ? service
+            : throw ApiProblemFactory.CreateRefused(
+                $"Service '{service.FullName}' is not a job. Set deploy.mode to replicated-job in the compose file, or restart the service with 'gantry service restart {service.FullName}'."
             );
     }
 }

@@ -37,14 +37,12 @@ internal sealed class JobRoutes(
             JobApi.Run,
             new RouteMetadata(AccessLevel.Write, "Starts a new run of a job."),
             async request =>
-                ChangeResponseMapper.GetResultOrThrow(
-                    await jobs.RunAsync(
-                        ResolveServiceId(request),
-                        request.ServiceCondition,
-                        request.Actor,
-                        request.IsDryRun,
-                        request.Aborted
-                    )
+                await jobs.RunAsync(
+                    ResolveServiceId(request),
+                    request.ServiceCondition,
+                    request.Actor,
+                    request.IsDryRun,
+                    request.Aborted
                 )
         );
         routes.MapMutation(
@@ -69,15 +67,13 @@ internal sealed class JobRoutes(
                 "Runs a command once, as a separate job, in a new container with the image and settings of a service."
             ),
             async request =>
-                ChangeResponseMapper.GetResultOrThrow(
-                    await runOnce.RunAsync(
-                        ResolveServiceId(request),
-                        request.ReadBody(),
-                        request.ServiceCondition,
-                        request.Caller,
-                        request.IsDryRun,
-                        request.Aborted
-                    )
+                await runOnce.RunAsync(
+                    ResolveServiceId(request),
+                    request.ReadBody(),
+                    request.ServiceCondition,
+                    request.Caller,
+                    request.IsDryRun,
+                    request.Aborted
                 )
         );
         foreach (var suspend in (bool[])[true, false])
@@ -105,7 +101,6 @@ internal sealed class JobRoutes(
         ServiceId ResolveServiceId(MutatingApiRequest request) =>
             store.Current.ResolveService(request.Http.GetRouteText("service")).Id;
 
-        JobItem ToResponse(ObjectChangeOutcome<Service> outcome) =>
-            JobItemMapper.ToItem(store.Current, ChangeResponseMapper.GetResultOrThrow(outcome), clock.Wall.GetUtcNow());
+        JobItem ToResponse(Service job) => JobItemMapper.ToItem(store.Current, job, clock.Wall.GetUtcNow());
     }
 }

@@ -1,6 +1,7 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -20,7 +21,7 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
     // An open container waits for commands until it is stopped.
     private static readonly IReadOnlyList<string> SleepCommand = ["sleep", "2147483647"];
 
-    public ValueTask<ObjectChangeOutcome<JobRun>> RunAsync(
+    public ValueTask<JobRun> RunAsync(
         ServiceId id,
         OneOffCommandRequest request,
         ServiceEtagPrecondition condition,
@@ -32,7 +33,7 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
             tx =>
                 tx.State.Find(id) is { } service
                 && caller.CheckPrivilegedUse(StackHostPrivilegeDetector.Detect(tx.State, service)) is { } forbidden
-                    ? new ObjectChangeOutcome<JobRun>.Forbidden(forbidden.Reason)
+                    ? throw ApiProblemFactory.CreateForbidden(forbidden.Reason)
                     : Apply(new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids), id, request, condition),
             dryRun,
             ct
@@ -45,7 +46,7 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
     public static bool IsOpen(Service service) =>
         service.OneOffOf is not null && service.Container.Command?.SequenceEqual(SleepCommand) == true;
 
-    internal static ObjectChangeOutcome<JobRun> Apply(
+    internal static JobRun Apply(
         ChangeContext context,
         ServiceId id,
         OneOffCommandRequest request,
@@ -54,11 +55,11 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
     {
         var tx = context.Tx;
         if (tx.State.Find(id) is not { IsRemoved: false } service)
-            return new ObjectChangeOutcome<JobRun>.NotFound("The service was removed.");
+            throw ApiProblemFactory.CreateNotFound("The service was removed.");
         if (condition.Check(tx.State, service) is { } conflict)
-            return new ObjectChangeOutcome<JobRun>.PreconditionFailed(conflict);
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         if (FindProblem(service, request) is { } problem)
-            return new ObjectChangeOutcome<JobRun>.Rejected(problem);
+            throw ApiProblemFactory.CreateRefused(problem);
 
         var own = context.Ids.CreateServiceId();
         var spec = BuildSpec(service, $"{service.Name}-run-{own.Value.Shown}", request);
@@ -96,12 +97,7 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
             created.Stack,
             created.Name
         );
-        return new ObjectChangeOutcome<JobRun>.Succeeded(
-            run with
-            {
-                Notice = request.Slot is null ? DescribeDefaultSlot(service) : null,
-            }
-        );
+        return run with { Notice = request.Slot is null ? DescribeDefaultSlot(service) : null };
     }
 
     private static string? FindProblem(Service service, OneOffCommandRequest request)

@@ -99,15 +99,13 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
     }
 
     private static void SetAvailability(ChangeContext change, NodeId node, NodeAvailability availability) =>
-        ChangeResponseMapper.GetResultOrThrow(
-            UpdateNodeSettingsOperation.Apply(
-                change.Tx,
-                node,
-                new NodeUpdateRequest(availability) { Force = true },
-                NodeEtagPrecondition.None,
-                change.Actor,
-                change.Now
-            )
+        UpdateNodeSettingsOperation.Apply(
+            change.Tx,
+            node,
+            new NodeUpdateRequest(availability) { Force = true },
+            NodeEtagPrecondition.None,
+            change.Actor,
+            change.Now
         );
 
     // Losing the connection is what a reboot looks like, so it does not count as a failed attempt.

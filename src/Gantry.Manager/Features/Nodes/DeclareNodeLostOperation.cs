@@ -1,5 +1,6 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
@@ -13,7 +14,7 @@ namespace Gantry.Manager.Features.Nodes;
 internal sealed class DeclareNodeLostOperation(StateStore store, TimeProvider time)
 {
     /// <param name="dryRun">Only returns the node as it would be.</param>
-    public ValueTask<ObjectChangeOutcome<Node>> RunAsync(
+    public ValueTask<Node> RunAsync(
         NodeId id,
         NodeEtagPrecondition condition,
         Actor actor,
@@ -21,7 +22,7 @@ internal sealed class DeclareNodeLostOperation(StateStore store, TimeProvider ti
         CancellationToken ct
     ) => store.UpdateAsync(tx => Apply(tx, id, condition, actor, time.GetUtcNow()), dryRun, ct);
 
-    internal static ObjectChangeOutcome<Node> Apply(
+    internal static Node Apply(
         Transaction tx,
         NodeId id,
         NodeEtagPrecondition condition,
@@ -30,21 +31,19 @@ internal sealed class DeclareNodeLostOperation(StateStore store, TimeProvider ti
     )
     {
         if (tx.State.Find(id) is not { } node)
-            return new ObjectChangeOutcome<Node>.NotFound(
-                $"Node '{id}' no longer exists. List nodes with 'gantry node ls'."
-            );
+            throw ApiProblemFactory.CreateNotFound($"Node '{id}' no longer exists. List nodes with 'gantry node ls'.");
         if (condition.Check(node) is { } conflict)
-            return new ObjectChangeOutcome<Node>.PreconditionFailed(conflict);
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         if (node.State == NodeState.Down)
-            return new ObjectChangeOutcome<Node>.Succeeded(node);
+            return node;
         if (node.State == NodeState.Unknown)
-            return new ObjectChangeOutcome<Node>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 $"Node {node.Name} has never connected, so it has no tasks to replace. Remove it with 'gantry node rm {node.Name}'."
             );
         if (node.State != NodeState.Suspected)
         {
             var timeout = tx.State.Settings.Liveness.SuspectAfter.TotalSeconds;
-            return new ObjectChangeOutcome<Node>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 $"Node {node.Name} has responded within the last {timeout:0.#} s, so it cannot be declared lost. To move its tasks to other nodes, drain it: gantry node drain {node.Name}"
             );
         }
@@ -61,6 +60,6 @@ internal sealed class DeclareNodeLostOperation(StateStore store, TimeProvider ti
                 NodeId = id,
             }
         );
-        return new ObjectChangeOutcome<Node>.Succeeded(lost);
+        return lost;
     }
 }

@@ -26,7 +26,7 @@ internal sealed class JoinTokenOperations(
     private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(365);
 
     /// <returns>The token and its text for the machine; the text is never shown again.</returns>
-    public async ValueTask<ObjectChangeOutcome<(JoinToken Token, EncodedJoinToken Text)>> CreateAsync(
+    public async ValueTask<(JoinToken Token, EncodedJoinToken Text)> CreateAsync(
         CreateJoinTokenRequest request,
         JoinTokenEtagPrecondition condition,
         Actor actor,
@@ -36,12 +36,10 @@ internal sealed class JoinTokenOperations(
     {
         var (role, lifetime, uses) = (request.Role, TimeSpan.FromSeconds(request.LifeSeconds), request.Uses);
         if ((Validate(role, lifetime, uses) ?? LabelValidator.Validate("A join token", request.Labels)) is { } invalid)
-            return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.Rejected(invalid);
+            throw ApiProblemFactory.CreateRefused(invalid);
 
         if (request is { Replaces: not null, Uses: > 1 })
-            return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.Rejected(
-                "Only one machine can replace a node. Remove --uses."
-            );
+            throw ApiProblemFactory.CreateRefused("Only one machine can replace a node. Remove --uses.");
 
         var secret = Convert.ToHexStringLower(RandomNumberGenerator.GetBytes(SecretBytes));
         var now = time.GetUtcNow();
@@ -57,14 +55,14 @@ internal sealed class JoinTokenOperations(
         {
             Labels = request.Labels ?? ReadOnlyDictionary<string, string>.Empty,
         };
-        return await store.UpdateAsync<ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>>(
+        return await store.UpdateAsync(
             tx =>
             {
                 if (condition.Check(tx.State, id: null) is { } conflict)
-                    return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.PreconditionFailed(conflict);
+                    throw ApiProblemFactory.CreatePreconditionFailed(conflict);
                 var replaced = request.Replaces is { } name ? tx.State.ResolveNode(name) : null;
                 if (replaced is not null && NodeIdentityRules.CheckReplacement(tx.State, replaced) is { } problem)
-                    return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.Rejected(problem);
+                    throw ApiProblemFactory.CreateRefused(problem);
 
                 ForgetOld(tx, now);
                 tx.Put(token with { Replaces = replaced?.Id });
@@ -75,31 +73,29 @@ internal sealed class JoinTokenOperations(
                         $"{actor} created join token {token.Id.Value.Shown} for {uses} {(uses == 1 ? "machine" : "machines")}, valid until {token.ExpiresAt:u}."
                     )
                 );
-                return new ObjectChangeOutcome<(JoinToken, EncodedJoinToken)>.Succeeded(
-                    (token, new EncodedJoinToken(authority.Fingerprint, token.Id, secret))
-                );
+                return (token, new EncodedJoinToken(authority.Fingerprint, token.Id, secret));
             },
             dryRun,
             ct
         );
     }
 
-    public ValueTask<ObjectChangeOutcome<JoinToken>> RevokeAsync(
+    public ValueTask<JoinToken> RevokeAsync(
         JoinTokenId id,
         JoinTokenEtagPrecondition condition,
         Actor actor,
         bool dryRun,
         CancellationToken ct
     ) =>
-        store.UpdateAsync<ObjectChangeOutcome<JoinToken>>(
+        store.UpdateAsync(
             tx =>
             {
                 if (tx.State.Find(id) is not { } token)
-                    return new ObjectChangeOutcome<JoinToken>.NotFound(
+                    throw ApiProblemFactory.CreateNotFound(
                         $"Join token '{id}' not found. List join tokens with 'gantry node token ls'."
                     );
                 if (condition.Check(tx.State, id) is { } conflict)
-                    return new ObjectChangeOutcome<JoinToken>.PreconditionFailed(conflict);
+                    throw ApiProblemFactory.CreatePreconditionFailed(conflict);
                 tx.Remove(id);
                 tx.AddEvent(
                     actor.CreateEvent(
@@ -108,7 +104,7 @@ internal sealed class JoinTokenOperations(
                         $"{actor} revoked join token {id.Value.Shown}."
                     )
                 );
-                return new ObjectChangeOutcome<JoinToken>.Succeeded(token);
+                return token;
             },
             dryRun,
             ct

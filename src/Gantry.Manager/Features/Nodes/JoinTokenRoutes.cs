@@ -42,14 +42,12 @@ internal sealed class JoinTokenRoutes(
 
     private async Task<NewJoinToken> CreateAsync(MutatingApiRequest<CreateJoinTokenRequest> request)
     {
-        var (token, text) = ChangeResponseMapper.GetResultOrThrow(
-            await joinTokens.CreateAsync(
-                request.ReadBody(),
-                GetPrecondition(request),
-                request.Actor,
-                request.IsDryRun,
-                request.Aborted
-            )
+        var (token, text) = await joinTokens.CreateAsync(
+            request.ReadBody(),
+            GetPrecondition(request),
+            request.Actor,
+            request.IsDryRun,
+            request.Aborted
         );
         var created = new NewJoinToken(
             JoinTokenItemMapper.ToItem(token, time.GetUtcNow()),
@@ -62,8 +60,12 @@ internal sealed class JoinTokenRoutes(
     private async Task<JoinTokenItem> RevokeAsync(MutatingApiRequest request)
     {
         var id = store.Current.ResolveJoinToken(request.Http.GetRouteText("joinToken")).Id;
-        var token = ChangeResponseMapper.GetResultOrThrow(
-            await joinTokens.RevokeAsync(id, GetPrecondition(request), request.Actor, request.IsDryRun, request.Aborted)
+        var token = await joinTokens.RevokeAsync(
+            id,
+            GetPrecondition(request),
+            request.Actor,
+            request.IsDryRun,
+            request.Aborted
         );
         return JoinTokenItemMapper.ToItem(token, time.GetUtcNow());
     }

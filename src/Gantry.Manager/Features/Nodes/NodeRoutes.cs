@@ -50,14 +50,12 @@ internal sealed class NodeRoutes(
             async request =>
                 ToResponse(
                     request,
-                    ChangeResponseMapper.GetResultOrThrow(
-                        await declareNodeLost.RunAsync(
-                            ResolveNodeId(request),
-                            GetPrecondition(request),
-                            request.Actor,
-                            request.IsDryRun,
-                            request.Aborted
-                        )
+                    await declareNodeLost.RunAsync(
+                        ResolveNodeId(request),
+                        GetPrecondition(request),
+                        request.Actor,
+                        request.IsDryRun,
+                        request.Aborted
                     )
                 )
         );
@@ -89,15 +87,13 @@ internal sealed class NodeRoutes(
     private async Task<NodeItem> UpdateAsync(MutatingApiRequest<NodeUpdateRequest> request) =>
         ToResponse(
             request,
-            ChangeResponseMapper.GetResultOrThrow(
-                await updateNode.RunAsync(
-                    ResolveNodeId(request),
-                    request.ReadBody(),
-                    GetPrecondition(request),
-                    request.Actor,
-                    request.IsDryRun,
-                    request.Aborted
-                )
+            await updateNode.RunAsync(
+                ResolveNodeId(request),
+                request.ReadBody(),
+                GetPrecondition(request),
+                request.Actor,
+                request.IsDryRun,
+                request.Aborted
             ),
             [.. QuorumGroup.FindPlacementWarnings(store.Current)]
         );
@@ -105,15 +101,13 @@ internal sealed class NodeRoutes(
     private async Task<NodeItem> RemoveAsync(MutatingApiRequest request)
     {
         var before = store.Current;
-        var node = ChangeResponseMapper.GetResultOrThrow(
-            await removeNode.RunAsync(
-                ResolveNodeId(request),
-                request.Http.GetQueryFlag("force"),
-                GetPrecondition(request),
-                request.Actor,
-                request.IsDryRun,
-                request.Aborted
-            )
+        var node = await removeNode.RunAsync(
+            ResolveNodeId(request),
+            request.Http.GetQueryFlag("force"),
+            GetPrecondition(request),
+            request.Actor,
+            request.IsDryRun,
+            request.Aborted
         );
         return ToResponse(request, node, [.. RemoveNodeOperation.FindWarnings(before, node)]);
     }

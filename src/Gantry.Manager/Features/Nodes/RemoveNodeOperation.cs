@@ -1,5 +1,6 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
@@ -16,7 +17,7 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
 
     /// <param name="force">Removes the node even if something would be lost.</param>
     /// <param name="dryRun">Only returns the node that would be removed.</param>
-    public ValueTask<ObjectChangeOutcome<Node>> RunAsync(
+    public ValueTask<Node> RunAsync(
         NodeId id,
         bool force,
         NodeEtagPrecondition condition,
@@ -25,7 +26,7 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
         CancellationToken ct
     ) => store.UpdateAsync(tx => Apply(tx, id, force, condition, actor, time.GetUtcNow()), dryRun, ct);
 
-    internal static ObjectChangeOutcome<Node> Apply(
+    internal static Node Apply(
         Transaction tx,
         NodeId id,
         bool force,
@@ -35,21 +36,19 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
     )
     {
         if (tx.State.Find(id) is not { } node)
-            return new ObjectChangeOutcome<Node>.NotFound(
-                $"Node '{id}' no longer exists. List nodes with 'gantry node ls'."
-            );
+            throw ApiProblemFactory.CreateNotFound($"Node '{id}' no longer exists. List nodes with 'gantry node ls'.");
         if (condition.Check(node) is { } conflict)
-            return new ObjectChangeOutcome<Node>.PreconditionFailed(conflict);
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         if (node is { IsManager: true, KeyHash: null })
-            return new ObjectChangeOutcome<Node>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 $"Node {node.Name} is the server's own worker and cannot be removed. To stop running tasks on it, drain it: gantry node drain {node.Name}"
             );
         if (tx.State.FindMember(id) is not null)
-            return new ObjectChangeOutcome<Node>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 $"Node {node.Name} is a manager. Demote it first: gantry node demote {node.Name}"
             );
         if (!force && WouldLose(tx.State, node) is { } loss)
-            return new ObjectChangeOutcome<Node>.Rejected(loss);
+            throw ApiProblemFactory.CreateRefused(loss);
 
         tx.Remove(id);
         tx.Put(tx.State.Settings.Revoke(node));
@@ -62,7 +61,7 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
                 NodeId = id,
             }
         );
-        return new ObjectChangeOutcome<Node>.Succeeded(node);
+        return node;
     }
 
     /// <summary>Returns what the removal of a node leaves behind.</summary>

@@ -1,6 +1,7 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -14,7 +15,7 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
     private const int MaxGpuSharing = 64;
 
     /// <param name="dryRun">Only returns the node as it would be.</param>
-    public ValueTask<ObjectChangeOutcome<Node>> RunAsync(
+    public ValueTask<Node> RunAsync(
         NodeId id,
         NodeUpdateRequest request,
         NodeEtagPrecondition condition,
@@ -23,7 +24,7 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
         CancellationToken ct
     ) => store.UpdateAsync(tx => Apply(tx, id, request, condition, actor, time.GetUtcNow()), dryRun, ct);
 
-    internal static ObjectChangeOutcome<Node> Apply(
+    internal static Node Apply(
         Transaction tx,
         NodeId id,
         NodeUpdateRequest request,
@@ -33,11 +34,9 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
     )
     {
         if (tx.State.Find(id) is not { } node)
-            return new ObjectChangeOutcome<Node>.NotFound(
-                $"Node '{id}' no longer exists. List nodes with 'gantry node ls'."
-            );
+            throw ApiProblemFactory.CreateNotFound($"Node '{id}' no longer exists. List nodes with 'gantry node ls'.");
         if (condition.Check(node) is { } conflict)
-            return new ObjectChangeOutcome<Node>.PreconditionFailed(conflict);
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         if (
             (
                 FindAvailabilityProblem(tx.State, node, request, now)
@@ -45,22 +44,22 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
             ) is
             { } problem
         )
-            return new ObjectChangeOutcome<Node>.Rejected(problem);
+            throw ApiProblemFactory.CreateRefused(problem);
 
         var labels = MergeLabels(node, request);
         if (Validate(request, labels) is { } invalid)
-            return new ObjectChangeOutcome<Node>.Rejected(invalid);
+            throw ApiProblemFactory.CreateRefused(invalid);
 
         var next = Merge(node, request);
         if (!labels.SequenceEqual(node.Labels.OrderBy(l => l.Key, StringComparer.Ordinal)))
             next = next with { Labels = labels };
         if (next == node)
-            return new ObjectChangeOutcome<Node>.Succeeded(node);
+            return node;
 
         tx.Put(next);
         var text = $"{actor} {DescribeChange(node, next)}.";
         tx.AddEvent(actor.CreateEvent(now, EventType.NodeUpdated, text) with { NodeId = id });
-        return new ObjectChangeOutcome<Node>.Succeeded(next);
+        return next;
     }
 
     private static Node Merge(Node node, NodeUpdateRequest request) =>

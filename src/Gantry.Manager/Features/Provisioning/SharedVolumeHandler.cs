@@ -30,19 +30,17 @@ internal sealed class SharedVolumeHandler(StateStore store, NodeClient client, R
     public async Task RemoveMountsAsync(string name, Caller caller, bool dryRun, CancellationToken ct)
     {
         if (store.Current is var state && state.FindVolume(name) is { Spec.SharedOn: not null } volume)
-            ChangeResponseMapper.GetResultOrThrow(
-                await removeVolume.RunAsync(
-                    name,
-                    [
-                        .. state.Nodes.Where(node =>
-                            volume.Nodes.Contains(node.Id) || node.MadeVolumes?.Any(made => made.Name == name) == true
-                        ),
-                    ],
-                    isEverywhere: true,
-                    caller,
-                    dryRun,
-                    ct
-                )
+            await removeVolume.RunAsync(
+                name,
+                [
+                    .. state.Nodes.Where(node =>
+                        volume.Nodes.Contains(node.Id) || node.MadeVolumes?.Any(made => made.Name == name) == true
+                    ),
+                ],
+                isEverywhere: true,
+                caller,
+                dryRun,
+                ct
             );
     }
 

@@ -53,7 +53,7 @@ internal sealed class RegistryLoginRoutes(
     {
         var body = request.ReadBody();
         var login = new RegistryLogin(request.Http.GetRouteText("host"), body.Username, body.Password);
-        return ToResponse(
+        return RegistryLoginItemMapper.ToItem(
             await loginRegistry.RunAsync(
                 login,
                 body.Labels,
@@ -66,7 +66,7 @@ internal sealed class RegistryLoginRoutes(
     }
 
     private async Task<RegistryItem> RemoveAsync(MutatingApiRequest request) =>
-        ToResponse(
+        RegistryLoginItemMapper.ToItem(
             await removeRegistry.RunAsync(
                 request.Http.GetRouteText("host"),
                 GetPrecondition(request),
@@ -75,9 +75,6 @@ internal sealed class RegistryLoginRoutes(
                 request.Aborted
             )
         );
-
-    private static RegistryItem ToResponse(ObjectChangeOutcome<StoredRegistryLogin> outcome) =>
-        RegistryLoginItemMapper.ToItem(ChangeResponseMapper.GetResultOrThrow(outcome));
 
     private static RegistryLoginEtagPrecondition GetPrecondition(MutatingApiRequest request) =>
         new(request.GetExpectedRevision("registry"), request.MustBeNew);

@@ -1,5 +1,6 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Registries;
 
@@ -9,7 +10,7 @@ namespace Gantry.Manager.Features.RegistryLogins;
 internal sealed class RemoveRegistryLoginOperation(StateStore store, TimeProvider time)
 {
     /// <param name="dryRun">Only returns the login that would be removed.</param>
-    public ValueTask<ObjectChangeOutcome<StoredRegistryLogin>> RunAsync(
+    public ValueTask<StoredRegistryLogin> RunAsync(
         string host,
         RegistryLoginEtagPrecondition condition,
         Actor actor,
@@ -17,7 +18,7 @@ internal sealed class RemoveRegistryLoginOperation(StateStore store, TimeProvide
         CancellationToken ct
     ) => store.UpdateAsync(tx => Apply(tx, host, condition, actor, time.GetUtcNow()), dryRun, ct);
 
-    internal static ObjectChangeOutcome<StoredRegistryLogin> Apply(
+    internal static StoredRegistryLogin Apply(
         Transaction tx,
         string host,
         RegistryLoginEtagPrecondition condition,
@@ -26,16 +27,16 @@ internal sealed class RemoveRegistryLoginOperation(StateStore store, TimeProvide
     )
     {
         if (tx.State.FindByName<StoredRegistryLogin>(host) is not { } registry)
-            return new ObjectChangeOutcome<StoredRegistryLogin>.NotFound(
+            throw ApiProblemFactory.CreateNotFound(
                 $"No login for registry '{host}' found. List logins with 'gantry registry ls'."
             );
         if (condition.Check(tx.State, host) is { } conflict)
-            return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(conflict);
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
 
         tx.Remove(registry);
         tx.AddEvent(
             actor.CreateEvent(now, RegistryEventType.Removed, $"{actor} removed the login for registry {host}.")
         );
-        return new ObjectChangeOutcome<StoredRegistryLogin>.Succeeded(registry);
+        return registry;
     }
 }

@@ -2,6 +2,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Registries;
@@ -21,7 +22,7 @@ internal sealed class StoreRegistryLoginOperation(
     /// <param name="labels">Null keeps those of the stored login.</param>
     /// <param name="dryRun">Validates the request and returns what would be stored, without testing the login.</param>
     /// <exception cref="NodeOperationException">No worker is available to test the login.</exception>
-    public async ValueTask<ObjectChangeOutcome<StoredRegistryLogin>> RunAsync(
+    public async ValueTask<StoredRegistryLogin> RunAsync(
         RegistryLogin login,
         IReadOnlyDictionary<string, string>? labels,
         RegistryLoginEtagPrecondition condition,
@@ -31,19 +32,17 @@ internal sealed class StoreRegistryLoginOperation(
     )
     {
         if ((ValidateHost(login.Host) ?? LabelValidator.Validate("A registry login", labels)) is { } unusable)
-            return new ObjectChangeOutcome<StoredRegistryLogin>.Rejected(unusable);
+            throw ApiProblemFactory.CreateRefused(unusable);
         if (condition.Check(store.Current, login.Host) is { } conflict)
-            return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(conflict);
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         if (dryRun)
-            return new ObjectChangeOutcome<StoredRegistryLogin>.Succeeded(
-                WithLabels(
-                    store.Current,
-                    new StoredRegistryLogin(login.Host, login.Username, [], time.GetUtcNow()),
-                    labels
-                )
+            return WithLabels(
+                store.Current,
+                new StoredRegistryLogin(login.Host, login.Username, [], time.GetUtcNow()),
+                labels
             );
         if (await TryAsync(login, ct) is { } rejection)
-            return new ObjectChangeOutcome<StoredRegistryLogin>.LoginFailed(
+            throw ApiProblemFactory.CreateRegistryLoginFailed(
                 $"Registry {login.Host} rejected the login of {login.Username}: {rejection}"
             );
 
@@ -73,7 +72,7 @@ internal sealed class StoreRegistryLoginOperation(
     ) => login with { Labels = labels ?? state.FindByName<StoredRegistryLogin>(login.Host)?.Labels ?? login.Labels };
 
     // Testing the login takes seconds: another change may have been committed meanwhile.
-    private static ObjectChangeOutcome<StoredRegistryLogin> Apply(
+    private static StoredRegistryLogin Apply(
         Transaction tx,
         StoredRegistryLogin registry,
         RegistryLoginEtagPrecondition condition,
@@ -81,7 +80,7 @@ internal sealed class StoreRegistryLoginOperation(
     )
     {
         if (condition.Check(tx.State, registry.Host) is { } conflict)
-            return new ObjectChangeOutcome<StoredRegistryLogin>.PreconditionFailed(conflict);
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         tx.Put(registry);
         tx.AddEvent(
             actor.CreateEvent(
@@ -90,7 +89,7 @@ internal sealed class StoreRegistryLoginOperation(
                 $"{actor} logged in to registry {registry.Host} as {registry.Username}."
             )
         );
-        return new ObjectChangeOutcome<StoredRegistryLogin>.Succeeded(registry);
+        return registry;
     }
 
     /// <returns>Why the login does not work; null when it does.</returns>

@@ -4,7 +4,6 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.RestoreReview;
 
@@ -25,11 +24,10 @@ internal sealed class RestoreRoutes(StateStore store, BlobStore blobs, TimeProvi
     {
         request.RejectPrecondition("A restore");
         var isForced = request.ReadBody().Force;
-        var outcome = await store.UpdateAsync(
+        return await store.UpdateAsync(
             tx => RestoreTransitions.Confirm(tx, blobs.Contains, isForced, request.Actor, time.GetUtcNow()),
             request.IsDryRun,
             request.Aborted
         );
-        return ChangeResponseMapper.GetResultOrThrow(outcome);
     }
 }

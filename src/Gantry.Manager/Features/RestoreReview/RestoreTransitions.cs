@@ -1,6 +1,6 @@
-using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
@@ -34,7 +34,7 @@ internal static class RestoreTransitions
     }
 
     /// <summary>Lets the workers follow the backup. Safe to repeat.</summary>
-    public static ObjectChangeOutcome<RestoreItem> Confirm(
+    public static RestoreItem Confirm(
         Transaction tx,
         Func<string, bool> hasBlob,
         bool isForced,
@@ -43,17 +43,17 @@ internal static class RestoreTransitions
     )
     {
         if (RestoreComparison.Compare(tx.State, hasBlob) is not { } restore)
-            return new ObjectChangeOutcome<RestoreItem>.Rejected("No restore is waiting for a confirmation.");
+            throw ApiProblemFactory.CreateRefused("No restore is waiting for a confirmation.");
         if (restore.IsConfirmed)
-            return new ObjectChangeOutcome<RestoreItem>.Succeeded(restore);
+            return restore;
         if (restore.SilentNodes.Count > 0 && !isForced)
-            return new ObjectChangeOutcome<RestoreItem>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 $"These nodes have not reported, and may have newer containers or data: {string.Join(", ", restore.SilentNodes)}. If the manager's address has changed, restart their workers with --join and the new address. A node that joined after the backup also needs a new token. If they are gone, confirm with --force."
             );
 
         MarkSilentNodesDown(tx, actor, now);
         Confirm(tx, actor.CreateEvent(now, RestoreEventType.Confirmed, $"{actor} confirmed the restore."));
-        return new ObjectChangeOutcome<RestoreItem>.Succeeded(restore with { IsConfirmed = true });
+        return restore with { IsConfirmed = true };
     }
 
     /// <summary>Takes the next step that needs no user, if there is one.</summary>

@@ -1,5 +1,6 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Secrets;
@@ -14,7 +15,7 @@ internal sealed class PruneSecretVersionsOperation(StateStore store, TimeProvide
 {
     /// <param name="all">Also remove the current version if no service uses it.</param>
     /// <param name="dryRun">Only returns what would be removed.</param>
-    public ValueTask<ObjectChangeOutcome<SecretPruneResult>> RunAsync(
+    public ValueTask<SecretPruneResult> RunAsync(
         SecretKind kind,
         string name,
         bool all,
@@ -24,7 +25,7 @@ internal sealed class PruneSecretVersionsOperation(StateStore store, TimeProvide
         CancellationToken ct
     ) => store.UpdateAsync(tx => Apply(tx, kind, name, all, condition, actor, time.GetUtcNow()), dryRun, ct);
 
-    internal static ObjectChangeOutcome<SecretPruneResult> Apply(
+    internal static SecretPruneResult Apply(
         Transaction tx,
         SecretKind kind,
         string name,
@@ -35,9 +36,9 @@ internal sealed class PruneSecretVersionsOperation(StateStore store, TimeProvide
     )
     {
         if (tx.State.FindSecret(kind, name) is not { } current)
-            return new ObjectChangeOutcome<SecretPruneResult>.NotFound(SecretNotFoundMessages.Format(kind, name));
+            throw ApiProblemFactory.CreateNotFound(SecretNotFoundMessages.Format(kind, name));
         if (condition.Check(kind, name, current) is { } conflict)
-            return new ObjectChangeOutcome<SecretPruneResult>.PreconditionFailed(conflict);
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
 
         var needed = SecretConsumerFinder.GetNeededVersions(tx.State, kind, name);
         var isRemoved = all && needed.Count == 0;
@@ -58,8 +59,6 @@ internal sealed class PruneSecretVersionsOperation(StateStore store, TimeProvide
                         : $"{actor} removed old versions of {SecretKindNames.Format(kind)} {name}: {numbers}."
                 )
             );
-        return new ObjectChangeOutcome<SecretPruneResult>.Succeeded(
-            new SecretPruneResult(name, [.. old.Select(v => v.Version)], isRemoved)
-        );
+        return new SecretPruneResult(name, [.. old.Select(v => v.Version)], isRemoved);
     }
 }

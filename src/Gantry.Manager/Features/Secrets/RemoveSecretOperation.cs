@@ -1,5 +1,6 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Secrets;
 
@@ -9,7 +10,7 @@ namespace Gantry.Manager.Features.Secrets;
 internal sealed class RemoveSecretOperation(StateStore store, TimeProvider time)
 {
     /// <param name="dryRun">Only returns what would be removed.</param>
-    public ValueTask<ObjectChangeOutcome<StoredSecretVersion>> RunAsync(
+    public ValueTask<StoredSecretVersion> RunAsync(
         SecretKind kind,
         string name,
         SecretEtagPrecondition condition,
@@ -18,7 +19,7 @@ internal sealed class RemoveSecretOperation(StateStore store, TimeProvider time)
         CancellationToken ct
     ) => store.UpdateAsync(tx => Apply(tx, kind, name, condition, actor, time.GetUtcNow()), dryRun, ct);
 
-    internal static ObjectChangeOutcome<StoredSecretVersion> Apply(
+    internal static StoredSecretVersion Apply(
         Transaction tx,
         SecretKind kind,
         string name,
@@ -29,21 +30,21 @@ internal sealed class RemoveSecretOperation(StateStore store, TimeProvider time)
     {
         var word = SecretKindNames.Format(kind);
         if (tx.State.FindSecret(kind, name) is not { } newest)
-            return new ObjectChangeOutcome<StoredSecretVersion>.NotFound(SecretNotFoundMessages.Format(kind, name));
+            throw ApiProblemFactory.CreateNotFound(SecretNotFoundMessages.Format(kind, name));
         if (condition.Check(kind, name, newest) is { } conflict)
-            return new ObjectChangeOutcome<StoredSecretVersion>.PreconditionFailed(conflict);
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         var users = tx.State.FindDeclaredServices(service =>
             service.Container.GetGrants(kind).Any(mount => mount.Source == name)
             || (kind == SecretKind.Secret && service.Ingress.Any(route => route.BasicAuth == name))
         );
         if (users.Count > 0)
-            return new ObjectChangeOutcome<StoredSecretVersion>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 $"The {word} {name} is used by {string.Join(", ", users)}. Remove it from the compose files of these services and deploy them first."
             );
 
         foreach (var version in tx.State.GetSecretVersions(kind, name).ToList())
             tx.Remove(version);
         tx.AddEvent(actor.CreateEvent(now, EventType.SecretRemoved, $"{actor} removed {word} {name}."));
-        return new ObjectChangeOutcome<StoredSecretVersion>.Succeeded(newest);
+        return newest;
     }
 }

@@ -1,6 +1,7 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
@@ -21,7 +22,7 @@ internal sealed class RollBackSecretOperation(
     /// The version to restore. Null selects the latest version whose value differs from the current one.
     /// </param>
     /// <param name="dryRun">Only returns the version that would be stored.</param>
-    public ValueTask<ObjectChangeOutcome<StoredSecretVersion>> RunAsync(
+    public ValueTask<StoredSecretVersion> RunAsync(
         SecretKind kind,
         string name,
         int? version,
@@ -32,20 +33,22 @@ internal sealed class RollBackSecretOperation(
     ) =>
         store.UpdateAsync(
             tx =>
-                StoreSecretOperation.CheckAccess(tx.State, kind, name, caller)
-                ?? Apply(
+            {
+                StoreSecretOperation.RequireAccess(tx.State, kind, name, caller);
+                return Apply(
                     new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids),
                     cipher,
                     kind,
                     name,
                     version,
                     condition
-                ),
+                );
+            },
             dryRun,
             ct
         );
 
-    internal static ObjectChangeOutcome<StoredSecretVersion> Apply(
+    internal static StoredSecretVersion Apply(
         ChangeContext context,
         DataKeyCipher cipher,
         SecretKind kind,
@@ -57,17 +60,17 @@ internal sealed class RollBackSecretOperation(
         var word = SecretKindNames.Format(kind);
         var retained = context.Tx.State.GetSecretVersions(kind, name).ToList();
         if (retained.Count == 0)
-            return new ObjectChangeOutcome<StoredSecretVersion>.NotFound(SecretNotFoundMessages.Format(kind, name));
+            throw ApiProblemFactory.CreateNotFound(SecretNotFoundMessages.Format(kind, name));
         var current = retained[^1];
         if (condition.Check(kind, name, current) is { } conflict)
-            return new ObjectChangeOutcome<StoredSecretVersion>.PreconditionFailed(conflict);
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
 
         var older = version is null
             ? retained.FindLast(v => v.Fingerprint != current.Fingerprint)
             : retained.Find(v => v.Version == version);
         if (older is null)
         {
-            return new ObjectChangeOutcome<StoredSecretVersion>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 version is null
                     ? $"The {word} {name} has no previous version to roll back to. Set a new value with 'gantry {word} set {name} FILE'."
                     : $"Version {version} of the {word} {name} is not available. Available versions: {string.Join(", ", retained.Select(v => v.Version))}."
@@ -76,7 +79,7 @@ internal sealed class RollBackSecretOperation(
 
         if (older.Fingerprint == current.Fingerprint)
         {
-            return new ObjectChangeOutcome<StoredSecretVersion>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 older == current
                     ? $"Version {older.Version} is already the current version of the {word} {name}."
                     : $"Version {older.Version} of the {word} {name} has the same value as the current version {current.Version}."
@@ -88,12 +91,12 @@ internal sealed class RollBackSecretOperation(
             RestoredVersion = older.Version,
         };
         if (SecretTemplateChecks.Validate(context.Tx.State, cipher, encrypted) is { } problem)
-            return new ObjectChangeOutcome<StoredSecretVersion>.Rejected(problem);
+            throw ApiProblemFactory.CreateRefused(problem);
         var newest = StoreSecretOperation.Store(context, current, encrypted);
         context.RecordEvent(
             EventType.SecretSet,
             $"{context.Actor} rolled {word} {name} back to the value of version {older.Version}. The new version is {newest.Version}."
         );
-        return new ObjectChangeOutcome<StoredSecretVersion>.Succeeded(newest);
+        return newest;
     }
 }

@@ -1,6 +1,7 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Stacks;
@@ -15,7 +16,7 @@ namespace Gantry.Manager.Features.Secrets;
 internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher cipher, TimeProvider time)
 {
     /// <param name="dryRun">Only returns what would be encrypted again.</param>
-    public async ValueTask<ObjectChangeOutcome<ReencryptionResult>> RunAsync(
+    public async ValueTask<ReencryptionResult> RunAsync(
         ClusterEtagPrecondition condition,
         Actor actor,
         bool dryRun,
@@ -24,13 +25,13 @@ internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher cip
     {
         var state = store.Current;
         if (condition.Check(state) is { } conflict)
-            return new ObjectChangeOutcome<ReencryptionResult>.PreconditionFailed(conflict);
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         var rotation = new ReencryptionResult(
             state.EncryptedObjects.Count(o => o is not (StackRevision or IdempotencyRecord)),
             state.Stacks.Sum(s => state.GetRevisions(s.Name).Count())
         );
         if (dryRun)
-            return new ObjectChangeOutcome<ReencryptionResult>.Succeeded(rotation);
+            return rotation;
 
         ct.ThrowIfCancellationRequested();
         cipher.AddKey();
@@ -48,7 +49,7 @@ internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher cip
                 ),
             CancellationToken.None
         );
-        return new ObjectChangeOutcome<ReencryptionResult>.Succeeded(rotation);
+        return rotation;
     }
 
     /// <summary>Completes a rotation that was interrupted. Does nothing when there is none.</summary>

@@ -37,13 +37,11 @@ internal sealed class SecretRoutes(
                 IsExclusive = true,
             },
             async request =>
-                ChangeResponseMapper.GetResultOrThrow(
-                    await unlockSecrets.RunAsync(
-                        request.ReadBody(),
-                        request.ClusterCondition,
-                        request.Actor,
-                        request.IsDryRun
-                    )
+                await unlockSecrets.RunAsync(
+                    request.ReadBody(),
+                    request.ClusterCondition,
+                    request.Actor,
+                    request.IsDryRun
                 )
         );
         routes.MapMutation(
@@ -56,14 +54,7 @@ internal sealed class SecretRoutes(
                 IsExclusive = true,
             },
             async request =>
-                ChangeResponseMapper.GetResultOrThrow(
-                    await rotateDataKey.RunAsync(
-                        request.ClusterCondition,
-                        request.Actor,
-                        request.IsDryRun,
-                        request.Aborted
-                    )
-                )
+                await rotateDataKey.RunAsync(request.ClusterCondition, request.Actor, request.IsDryRun, request.Aborted)
         );
     }
 
@@ -159,16 +150,14 @@ internal sealed class SecretRoutes(
                 $"Removes all old versions of a {word}, except those that a task still uses."
             ),
             async request =>
-                ChangeResponseMapper.GetResultOrThrow(
-                    await pruneSecret.RunAsync(
-                        kind,
-                        request.Http.GetRouteText("name"),
-                        request.ReadBody().All,
-                        GetPrecondition(request),
-                        request.Actor,
-                        request.IsDryRun,
-                        request.Aborted
-                    )
+                await pruneSecret.RunAsync(
+                    kind,
+                    request.Http.GetRouteText("name"),
+                    request.ReadBody().All,
+                    GetPrecondition(request),
+                    request.Actor,
+                    request.IsDryRun,
+                    request.Aborted
                 )
         );
 
@@ -189,10 +178,10 @@ internal sealed class SecretRoutes(
         );
     }
 
-    private async Task<SecretItem> ChangeAsync(Func<ValueTask<ObjectChangeOutcome<StoredSecretVersion>>> change)
+    private async Task<SecretItem> ChangeAsync(Func<ValueTask<StoredSecretVersion>> change)
     {
         var before = store.Current;
-        var version = ChangeResponseMapper.GetResultOrThrow(await change());
+        var version = await change();
         var state = store.Current;
         var item = SecretLists.ToItem(state, version) with
         {

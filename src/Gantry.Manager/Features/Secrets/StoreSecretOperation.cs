@@ -2,6 +2,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Services;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
@@ -15,7 +16,7 @@ namespace Gantry.Manager.Features.Secrets;
 internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher cipher, IdGenerator ids, TimeProvider time)
 {
     /// <param name="dryRun">Only returns the version that would be stored.</param>
-    public ValueTask<ObjectChangeOutcome<StoredSecretVersion>> RunAsync(
+    public ValueTask<StoredSecretVersion> RunAsync(
         SecretKind kind,
         string name,
         PutSecretRequest request,
@@ -29,18 +30,14 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher ciphe
         {
             Labels = request.Labels,
         };
-        var problem = ComposeBundleSecretReader.ValidateSize(kind, name, request.Value);
+        if (ComposeBundleSecretReader.ValidateSize(kind, name, request.Value) is { } problem)
+            throw ApiProblemFactory.CreateRefused(problem);
         return store.UpdateAsync(
             tx =>
-                problem is not null
-                    ? new ObjectChangeOutcome<StoredSecretVersion>.Rejected(problem)
-                    : CheckAccess(tx.State, kind, name, caller)
-                        ?? Apply(
-                            new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids),
-                            cipher,
-                            encrypted,
-                            condition
-                        ),
+            {
+                RequireAccess(tx.State, kind, name, caller);
+                return Apply(new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids), cipher, encrypted, condition);
+            },
             dryRun,
             ct
         );
@@ -50,22 +47,16 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher ciphe
     /// A config may be a script, or decide what a program does: like the environment, see
     /// <see cref="UpdateServiceOperation"/>.
     /// </summary>
-    internal static ObjectChangeOutcome<StoredSecretVersion>? CheckAccess(
-        Snapshot state,
-        SecretKind kind,
-        string name,
-        Caller caller
-    ) =>
-        caller.CheckPrivilegedUse(
-            SecretConsumerFinder
-                .FindServices(state, kind, name)
-                .SelectMany(s => StackHostPrivilegeDetector.Detect(state, s))
-        )
-            is { } forbidden
-            ? new ObjectChangeOutcome<StoredSecretVersion>.Forbidden(forbidden.Reason)
-            : null;
+    internal static void RequireAccess(Snapshot state, SecretKind kind, string name, Caller caller) =>
+        ApiProblemFactory.ThrowIfForbidden(
+            caller.CheckPrivilegedUse(
+                SecretConsumerFinder
+                    .FindServices(state, kind, name)
+                    .SelectMany(s => StackHostPrivilegeDetector.Detect(state, s))
+            )
+        );
 
-    internal static ObjectChangeOutcome<StoredSecretVersion> Apply(
+    internal static StoredSecretVersion Apply(
         ChangeContext context,
         DataKeyCipher cipher,
         EncryptedSecretValue encrypted,
@@ -74,16 +65,16 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher ciphe
     {
         var existing = context.Tx.State.FindSecret(encrypted.Kind, encrypted.Name);
         if (condition.Check(encrypted.Kind, encrypted.Name, existing) is { } conflict)
-            return new ObjectChangeOutcome<StoredSecretVersion>.PreconditionFailed(conflict);
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         if (SecretTemplateChecks.Validate(context.Tx.State, cipher, encrypted) is { } problem)
-            return new ObjectChangeOutcome<StoredSecretVersion>.Rejected(problem);
+            throw ApiProblemFactory.CreateRefused(problem);
         var newest = Store(context, existing, encrypted);
         if (newest.Version != existing?.Version)
             context.RecordEvent(
                 EventType.SecretSet,
                 $"{context.Actor} set {SecretKindNames.Format(encrypted.Kind)} {encrypted.Name} to version {newest.Version}."
             );
-        return new ObjectChangeOutcome<StoredSecretVersion>.Succeeded(newest);
+        return newest;
     }
 
     /// <summary>

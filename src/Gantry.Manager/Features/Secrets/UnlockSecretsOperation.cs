@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 
@@ -17,7 +18,7 @@ internal sealed class UnlockSecretsOperation(
 {
     /// <summary>Safe to repeat: does nothing when there is no passphrase.</summary>
     /// <param name="dryRun">Only checks the passphrase.</param>
-    public async ValueTask<ObjectChangeOutcome<SecretsLockStatus>> RunAsync(
+    public async ValueTask<SecretsLockStatus> RunAsync(
         UnlockSecretsRequest request,
         ClusterEtagPrecondition condition,
         Actor actor,
@@ -25,23 +26,23 @@ internal sealed class UnlockSecretsOperation(
     )
     {
         if (condition.Check(store.Current) is { } conflict)
-            return new ObjectChangeOutcome<SecretsLockStatus>.PreconditionFailed(conflict);
+            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
         if (!keys.HasPassphrase)
-            return CreateOutcome();
+            return GetStatus();
         if (keys.FindCipher(request.Passphrase) is not { } opened)
-            return new ObjectChangeOutcome<SecretsLockStatus>.Rejected("Wrong passphrase. Nothing was changed.");
+            throw ApiProblemFactory.CreateRefused("Wrong passphrase. Nothing was changed.");
         try
         {
             DecryptionCheck.ThrowIfWrongKeys(store.Current, opened, keys);
         }
         catch (CryptographicException ex)
         {
-            return new ObjectChangeOutcome<SecretsLockStatus>.Rejected(ex.Message);
+            throw ApiProblemFactory.CreateRefused(ex.Message);
         }
 
         var changes = cipher.IsLocked || request.Remove;
         if (dryRun || !changes)
-            return CreateOutcome();
+            return GetStatus();
 
         if (cipher.IsLocked)
             cipher.Unlock(opened);
@@ -54,9 +55,8 @@ internal sealed class UnlockSecretsOperation(
                 tx.AddEvent(actor.CreateEvent(time.GetUtcNow(), EventType.SecretsUnlocked, $"{actor} {description}.")),
             CancellationToken.None
         );
-        return CreateOutcome();
+        return GetStatus();
     }
 
-    private ObjectChangeOutcome<SecretsLockStatus>.Succeeded CreateOutcome() =>
-        new(new SecretsLockStatus(cipher.IsLocked, keys.HasPassphrase));
+    private SecretsLockStatus GetStatus() => new(cipher.IsLocked, keys.HasPassphrase);
 }

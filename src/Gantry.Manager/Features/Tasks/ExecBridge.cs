@@ -113,15 +113,22 @@ internal sealed class ExecBridge(StateStore store, NodeClient nodeClient, TimePr
     // Nothing else stops a 'gantry run -it' container whose client was killed or disconnected.
     private async Task EndOpenAsync(ServiceTask task, HttpContext http)
     {
-        if (store.Current.Find(task.ServiceId) is { } service && OneOffCommandOperation.IsOpen(service))
-            await jobs.CancelAsync(
-                task.ServiceId,
-                number: null,
-                ServiceEtagPrecondition.None,
-                http.Caller.Actor,
-                dryRun: false,
-                CancellationToken.None
-            );
+        try
+        {
+            if (store.Current.Find(task.ServiceId) is { } service && OneOffCommandOperation.IsOpen(service))
+                await jobs.CancelAsync(
+                    task.ServiceId,
+                    number: null,
+                    ServiceEtagPrecondition.None,
+                    http.Caller.Actor,
+                    dryRun: false,
+                    CancellationToken.None
+                );
+        }
+        catch (ApiProblemException)
+        {
+            // The run has ended already.
+        }
     }
 
     private ServiceTask ResolveRunningTask(HttpContext http)

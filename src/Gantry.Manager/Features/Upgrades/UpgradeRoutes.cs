@@ -99,12 +99,12 @@ internal sealed class UpgradeRoutes(
         {
             Pending = [.. nodes.Select(node => node.Id)],
         };
-        var outcome = await store.UpdateAsync(
+        var started = await store.UpdateAsync(
             tx => UpgradeTransitions.Start(tx, upgrade, request.Actor, time.GetUtcNow()),
             request.IsDryRun,
             request.Aborted
         );
-        return ToStatus(store.Current, ChangeResponseMapper.GetResultOrThrow(outcome));
+        return ToStatus(store.Current, started);
     }
 
     private List<Node> GetNodesOrRefuse()

@@ -2,6 +2,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -18,15 +19,10 @@ internal static class UpgradeTransitions
         state.FindByName<ClusterUpgrade>(ClusterUpgrade.Name) is { FinishedAt: null } upgrade ? upgrade : null;
 
     /// <summary>Stores the upgrade, and requests its backup.</summary>
-    public static ObjectChangeOutcome<ClusterUpgrade> Start(
-        Transaction tx,
-        ClusterUpgrade upgrade,
-        Actor actor,
-        DateTimeOffset now
-    )
+    public static ClusterUpgrade Start(Transaction tx, ClusterUpgrade upgrade, Actor actor, DateTimeOffset now)
     {
         if (UpgradeChecks.CheckCluster(tx.State) is { } problem)
-            return new ObjectChangeOutcome<ClusterUpgrade>.Rejected(problem);
+            throw ApiProblemFactory.CreateRefused(problem);
         var backup = tx.State.GetBackupStatus(BackupStatus.Cluster);
         tx.Put(backup with { Requests = backup.Requests + 1 });
         tx.Put(upgrade);
@@ -37,7 +33,7 @@ internal static class UpgradeTransitions
                 $"{actor} started an upgrade to {upgrade.Version} (SHA-256 {upgrade.Checksum})."
             )
         );
-        return new ObjectChangeOutcome<ClusterUpgrade>.Succeeded(upgrade);
+        return upgrade;
     }
 
     /// <summary>Takes the next step of the running upgrade, if one is due.</summary>

@@ -126,7 +126,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
     }
 
     /// <returns>The credential and its text, which is never shown again.</returns>
-    public async ValueTask<ObjectChangeOutcome<(Credential, EncodedCredential)>> CreateAsync(
+    public async ValueTask<(Credential, EncodedCredential)> CreateAsync(
         string user,
         CreateCredentialRequest request,
         Actor actor,
@@ -164,33 +164,22 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             kind == CredentialKind.Session
                 ? SessionLifetime
                 : TimeSpan.FromSeconds(CreateCredentialRequest.DefaultLifetimeSeconds);
-        return ChangeResponseMapper.GetResultOrThrow(
-            await AddAsync(
-                user.Name,
-                new CreateCredentialRequest(
-                    kind,
-                    name ?? $"{user.Address}",
-                    LifeSeconds: (int)lifetime.Value.TotalSeconds
-                ),
-                user,
-                EventType.UserLoggedIn,
-                dryRun: false,
-                ct
-            )
+        return await AddAsync(
+            user.Name,
+            new CreateCredentialRequest(kind, name ?? $"{user.Address}", LifeSeconds: (int)lifetime.Value.TotalSeconds),
+            user,
+            EventType.UserLoggedIn,
+            dryRun: false,
+            ct
         );
     }
 
-    public ValueTask<ObjectChangeOutcome<Credential>> RevokeAsync(
-        CredentialId id,
-        Actor actor,
-        bool dryRun,
-        CancellationToken ct
-    ) =>
-        store.UpdateAsync<ObjectChangeOutcome<Credential>>(
+    public ValueTask<Credential> RevokeAsync(CredentialId id, Actor actor, bool dryRun, CancellationToken ct) =>
+        store.UpdateAsync(
             tx =>
             {
                 if (tx.State.Find(id) is not { } credential)
-                    return new ObjectChangeOutcome<Credential>.NotFound(
+                    throw ApiProblemFactory.CreateNotFound(
                         $"Token '{id}' not found. List tokens with 'gantry token ls'."
                     );
                 tx.Remove(credential);
@@ -201,13 +190,13 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
                         $"{actor} revoked {credential.Name} of {credential.User}."
                     )
                 );
-                return new ObjectChangeOutcome<Credential>.Succeeded(credential);
+                return credential;
             },
             dryRun,
             ct
         );
 
-    private ValueTask<ObjectChangeOutcome<(Credential, EncodedCredential)>> AddAsync(
+    private ValueTask<(Credential, EncodedCredential)> AddAsync(
         string user,
         CreateCredentialRequest request,
         Actor actor,
@@ -230,7 +219,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             SecretHash = ComputeHash(encoded.Secret),
             Secret = kind == CredentialKind.AccessKey ? cipher.Seal(Encoding.ASCII.GetBytes(encoded.Secret)) : [],
         };
-        return store.UpdateAsync<ObjectChangeOutcome<(Credential, EncodedCredential)>>(
+        return store.UpdateAsync(
             tx =>
             {
                 if (tx.State.FindUser(user) is null)
@@ -249,15 +238,15 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
                             : $"{actor} created {name} for {user}, valid until {created.ExpiresAt:u}."
                     )
                 );
-                return new ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded((created, encoded));
+                return (created, encoded);
             },
             dryRun,
             ct
         );
     }
 
-    private static ObjectChangeOutcome<(Credential, EncodedCredential)> Reject(string reason) =>
-        new ObjectChangeOutcome<(Credential, EncodedCredential)>.Rejected(reason);
+    private static (Credential, EncodedCredential) Reject(string reason) =>
+        throw ApiProblemFactory.CreateRefused(reason);
 
     private static byte[] ComputeHash(string secret) => SHA256.HashData(Encoding.ASCII.GetBytes(secret));
 }

@@ -89,14 +89,12 @@ internal sealed class CredentialRoutes(
                     throw ApiProblemFactory.CreateForbidden(
                         $"{request.Actor} can only create their own tokens. Leave out the user, or ask an administrator."
                     );
-                var (created, encoded) = ChangeResponseMapper.GetResultOrThrow(
-                    await credentialOperations.CreateAsync(
-                        body.User ?? request.Caller.Name,
-                        body,
-                        request.Actor,
-                        request.IsDryRun,
-                        request.Aborted
-                    )
+                var (created, encoded) = await credentialOperations.CreateAsync(
+                    body.User ?? request.Caller.Name,
+                    body,
+                    request.Actor,
+                    request.IsDryRun,
+                    request.Aborted
                 );
                 return new NewCredential(UserItemMapper.ToItem(created), encoded.ToString());
             }
@@ -118,13 +116,11 @@ internal sealed class CredentialRoutes(
                 if (credential.Id != request.Caller.Credential)
                     RejectLimitedCaller(request.Caller);
                 return UserItemMapper.ToItem(
-                    ChangeResponseMapper.GetResultOrThrow(
-                        await credentialOperations.RevokeAsync(
-                            credential.Id,
-                            request.Actor,
-                            request.IsDryRun,
-                            request.Aborted
-                        )
+                    await credentialOperations.RevokeAsync(
+                        credential.Id,
+                        request.Actor,
+                        request.IsDryRun,
+                        request.Aborted
                     )
                 );
             }

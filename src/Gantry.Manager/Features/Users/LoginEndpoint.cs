@@ -64,15 +64,13 @@ internal sealed class LoginEndpoint(
         if (!await MatchesAsync(name, body.Current, request.Aborted))
             throw ApiProblemFactory.CreateWrongPassword("Wrong current password.");
         _limits.RecordSuccess(address, name);
-        return ChangeResponseMapper.GetResultOrThrow(
-            await userOperations.StoreAsync(
-                name,
-                new PutUserRequest(Password: body.New),
-                new(MustExist: true),
-                request.Actor,
-                request.IsDryRun,
-                request.Aborted
-            )
+        return await userOperations.StoreAsync(
+            name,
+            new PutUserRequest(Password: body.New),
+            new(MustExist: true),
+            request.Actor,
+            request.IsDryRun,
+            request.Aborted
         );
     }
 
@@ -156,8 +154,6 @@ internal sealed class LoginEndpoint(
             throw ApiProblemFactory.CreateWrongPassword(
                 "Wrong code. Run 'gantry ui' on the server to get the correct one."
             );
-        ChangeResponseMapper.GetResultOrThrow(
-            await userOperations.CreateFirstAsync(request.Password, new Actor(request.User, address), ct)
-        );
+        await userOperations.CreateFirstAsync(request.Password, new Actor(request.User, address), ct);
     }
 }

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
@@ -22,7 +23,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
 
     public static bool IsValidName(string name) => NameRegex().IsMatch(name) && !ReservedNames.Contains(name);
 
-    public ValueTask<ObjectChangeOutcome<User>> StoreAsync(
+    public ValueTask<User> StoreAsync(
         string name,
         PutUserRequest request,
         ExistencePrecondition precondition,
@@ -30,12 +31,23 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         bool dryRun,
         CancellationToken ct
     ) =>
-        StoreIfAsync(state => precondition.Check("user", name, state.FindUser(name)), name, request, actor, dryRun, ct);
+        StoreIfAsync(
+            state => precondition.Require("user", name, state.FindUser(name)),
+            name,
+            request,
+            actor,
+            dryRun,
+            ct
+        );
 
     /// <summary>Creates an administrator, unless there is a user already.</summary>
-    public ValueTask<ObjectChangeOutcome<User>> CreateFirstAsync(string password, Actor actor, CancellationToken ct) =>
+    public ValueTask<User> CreateFirstAsync(string password, Actor actor, CancellationToken ct) =>
         StoreIfAsync(
-            state => state.HasFirstUser() ? new ObjectChangeOutcome<User>.Rejected(UsersExist) : null,
+            state =>
+            {
+                if (state.HasFirstUser())
+                    throw ApiProblemFactory.CreateRefused(UsersExist);
+            },
             actor.Name,
             new PutUserRequest([Admin], Password: password),
             actor,
@@ -43,8 +55,8 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             ct
         );
 
-    private async ValueTask<ObjectChangeOutcome<User>> StoreIfAsync(
-        Func<Snapshot, ObjectChangeOutcome<User>?> check,
+    private async ValueTask<User> StoreIfAsync(
+        Action<Snapshot> check,
         string name,
         PutUserRequest request,
         Actor actor,
@@ -53,26 +65,28 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
     )
     {
         if (request.Password is { Length: < PasswordHasher.MinPasswordLength })
-            return new ObjectChangeOutcome<User>.Rejected(
+            throw ApiProblemFactory.CreateRefused(
                 $"The password is too short: use at least {PasswordHasher.MinPasswordLength} characters."
             );
         var hash = request.Password is { } password ? await Task.Run(() => PasswordHasher.Hash(password), ct) : null;
-        return await store.UpdateAsync(tx => check(tx.State) ?? Store(tx, name, request, hash, actor), dryRun, ct);
+        return await store.UpdateAsync(
+            tx =>
+            {
+                check(tx.State);
+                return Store(tx, name, request, hash, actor);
+            },
+            dryRun,
+            ct
+        );
     }
 
-    private ObjectChangeOutcome<User> Store(
-        Transaction tx,
-        string name,
-        PutUserRequest request,
-        string? hash,
-        Actor actor
-    )
+    private User Store(Transaction tx, string name, PutUserRequest request, string? hash, Actor actor)
     {
         var (state, now) = (tx.State, time.GetUtcNow());
         if (state.FindUser(name) is not { } existing)
         {
             if (!IsValidName(name))
-                return new ObjectChangeOutcome<User>.Rejected(
+                throw ApiProblemFactory.CreateRefused(
                     $"'{name}' is not a valid user name: use up to 63 letters, digits and . _ @ + ' -, and none of the reserved names {string.Join(", ", ReservedNames)}."
                 );
             existing = new User(name, [], now);
@@ -80,7 +94,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
 
         var next = ApplyRequest(existing, request, hash);
         if (FindProblem(state, existing, next, request, actor) is { } problem)
-            return new ObjectChangeOutcome<User>.Rejected(problem);
+            throw ApiProblemFactory.CreateRefused(problem);
         tx.Put(next);
 
         // Sessions may have been opened with the old password, and an open page still offers the actions of the old
@@ -99,36 +113,31 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                 $"{actor} {(isNew ? "created" : "changed")} user {name}: {FormatRoles(next)}{FormatRules(next.AllowRules)}{FormatTrust(next)}{(next.IsInvited ? ", invited" : "")}."
             )
         );
-        return new ObjectChangeOutcome<User>.Succeeded(next);
+        return next;
     }
 
-    public ValueTask<ObjectChangeOutcome<User>> RemoveAsync(
-        string name,
-        Actor actor,
-        bool dryRun,
-        CancellationToken ct
-    ) =>
-        store.UpdateAsync<ObjectChangeOutcome<User>>(
+    public ValueTask<User> RemoveAsync(string name, Actor actor, bool dryRun, CancellationToken ct) =>
+        store.UpdateAsync(
             tx =>
             {
                 if (tx.State.FindUser(name) is not { } user)
-                    return new ObjectChangeOutcome<User>.NotFound(
+                    throw ApiProblemFactory.CreateNotFound(
                         $"User '{name}' not found. List users with 'gantry user ls'."
                     );
                 if (FindLockout(tx.State, tx.State.Users.Except([user]), tx.State.UserGroups, actor) is { } lockout)
-                    return new ObjectChangeOutcome<User>.Rejected(lockout);
+                    throw ApiProblemFactory.CreateRefused(lockout);
                 Revoke(tx, name, _ => true);
                 tx.Remove(user);
                 tx.AddEvent(
                     actor.CreateEvent(time.GetUtcNow(), EventType.UserRemoved, $"{actor} removed user {name}.")
                 );
-                return new ObjectChangeOutcome<User>.Succeeded(user);
+                return user;
             },
             dryRun,
             ct
         );
 
-    public ValueTask<ObjectChangeOutcome<UserGroup>> StoreGroupAsync(
+    public ValueTask<UserGroup> StoreGroupAsync(
         string name,
         PutUserGroupRequest request,
         ExistencePrecondition precondition,
@@ -136,12 +145,11 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         bool dryRun,
         CancellationToken ct
     ) =>
-        store.UpdateAsync<ObjectChangeOutcome<UserGroup>>(
+        store.UpdateAsync(
             tx =>
             {
                 var before = tx.State.FindUserGroup(name);
-                if (precondition.Check("group", name, before) is { } rejection)
-                    return rejection;
+                precondition.Require("group", name, before);
                 var group = new UserGroup(name, request.Roles, before?.CreatedAt ?? time.GetUtcNow())
                 {
                     AllowRules = [.. request.AllowRules?.Distinct() ?? []],
@@ -149,7 +157,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                     Labels = request.Labels ?? before?.Labels ?? ReadOnlyDictionary<string, string>.Empty,
                 };
                 if (FindProblem(tx.State, group, actor) is { } problem)
-                    return new ObjectChangeOutcome<UserGroup>.Rejected(problem);
+                    throw ApiProblemFactory.CreateRefused(problem);
                 if (before is not null && AreDifferent(before.Roles, group.Roles))
                     tx.State.Users.Where(u => u.Groups.Contains(name))
                         .ToList()
@@ -162,37 +170,32 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                         $"{actor} changed group {name}: {string.Join(", ", group.Roles)}{FormatRules(group.AllowRules)}{string.Concat(group.SsoGroups.Select(value => $", SSO group {value}"))}."
                     )
                 );
-                return new ObjectChangeOutcome<UserGroup>.Succeeded(group);
+                return group;
             },
             dryRun,
             ct
         );
 
-    public ValueTask<ObjectChangeOutcome<UserGroup>> RemoveGroupAsync(
-        string name,
-        Actor actor,
-        bool dryRun,
-        CancellationToken ct
-    ) =>
-        store.UpdateAsync<ObjectChangeOutcome<UserGroup>>(
+    public ValueTask<UserGroup> RemoveGroupAsync(string name, Actor actor, bool dryRun, CancellationToken ct) =>
+        store.UpdateAsync(
             tx =>
             {
                 if (tx.State.FindUserGroup(name) is not { } group)
-                    return new ObjectChangeOutcome<UserGroup>.NotFound(
+                    throw ApiProblemFactory.CreateNotFound(
                         $"Group '{name}' not found. List groups with 'gantry group ls'."
                     );
                 if (
                     tx.State.Users.Where(u => u.Groups.Contains(name)).Select(u => u.Name).ToList() is
                     { Count: > 0 } members
                 )
-                    return new ObjectChangeOutcome<UserGroup>.Rejected(
+                    throw ApiProblemFactory.CreateRefused(
                         $"Group '{name}' still has members: {string.Join(", ", members)}. Remove them from the group with 'gantry user update' first."
                     );
                 tx.Remove(group);
                 tx.AddEvent(
                     actor.CreateEvent(time.GetUtcNow(), EventType.GroupRemoved, $"{actor} removed group {name}.")
                 );
-                return new ObjectChangeOutcome<UserGroup>.Succeeded(group);
+                return group;
             },
             dryRun,
             ct

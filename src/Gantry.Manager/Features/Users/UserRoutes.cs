@@ -145,12 +145,12 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
     private static async Task<TItem> ChangeAsync<T, TItem>(
         MutatingApiRequest request,
         string subject,
-        Func<ValueTask<ObjectChangeOutcome<T>>> change,
+        Func<ValueTask<T>> change,
         Func<T, TItem> view
     )
     {
         request.RejectPrecondition(subject);
-        return view(ChangeResponseMapper.GetResultOrThrow(await change()));
+        return view(await change());
     }
 
     private static WatchableList<UserItem> CreateUserList() =>

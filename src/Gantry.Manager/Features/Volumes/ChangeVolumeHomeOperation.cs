@@ -1,5 +1,6 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 
@@ -10,18 +11,18 @@ internal sealed class ChangeVolumeHomeOperation(StateStore store, IdGenerator id
 {
     /// <param name="change">Applies the change and returns null, or returns the reason for rejecting it.</param>
     /// <param name="describe">Creates the result from the state after the change.</param>
-    public ValueTask<ObjectChangeOutcome<T>> RunAsync<T>(
+    public ValueTask<T> RunAsync<T>(
         Func<ChangeContext, string?> change,
         Func<Snapshot, T> describe,
         Actor actor,
         bool dryRun,
         CancellationToken ct
     ) =>
-        store.UpdateAsync<ObjectChangeOutcome<T>>(
+        store.UpdateAsync(
             tx =>
                 change(new ChangeContext(tx, actor, time.GetUtcNow(), ids)) is { } reason
-                    ? new ObjectChangeOutcome<T>.Rejected(reason)
-                    : new ObjectChangeOutcome<T>.Succeeded(describe(tx.State)),
+                    ? throw ApiProblemFactory.CreateRefused(reason)
+                    : describe(tx.State),
             dryRun,
             ct
         );

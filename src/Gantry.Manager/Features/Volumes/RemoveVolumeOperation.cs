@@ -2,6 +2,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
@@ -19,7 +20,7 @@ internal sealed class RemoveVolumeOperation(StateStore store, NodeClient nodeCli
     /// <exception cref="NodeOperationException">
     /// A node cannot be reached. The volume has already been removed from the preceding nodes.
     /// </exception>
-    public async Task<ObjectChangeOutcome<IReadOnlyList<string>>> RunAsync(
+    public async Task<IReadOnlyList<string>> RunAsync(
         string volume,
         IReadOnlyList<Node> nodes,
         bool isEverywhere,
@@ -30,7 +31,7 @@ internal sealed class RemoveVolumeOperation(StateStore store, NodeClient nodeCli
     {
         var (actor, isOperator) = (caller.Actor, caller.Access >= AccessLevel.Operate);
         if (CheckNotInUse(store.Current, volume, nodes) is { } used)
-            return new ObjectChangeOutcome<IReadOnlyList<string>>.Rejected(used);
+            throw ApiProblemFactory.CreateRefused(used);
         foreach (var node in dryRun ? [] : nodes)
         {
             try
@@ -43,9 +44,7 @@ internal sealed class RemoveVolumeOperation(StateStore store, NodeClient nodeCli
             }
             catch (NodeOperationException ex) when (!ex.IsTransient)
             {
-                return new ObjectChangeOutcome<IReadOnlyList<string>>.Rejected(
-                    $"Node {node.Name} did not remove volume {volume}: {ex.Reason}"
-                );
+                throw ApiProblemFactory.CreateRefused($"Node {node.Name} did not remove volume {volume}: {ex.Reason}");
             }
 
             await store.UpdateAsync(tx => Forget(tx, volume, node.Id, actor, time.GetUtcNow()), CancellationToken.None);
@@ -56,8 +55,8 @@ internal sealed class RemoveVolumeOperation(StateStore store, NodeClient nodeCli
             && await store.UpdateAsync(tx => RemoveStandalone(tx, volume, actor, time.GetUtcNow()), dryRun, ct)
                 is { } stillUsed
         )
-            return new ObjectChangeOutcome<IReadOnlyList<string>>.Rejected(stillUsed);
-        return new ObjectChangeOutcome<IReadOnlyList<string>>.Succeeded([.. nodes.Select(n => n.Name)]);
+            throw ApiProblemFactory.CreateRefused(stillUsed);
+        return [.. nodes.Select(n => n.Name)];
     }
 
     /// <returns>Why the record of the volume must stay; null if it is gone, or belongs to a stack.</returns>

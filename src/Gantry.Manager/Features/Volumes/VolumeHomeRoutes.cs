@@ -101,14 +101,12 @@ internal sealed class VolumeHomeRoutes(
             await volumeCopies.RefreshAsync([name], request.Aborted);
         if (VolumeItemMapper.Find(store.Current, name) is null && store.Current.FindCopies(name).Count == 0)
             throw ApiProblemFactory.CreateNotFound($"No volume '{name}' found. List volumes with 'gantry volume ls'.");
-        var item = ChangeResponseMapper.GetResultOrThrow(
-            await changeVolumeHome.RunAsync(
-                context => change(context, name, body),
-                state => VolumeItemMapper.Find(state, name) ?? new VolumeItem(name, null, "local", false, [], []),
-                request.Actor,
-                request.IsDryRun,
-                request.Aborted
-            )
+        var item = await changeVolumeHome.RunAsync(
+            context => change(context, name, body),
+            state => VolumeItemMapper.Find(state, name) ?? new VolumeItem(name, null, "local", false, [], []),
+            request.Actor,
+            request.IsDryRun,
+            request.Aborted
         );
 
         // Clients follow the restart in the task list, so the list must already show it.

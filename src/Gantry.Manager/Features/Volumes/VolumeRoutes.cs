@@ -51,15 +51,13 @@ internal sealed class VolumeRoutes(
                 var item = volumes.Find(state, name) ?? throw ApiProblemFactory.CreateFullNameNotFound("volume", name);
                 var node = request.Http.GetQueryText("node");
                 var nodes = VolumeLocator.ToRemove(state, name, node);
-                var removed = ChangeResponseMapper.GetResultOrThrow(
-                    await removeVolume.RunAsync(
-                        name,
-                        nodes,
-                        isEverywhere: node is null,
-                        request.Caller,
-                        request.IsDryRun,
-                        request.Aborted
-                    )
+                var removed = await removeVolume.RunAsync(
+                    name,
+                    nodes,
+                    isEverywhere: node is null,
+                    request.Caller,
+                    request.IsDryRun,
+                    request.Aborted
                 );
                 return item with { Nodes = removed, StaleNodes = [.. item.StaleNodes.Intersect(removed)] };
             }

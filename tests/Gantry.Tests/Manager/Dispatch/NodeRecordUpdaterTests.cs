@@ -1,6 +1,7 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Nodes;
+using Gantry.Manager.Transport;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
@@ -80,20 +81,13 @@ public sealed class NodeRecordUpdaterTests : IAsyncLifetime
         await Registration.AdmitOwnAsync(own, "here", "192.0.2.9", Ct);
 
         var remove = new RemoveNodeOperation(Rig.Store, Rig.Time);
-        var outcomes = (
-            await remove.RunAsync(
-                earlier,
-                force: false,
-                NodeEtagPrecondition.None,
-                new Actor("ann"),
-                dryRun: false,
-                Ct
-            ),
+        await remove.RunAsync(earlier, force: false, NodeEtagPrecondition.None, new Actor("ann"), dryRun: false, Ct);
+        var refusal = await Assert.ThrowsAsync<ApiProblemException>(async () =>
             await remove.RunAsync(own, force: true, NodeEtagPrecondition.None, new Actor("ann"), dryRun: false, Ct)
         );
 
-        Assert.IsType<ObjectChangeOutcome<Node>.Succeeded>(outcomes.Item1);
-        Assert.IsType<ObjectChangeOutcome<Node>.Rejected>(outcomes.Item2);
+        Assert.Null(Rig.Store.Current.Find(earlier));
+        Assert.Equal("refused", refusal.Problem.Code);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using Gantry.Manager.Features.RestoreReview;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -58,7 +59,7 @@ public sealed class RestoreTransitionsTests : IAsyncLifetime
         var inventory = new NodeInventory([Known], [new InventoryPeer(OtherNode, "n2", "192.0.2.2")]);
         Report(inventory);
 
-        Confirm(isForced: false);
+        Assert.Throws<ApiProblemException>(() => Confirm(isForced: false));
         Assert.False(Report(inventory)?.IsConfirmed);
         Confirm(isForced: true);
         Assert.Null(Report(inventory));

@@ -121,10 +121,7 @@ public sealed class CredentialOperationsTests
             dryRun: false,
             Ct
         );
-        return (
-            credentials,
-            Assert.IsType<ObjectChangeOutcome<(Credential, EncodedCredential)>.Succeeded>(created).Item.Item2
-        );
+        return (credentials, created.Item2);
     }
 
     private static Task<StateStore> OpenAsync(MemoryBackend shared) =>

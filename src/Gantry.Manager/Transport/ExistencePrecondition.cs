@@ -1,4 +1,4 @@
-namespace Gantry.Manager.Changes;
+namespace Gantry.Manager.Transport;
 
 /// <summary>
 /// Limits a PUT to creating (<c>If-None-Match: *</c>) or to changing (<c>If-Match: *</c>). The default allows both.
@@ -7,18 +7,16 @@ internal readonly record struct ExistencePrecondition(bool MustExist = false, bo
 {
     /// <param name="kind">The command for this kind of object, for example <c>user</c>.</param>
     /// <param name="stored">The stored object, or null if there is none.</param>
-    /// <returns>The refusal; null if the precondition is met.</returns>
-    public ObjectChangeOutcome<T>? Check<T>(string kind, string name, T? stored)
-        where T : class
+    /// <exception cref="ApiProblemException">The precondition is not met.</exception>
+    public void Require(string kind, string name, object? stored)
     {
         if (MustBeNew && stored is not null)
-            return new ObjectChangeOutcome<T>.PreconditionFailed(
+            throw ApiProblemFactory.CreatePreconditionFailed(
                 $"The {kind} '{name}' already exists. To change it, use 'gantry {kind} update'."
             );
-        return MustExist && stored is null
-            ? new ObjectChangeOutcome<T>.NotFound(
+        if (MustExist && stored is null)
+            throw ApiProblemFactory.CreateNotFound(
                 $"The {kind} '{name}' does not exist. Create it with 'gantry {kind} create'."
-            )
-            : null;
+            );
     }
 }
