@@ -1,3 +1,4 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.State;
@@ -29,10 +30,10 @@ internal static class TokenTiming
             ct
         );
         var user = new PutUserRequest([new RoleGrant(Role.Viewer)]);
-        await new UserOperations(store, run.Time).StoreAsync("ann", user, default, actor, dryRun: false, ct);
+        await new UserOperations(store, run.Time).StoreAsync("ann", user, default, new RequestContext(actor), ct);
         var credentials = new CredentialOperations(store, new DataKeyCipher(new byte[32]), ids, run.Time);
         var request = new CreateCredentialRequest(CredentialKind.Token, "laptop");
-        var (_, token) = await credentials.CreateAsync("ann", request, actor, dryRun: false, ct);
+        var (_, token) = await credentials.CreateAsync("ann", request, new RequestContext(actor), ct);
 
         var percent = 100 * Math.Abs(MeasureCorrelation(credentials, token, run.Time));
         return [new Figure("correlation of matched length and rejection time", percent, Bound.AtMost, 5, "%")];

@@ -18,16 +18,15 @@ internal sealed class ControlOperationExecutor(StateStore store, IdGenerator ids
     /// </param>
     public async ValueTask<StackChangeReport> RunAsync(
         Func<ChangeContext, StackChangeOutcome> apply,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     )
     {
-        if (dryRun)
+        if (call.IsDryRun)
         {
             StackChangeOutcome? planned = null;
             var state = store.Current;
-            var plan = BuildPlan(tx => planned = apply(tx), actor, time.GetUtcNow(), state);
+            var plan = BuildPlan(tx => planned = apply(tx), call.Actor, time.GetUtcNow(), state);
             return new StackChangeReport(planned!, IsDryRun: true, state.Revision) { Plan = _ => plan };
         }
 
@@ -36,14 +35,14 @@ internal sealed class ControlOperationExecutor(StateStore store, IdGenerator ids
             tx =>
             {
                 // Read here, so that deployments have their times in the order of their commits.
-                var context = new ChangeContext(tx, actor, time.GetUtcNow(), ids);
+                var context = new ChangeContext(tx, call.Actor, time.GetUtcNow(), ids);
                 var (outcome, @base, now) = (apply(context), tx.Base, context.Now);
                 return new StackChangeReport(outcome, IsDryRun: false, @base.Revision.Next)
                 {
                     Plan = isMinimal =>
                         isMinimal && GetStackName(outcome) is { } stack
                             ? StackStateDiffBuilder.CreateEmpty(stack, @base)
-                            : BuildPlan(apply, actor, now, @base),
+                            : BuildPlan(apply, call.Actor, now, @base),
                 };
             },
             ct

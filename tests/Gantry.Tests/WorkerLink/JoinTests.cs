@@ -1,4 +1,5 @@
 using System.Security.Authentication;
+using Gantry.Manager.Changes;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
@@ -149,7 +150,7 @@ public sealed class JoinTests
         await using var rig = await LinkRig.StartAsync();
         var token = await rig.CreateTokenAsync();
 
-        await rig.Tokens.RevokeAsync(token.Id, default, new Actor("ana"), dryRun: false, Ct);
+        await rig.Tokens.RevokeAsync(token.Id, default, new RequestContext(new Actor("ana")), Ct);
 
         Assert.Contains("revoked", (await rig.AssertRejectedAsync(token)).Message, StringComparison.Ordinal);
     }

@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Cluster;
@@ -12,6 +13,7 @@ using Gantry.Manager.Hosting;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
+using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -116,8 +118,7 @@ internal sealed class LinkRig : IAsyncDisposable
                     uses
                 ),
                 default,
-                new Actor("ana"),
-                dryRun: false,
+                new RequestContext(new Actor("ana")),
                 Ct
             )
         ).Text;
@@ -159,9 +160,16 @@ internal sealed class LinkRig : IAsyncDisposable
     /// </summary>
     public async Task RotateAsync(bool finish = false)
     {
-        await _app
-            .Services.GetRequiredService<RotateCaOperation>()
-            .RunAsync(new CaRotateRequest(finish), default, new Actor("ana"), dryRun: false, Ct);
+        try
+        {
+            await _app
+                .Services.GetRequiredService<RotateCaOperation>()
+                .RunAsync(new CaRotateRequest(finish), default, new RequestContext(new Actor("ana")), Ct);
+        }
+        catch (ApiProblemException) when (finish)
+        {
+            // The rotation has ended by itself.
+        }
         await WhenAsync(state =>
             finish ? state.Settings.CaRotation is null : state.Settings.CaRotation is not { To: null }
         );

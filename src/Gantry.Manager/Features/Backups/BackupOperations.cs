@@ -16,7 +16,7 @@ internal sealed class BackupOperations(
 )
 {
     /// <summary>Makes a scheduled backup due now.</summary>
-    public ValueTask<BackupPlan> RequestAsync(string name, Actor actor, bool dryRun, CancellationToken ct) =>
+    public ValueTask<BackupPlan> RequestAsync(string name, RequestContext call, CancellationToken ct) =>
         store.UpdateAsync(
             tx =>
             {
@@ -27,15 +27,15 @@ internal sealed class BackupOperations(
                 var status = plan.Status with { Requests = plan.Status.Requests + 1 };
                 tx.Put(status);
                 tx.AddEvent(
-                    actor.CreateEvent(
+                    call.Actor.CreateEvent(
                         time.GetUtcNow(),
                         BackupEventType.Requested,
-                        $"{actor} requested a backup of {name}."
+                        $"{call.Actor} requested a backup of {name}."
                     )
                 );
                 return plan with { Status = status };
             },
-            dryRun,
+            call.IsDryRun,
             ct
         );
 

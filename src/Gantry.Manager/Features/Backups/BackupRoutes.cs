@@ -97,14 +97,14 @@ internal sealed class BackupRoutes(
     {
         request.RejectPrecondition("A backup");
         var name = request.ReadBody().Name;
-        return ToResponse(await backups.RequestAsync(name, request.Actor, request.IsDryRun, request.Aborted));
+        return ToResponse(await backups.RequestAsync(name, request.Context, request.Aborted));
     }
 
     private async Task<BackupItem> UpdateSettingsAsync(MutatingApiRequest<BackupSettingsRequest> request)
     {
         request.RejectPrecondition("The backup configuration");
         var settings = request.ReadBody();
-        return ToResponse(await updateSettings.RunAsync(settings, request.Actor, request.IsDryRun, request.Aborted));
+        return ToResponse(await updateSettings.RunAsync(settings, request.Context, request.Aborted));
     }
 
     private BackupItem ToResponse(BackupPlan plan) => plan.ToItem(clock.Wall.GetUtcNow());

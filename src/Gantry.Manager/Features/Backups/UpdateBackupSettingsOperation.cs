@@ -17,20 +17,19 @@ internal sealed class UpdateBackupSettingsOperation(StateStore store, DataKeyCip
 {
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(30);
 
-    /// <param name="dryRun">Validates the request, but does not contact the S3 server.</param>
-    public async Task<BackupPlan> RunAsync(
-        BackupSettingsRequest request,
-        Actor actor,
-        bool dryRun,
-        CancellationToken ct
-    )
+    /// <remarks>A dry run validates the request, but does not contact the S3 server.</remarks>
+    public async Task<BackupPlan> RunAsync(BackupSettingsRequest request, RequestContext call, CancellationToken ct)
     {
         if (
-            (ValidateSchedule(request) ?? ValidateS3(request) ?? (dryRun ? null : await ProbeAsync(request, ct))) is
+            (
+                ValidateSchedule(request)
+                ?? ValidateS3(request)
+                ?? (call.IsDryRun ? null : await ProbeAsync(request, ct))
+            ) is
             { } problem
         )
             throw ApiProblemFactory.CreateRefused(problem);
-        return await store.UpdateAsync(tx => Apply(tx, request, actor), dryRun, ct);
+        return await store.UpdateAsync(tx => Apply(tx, request, call.Actor), call.IsDryRun, ct);
     }
 
     private static string? ValidateS3(BackupSettingsRequest request) =>

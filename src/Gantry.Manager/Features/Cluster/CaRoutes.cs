@@ -4,7 +4,6 @@ using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Cluster;
 
@@ -38,8 +37,7 @@ internal sealed class CaRoutes(StateStore store, ClusterCertificateAuthority aut
         var settings = await rotateCa.RunAsync(
             request.ReadBody(),
             request.ClusterCondition,
-            request.Actor,
-            request.IsDryRun,
+            request.Context,
             request.Aborted
         );
         return CaItemMapper.ToItem(store.Current, settings, authority);

@@ -3,7 +3,6 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Cluster;
 
@@ -36,8 +35,7 @@ internal sealed class ClusterRoutes(StateStore store, UpdateClusterSettingsOpera
         var settings = await updateCluster.RunAsync(
             request.ReadBody(),
             request.ClusterCondition,
-            request.Actor,
-            request.IsDryRun,
+            request.Context,
             request.Aborted
         );
         return ClusterItemMapper.ToItem(store.Current, settings);

@@ -5,7 +5,6 @@ using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Cluster;
 
@@ -27,8 +26,7 @@ internal sealed class RebalanceRoutes(StateStore store, RebalanceTasksOperation 
         var plan = await rebalance.RunAsync(
             request.ReadBody(),
             request.ClusterCondition,
-            request.Actor,
-            request.IsDryRun,
+            request.Context,
             request.Aborted
         );
         List<RebalanceMove> moves =

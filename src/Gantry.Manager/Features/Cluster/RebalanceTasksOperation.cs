@@ -15,14 +15,12 @@ internal sealed class RebalanceTasksOperation(StateStore store, TimeProvider tim
 {
     private const int MaxMoves = 100;
 
-    /// <param name="dryRun">Only returns the moves that would be made.</param>
     public ValueTask<RebalancePlan> RunAsync(
         RebalanceRequest request,
         ClusterEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
-    ) => store.UpdateAsync(tx => Apply(tx, request, condition, actor, time.GetUtcNow()), dryRun, ct);
+    ) => store.UpdateAsync(tx => Apply(tx, request, condition, call.Actor, time.GetUtcNow()), call.IsDryRun, ct);
 
     internal static RebalancePlan Apply(
         Transaction tx,

@@ -14,14 +14,12 @@ namespace Gantry.Manager.Features.Cluster;
 internal sealed class RotateCaOperation(StateStore store, ClusterCertificateAuthority authority, TimeProvider time)
 {
     /// <summary>Idempotent: while a rotation is in progress, no second one starts.</summary>
-    /// <param name="dryRun">Only returns the settings as they would be.</param>
     public ValueTask<ClusterSettings> RunAsync(
         CaRotateRequest request,
         ClusterEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
-    ) => store.UpdateAsync(tx => Apply(tx, request, condition, actor), dryRun, ct);
+    ) => store.UpdateAsync(tx => Apply(tx, request, condition, call.Actor), call.IsDryRun, ct);
 
     private ClusterSettings Apply(
         Transaction tx,

@@ -22,14 +22,12 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
     /// </summary>
     private static readonly TimeSpan MaxLifetime = TimeSpan.FromDays(825);
 
-    /// <param name="dryRun">Only returns the settings as they would be.</param>
     public ValueTask<ClusterSettings> RunAsync(
         ClusterUpdateRequest request,
         ClusterEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
-    ) => store.UpdateAsync(tx => Apply(tx, request, condition, actor, time.GetUtcNow()), dryRun, ct);
+    ) => store.UpdateAsync(tx => Apply(tx, request, condition, call.Actor, time.GetUtcNow()), call.IsDryRun, ct);
 
     internal static ClusterSettings Apply(
         Transaction tx,

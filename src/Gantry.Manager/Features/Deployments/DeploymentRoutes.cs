@@ -3,7 +3,6 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Deployments;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Deployments;
 
@@ -63,8 +62,7 @@ internal sealed class DeploymentRoutes(StateStore store, TimeProvider time, Roll
                         id,
                         action,
                         request.StackCondition,
-                        request.Actor,
-                        request.IsDryRun,
+                        request.Context,
                         request.Aborted
                     );
                 }

@@ -13,15 +13,13 @@ namespace Gantry.Manager.Features.Deployments;
 /// </summary>
 internal sealed class RolloutControlOperation(StateStore store, TimeProvider time)
 {
-    /// <param name="dryRun">Only returns the deployment as it would be.</param>
     public ValueTask<Deployment> RunAsync(
         DeploymentId id,
         RolloutAction action,
         StackEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
-    ) => store.UpdateAsync(tx => Apply(tx, id, action, condition, actor, time.GetUtcNow()), dryRun, ct);
+    ) => store.UpdateAsync(tx => Apply(tx, id, action, condition, call.Actor, time.GetUtcNow()), call.IsDryRun, ct);
 
     internal static Deployment Apply(
         Transaction tx,

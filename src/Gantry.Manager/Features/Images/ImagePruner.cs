@@ -1,3 +1,4 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
@@ -15,25 +16,28 @@ internal sealed class ImagePruner(
 )
 {
     /// <summary>Prunes, and records an event for each node that removed an image.</summary>
-    public async Task<ImagePruneResponse> PruneAsync(Actor actor, bool isDryRun, CancellationToken ct)
+    public async Task<ImagePruneResponse> PruneAsync(RequestContext call, CancellationToken ct)
     {
         // Ignore cancellation, so that removals are recorded even if the client disconnects.
         var results = await nodeClient.CallAllAsync(
-            new NodeCommand.PruneImages(isDryRun),
-            isDryRun ? ct : CancellationToken.None
+            new NodeCommand.PruneImages(call.IsDryRun),
+            call.IsDryRun ? ct : CancellationToken.None
         );
-        foreach (var (node, images) in results.Answers.Where(r => !isDryRun && r.Answer.Count > 0))
+        foreach (var (node, images) in results.Answers.Where(r => !call.IsDryRun && r.Answer.Count > 0))
         {
             var message =
-                $"{actor} removed unused images from node {node.Name}: {string.Join(", ", images.Select(i => i.Name))}.";
-            var pruned = actor.CreateEvent(time.GetUtcNow(), EventType.ImagePruned, message) with { NodeId = node.Id };
+                $"{call.Actor} removed unused images from node {node.Name}: {string.Join(", ", images.Select(i => i.Name))}.";
+            var pruned = call.Actor.CreateEvent(time.GetUtcNow(), EventType.ImagePruned, message) with
+            {
+                NodeId = node.Id,
+            };
             await store.UpdateAsync(tx => tx.AddEvent(pruned), CancellationToken.None);
         }
 
         return new ImagePruneResponse(
             [
                 .. results.Answers.SelectMany(r => r.Answer.Select(i => i with { Node = r.Node.Name })),
-                .. await registry.PruneAsync(actor, isDryRun, ct),
+                .. await registry.PruneAsync(call, ct),
             ],
             results.Missing
         );

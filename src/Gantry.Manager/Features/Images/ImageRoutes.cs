@@ -5,7 +5,6 @@ using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Wire;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Images;
 
@@ -38,7 +37,7 @@ internal sealed class ImageRoutes(
             async request =>
             {
                 request.RejectPrecondition("An image");
-                var pruned = await pruner.PruneAsync(request.Actor, request.IsDryRun, request.Aborted);
+                var pruned = await pruner.PruneAsync(request.Context, request.Aborted);
                 return pruned;
             }
         );

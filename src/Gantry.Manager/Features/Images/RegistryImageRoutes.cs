@@ -53,14 +53,7 @@ internal sealed class RegistryImageRoutes(
         request.RejectPrecondition("An image");
         var (repository, reference) = ParseName(request.ReadBody().Image, request.Caller, isChange: true);
         return
-            await removal.RemoveAsync(
-                repository,
-                reference,
-                cascades: true,
-                request.Actor,
-                request.IsDryRun,
-                request.Aborted
-            )
+            await removal.RemoveAsync(repository, reference, cascades: true, request.Context, request.Aborted)
                 is { } result
             ? result
             : throw CreateNotFoundError(repository, reference);

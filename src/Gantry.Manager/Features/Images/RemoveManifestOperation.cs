@@ -25,26 +25,29 @@ internal sealed class RemoveManifestOperation(StateStore store, BlobStore blobs,
         string repository,
         string reference,
         bool cascades,
-        Actor actor,
-        bool isDryRun,
+        RequestContext call,
         CancellationToken ct
     )
     {
         ApiProblemFactory.ThrowIfRestoring(store.Current);
-        var removed = await store.UpdateAsync(tx => Remove(tx, repository, reference, cascades, actor), isDryRun, ct);
+        var removed = await store.UpdateAsync(
+            tx => Remove(tx, repository, reference, cascades, call.Actor),
+            call.IsDryRun,
+            ct
+        );
         if (removed is null)
             return null;
-        if (!isDryRun)
+        if (!call.IsDryRun)
             DeleteBlobs(removed);
         return new ImageRemoval(ClusterRegistry.FormatName(repository, reference), IsDeleted: removed.Count > 0);
     }
 
     /// <summary>Removes the manifests without a tag that nothing needs, and all blobs of no manifest.</summary>
-    public async Task<List<PrunedImage>> PruneAsync(Actor actor, bool isDryRun, CancellationToken ct)
+    public async Task<List<PrunedImage>> PruneAsync(RequestContext call, CancellationToken ct)
     {
         var state = store.Current;
         var pruned = new List<PrunedImage>();
-        var leftovers = leases.Collect(blobs.ListDigests(), isDryRun);
+        var leftovers = leases.Collect(blobs.ListDigests(), call.IsDryRun);
         if (leftovers > 0)
             pruned.Add(new PrunedImage("layers of unfinished pushes", leftovers) { Node = PrunedImage.Registry });
 
@@ -52,14 +55,14 @@ internal sealed class RemoveManifestOperation(StateStore store, BlobStore blobs,
         var unused = FindUnused(state, IsHeld).OrderByDescending(manifest => state.Expand(manifest).Count).ToList();
         foreach (var batch in unused.Chunk(MaxPerTransaction))
         {
-            var removed = isDryRun ? [.. batch] : await store.UpdateAsync(tx => Prune(tx, batch, actor), ct);
+            var removed = call.IsDryRun ? [.. batch] : await store.UpdateAsync(tx => Prune(tx, batch, call.Actor), ct);
             pruned.AddRange(
                 removed.Select(manifest => new PrunedImage(manifest.GetIdentity(), manifest.GetBlobs().Sum(b => b.Size))
                 {
                     Node = PrunedImage.Registry,
                 })
             );
-            if (!isDryRun)
+            if (!call.IsDryRun)
                 DeleteBlobs(removed);
         }
 

@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Features.Standalone;
-using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Secrets;
@@ -95,8 +95,7 @@ internal sealed class ImportPreparer(StoreSecretOperation storeSecret, StackDepl
                 name,
                 new PutSecretRequest(value),
                 new SecretEtagPrecondition(Seen: null, MustBeNew: true),
-                attempt.Caller,
-                dryRun: false,
+                new RequestContext(attempt.Caller),
                 ct
             );
             await attempt.LogAsync($"Copied {noun} {name}.", ct);

@@ -47,8 +47,7 @@ internal sealed class IngressApiRoutes(
                         request.Http.GetRouteText("name"),
                         request.ReadBody(),
                         request.ExistenceCondition,
-                        request.Actor,
-                        request.IsDryRun,
+                        request.Context,
                         request.Aborted
                     )
                 );
@@ -63,8 +62,7 @@ internal sealed class IngressApiRoutes(
                 return IngressItemMapper.ToItem(
                     await removeCertificate.RunAsync(
                         request.Http.GetRouteText("name"),
-                        request.Actor,
-                        request.IsDryRun,
+                        request.Context,
                         request.Aborted
                     )
                 );
@@ -87,8 +85,7 @@ internal sealed class IngressApiRoutes(
                         id,
                         isPaused,
                         request.ServiceCondition,
-                        request.Actor,
-                        request.IsDryRun,
+                        request.Context,
                         request.Aborted
                     );
                     return ServiceItemMapper.ToItem(store.Current, service);

@@ -14,10 +14,9 @@ internal sealed class PauseServiceIngressOperation(StateStore store, TimeProvide
         ServiceId id,
         bool isPaused,
         ServiceEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
-    ) => store.UpdateAsync(tx => Apply(tx, id, isPaused, condition, actor), dryRun, ct);
+    ) => store.UpdateAsync(tx => Apply(tx, id, isPaused, condition, call.Actor), call.IsDryRun, ct);
 
     private Service Apply(Transaction tx, ServiceId id, bool isPaused, ServiceEtagPrecondition condition, Actor actor)
     {

@@ -9,8 +9,8 @@ namespace Gantry.Manager.Features.Ingress;
 /// <summary>Removes a certificate. Refused while a route names it.</summary>
 internal sealed class RemoveCertificateOperation(StateStore store, TimeProvider time)
 {
-    public ValueTask<StoredIngressCertificate> RunAsync(string name, Actor actor, bool dryRun, CancellationToken ct) =>
-        store.UpdateAsync(tx => Apply(tx, name, actor), dryRun, ct);
+    public ValueTask<StoredIngressCertificate> RunAsync(string name, RequestContext call, CancellationToken ct) =>
+        store.UpdateAsync(tx => Apply(tx, name, call.Actor), call.IsDryRun, ct);
 
     private StoredIngressCertificate Apply(Transaction tx, string name, Actor actor)
     {

@@ -18,17 +18,16 @@ internal sealed partial class StoreCertificateOperation(StateStore store, DataKe
         string name,
         PutCertificateRequest request,
         ExistencePrecondition precondition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     ) =>
         store.UpdateAsync(
             tx =>
             {
                 precondition.Require("certificate", name, tx.State.FindCertificate(name));
-                return Apply(tx, name, request, actor);
+                return Apply(tx, name, request, call.Actor);
             },
-            dryRun,
+            call.IsDryRun,
             ct
         );
 

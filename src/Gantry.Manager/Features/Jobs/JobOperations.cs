@@ -15,10 +15,14 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
     public ValueTask<JobRun> RunAsync(
         ServiceId id,
         ServiceEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
-    ) => store.UpdateAsync(tx => Run(new ChangeContext(tx, actor, time.GetUtcNow(), ids), id, condition), dryRun, ct);
+    ) =>
+        store.UpdateAsync(
+            tx => Run(new ChangeContext(tx, call.Actor, time.GetUtcNow(), ids), id, condition),
+            call.IsDryRun,
+            ct
+        );
 
     /// <summary>Cancels one run, or all that have not finished.</summary>
     /// <param name="number">The run to cancel, or null for all runs.</param>
@@ -26,13 +30,12 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
         ServiceId id,
         int? number,
         ServiceEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     ) =>
         store.UpdateAsync(
-            tx => Cancel(new ChangeContext(tx, actor, time.GetUtcNow(), ids), id, number, condition),
-            dryRun,
+            tx => Cancel(new ChangeContext(tx, call.Actor, time.GetUtcNow(), ids), id, number, condition),
+            call.IsDryRun,
             ct
         );
 
@@ -41,13 +44,12 @@ internal sealed class JobOperations(StateStore store, IdGenerator ids, TimeProvi
         ServiceId id,
         bool suspend,
         ServiceEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     ) =>
         store.UpdateAsync(
-            tx => Suspend(new ChangeContext(tx, actor, time.GetUtcNow(), ids), id, suspend, condition),
-            dryRun,
+            tx => Suspend(new ChangeContext(tx, call.Actor, time.GetUtcNow(), ids), id, suspend, condition),
+            call.IsDryRun,
             ct
         );
 

@@ -5,7 +5,6 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Jobs;
 
@@ -40,8 +39,7 @@ internal sealed class JobRoutes(
                 await jobs.RunAsync(
                     ResolveServiceId(request),
                     request.ServiceCondition,
-                    request.Actor,
-                    request.IsDryRun,
+                    request.Context,
                     request.Aborted
                 )
         );
@@ -54,8 +52,7 @@ internal sealed class JobRoutes(
                         ResolveServiceId(request),
                         request.ReadBody().Run,
                         request.ServiceCondition,
-                        request.Actor,
-                        request.IsDryRun,
+                        request.Context,
                         request.Aborted
                     )
                 )
@@ -71,8 +68,7 @@ internal sealed class JobRoutes(
                     ResolveServiceId(request),
                     request.ReadBody(),
                     request.ServiceCondition,
-                    request.Caller,
-                    request.IsDryRun,
+                    request.Context,
                     request.Aborted
                 )
         );
@@ -90,8 +86,7 @@ internal sealed class JobRoutes(
                             ResolveServiceId(request),
                             suspend,
                             request.ServiceCondition,
-                            request.Actor,
-                            request.IsDryRun,
+                            request.Context,
                             request.Aborted
                         )
                     )

@@ -25,17 +25,16 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
         ServiceId id,
         OneOffCommandRequest request,
         ServiceEtagPrecondition condition,
-        Caller caller,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     ) =>
         store.UpdateAsync(
             tx =>
                 tx.State.Find(id) is { } service
-                && caller.CheckPrivilegedUse(StackHostPrivilegeDetector.Detect(tx.State, service)) is { } forbidden
+                && call.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.Detect(tx.State, service)) is { } forbidden
                     ? throw ApiProblemFactory.CreateForbidden(forbidden.Reason)
-                    : Apply(new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids), id, request, condition),
-            dryRun,
+                    : Apply(new ChangeContext(tx, call.Actor, time.GetUtcNow(), ids), id, request, condition),
+            call.IsDryRun,
             ct
         );
 

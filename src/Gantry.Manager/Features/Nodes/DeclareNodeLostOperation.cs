@@ -13,14 +13,12 @@ namespace Gantry.Manager.Features.Nodes;
 /// </summary>
 internal sealed class DeclareNodeLostOperation(StateStore store, TimeProvider time)
 {
-    /// <param name="dryRun">Only returns the node as it would be.</param>
     public ValueTask<Node> RunAsync(
         NodeId id,
         NodeEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
-    ) => store.UpdateAsync(tx => Apply(tx, id, condition, actor, time.GetUtcNow()), dryRun, ct);
+    ) => store.UpdateAsync(tx => Apply(tx, id, condition, call.Actor, time.GetUtcNow()), call.IsDryRun, ct);
 
     internal static Node Apply(
         Transaction tx,

@@ -29,8 +29,7 @@ internal sealed class JoinTokenOperations(
     public async ValueTask<(JoinToken Token, EncodedJoinToken Text)> CreateAsync(
         CreateJoinTokenRequest request,
         JoinTokenEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     )
     {
@@ -50,7 +49,7 @@ internal sealed class JoinTokenOperations(
             now,
             now + lifetime,
             uses,
-            actor.Name
+            call.Actor.Name
         )
         {
             Labels = request.Labels ?? ReadOnlyDictionary<string, string>.Empty,
@@ -67,15 +66,15 @@ internal sealed class JoinTokenOperations(
                 ForgetOld(tx, now);
                 tx.Put(token with { Replaces = replaced?.Id });
                 tx.AddEvent(
-                    actor.CreateEvent(
+                    call.Actor.CreateEvent(
                         now,
                         EventType.JoinTokenCreated,
-                        $"{actor} created join token {token.Id.Value.Shown} for {uses} {(uses == 1 ? "machine" : "machines")}, valid until {token.ExpiresAt:u}."
+                        $"{call.Actor} created join token {token.Id.Value.Shown} for {uses} {(uses == 1 ? "machine" : "machines")}, valid until {token.ExpiresAt:u}."
                     )
                 );
                 return (token, new EncodedJoinToken(authority.Fingerprint, token.Id, secret));
             },
-            dryRun,
+            call.IsDryRun,
             ct
         );
     }
@@ -83,8 +82,7 @@ internal sealed class JoinTokenOperations(
     public ValueTask<JoinToken> RevokeAsync(
         JoinTokenId id,
         JoinTokenEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     ) =>
         store.UpdateAsync(
@@ -98,15 +96,15 @@ internal sealed class JoinTokenOperations(
                     throw ApiProblemFactory.CreatePreconditionFailed(conflict);
                 tx.Remove(id);
                 tx.AddEvent(
-                    actor.CreateEvent(
+                    call.Actor.CreateEvent(
                         time.GetUtcNow(),
                         EventType.JoinTokenRevoked,
-                        $"{actor} revoked join token {id.Value.Shown}."
+                        $"{call.Actor} revoked join token {id.Value.Shown}."
                     )
                 );
                 return token;
             },
-            dryRun,
+            call.IsDryRun,
             ct
         );
 

@@ -3,7 +3,6 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Nodes;
 
@@ -45,8 +44,7 @@ internal sealed class JoinTokenRoutes(
         var (token, text) = await joinTokens.CreateAsync(
             request.ReadBody(),
             GetPrecondition(request),
-            request.Actor,
-            request.IsDryRun,
+            request.Context,
             request.Aborted
         );
         var created = new NewJoinToken(
@@ -60,13 +58,7 @@ internal sealed class JoinTokenRoutes(
     private async Task<JoinTokenItem> RevokeAsync(MutatingApiRequest request)
     {
         var id = store.Current.ResolveJoinToken(request.Http.GetRouteText("joinToken")).Id;
-        var token = await joinTokens.RevokeAsync(
-            id,
-            GetPrecondition(request),
-            request.Actor,
-            request.IsDryRun,
-            request.Aborted
-        );
+        var token = await joinTokens.RevokeAsync(id, GetPrecondition(request), request.Context, request.Aborted);
         return JoinTokenItemMapper.ToItem(token, time.GetUtcNow());
     }
 

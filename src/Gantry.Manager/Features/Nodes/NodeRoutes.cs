@@ -53,8 +53,7 @@ internal sealed class NodeRoutes(
                     await declareNodeLost.RunAsync(
                         ResolveNodeId(request),
                         GetPrecondition(request),
-                        request.Actor,
-                        request.IsDryRun,
+                        request.Context,
                         request.Aborted
                     )
                 )
@@ -91,8 +90,7 @@ internal sealed class NodeRoutes(
                 ResolveNodeId(request),
                 request.ReadBody(),
                 GetPrecondition(request),
-                request.Actor,
-                request.IsDryRun,
+                request.Context,
                 request.Aborted
             ),
             [.. QuorumGroup.FindPlacementWarnings(store.Current)]
@@ -105,8 +103,7 @@ internal sealed class NodeRoutes(
             ResolveNodeId(request),
             request.Http.GetQueryFlag("force"),
             GetPrecondition(request),
-            request.Actor,
-            request.IsDryRun,
+            request.Context,
             request.Aborted
         );
         return ToResponse(request, node, [.. RemoveNodeOperation.FindWarnings(before, node)]);

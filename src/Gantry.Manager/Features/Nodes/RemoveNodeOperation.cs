@@ -16,15 +16,13 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
     private const int MaxVolumesShown = 5;
 
     /// <param name="force">Removes the node even if something would be lost.</param>
-    /// <param name="dryRun">Only returns the node that would be removed.</param>
     public ValueTask<Node> RunAsync(
         NodeId id,
         bool force,
         NodeEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
-    ) => store.UpdateAsync(tx => Apply(tx, id, force, condition, actor, time.GetUtcNow()), dryRun, ct);
+    ) => store.UpdateAsync(tx => Apply(tx, id, force, condition, call.Actor, time.GetUtcNow()), call.IsDryRun, ct);
 
     internal static Node Apply(
         Transaction tx,

@@ -14,15 +14,13 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
 {
     private const int MaxGpuSharing = 64;
 
-    /// <param name="dryRun">Only returns the node as it would be.</param>
     public ValueTask<Node> RunAsync(
         NodeId id,
         NodeUpdateRequest request,
         NodeEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
-    ) => store.UpdateAsync(tx => Apply(tx, id, request, condition, actor, time.GetUtcNow()), dryRun, ct);
+    ) => store.UpdateAsync(tx => Apply(tx, id, request, condition, call.Actor, time.GetUtcNow()), call.IsDryRun, ct);
 
     internal static Node Apply(
         Transaction tx,

@@ -43,8 +43,7 @@ internal sealed class ChannelOperations(StateStore store, DataKeyCipher cipher, 
     public async Task<ChannelItem> AddAsync(
         string name,
         AddChannelRequest request,
-        Actor actor,
-        bool isDryRun,
+        RequestContext call,
         CancellationToken ct
     )
     {
@@ -68,12 +67,12 @@ internal sealed class ChannelOperations(StateStore store, DataKeyCipher cipher, 
             Stacks = request.Stacks ?? [],
             Labels = request.Labels ?? new Dictionary<string, string>(),
         };
-        var item = await store.UpdateAsync(tx => Add(tx, channel, actor), isDryRun, ct);
-        return item with { Secret = key is null || isDryRun ? null : $"whsec_{Convert.ToBase64String(key)}" };
+        var item = await store.UpdateAsync(tx => Add(tx, channel, call.Actor), call.IsDryRun, ct);
+        return item with { Secret = key is null || call.IsDryRun ? null : $"whsec_{Convert.ToBase64String(key)}" };
     }
 
     /// <summary>Queues a test message, and ends the wait for the next attempt.</summary>
-    public ValueTask<ChannelItem> TestAsync(string name, Actor actor, bool isDryRun, CancellationToken ct) =>
+    public ValueTask<ChannelItem> TestAsync(string name, RequestContext call, CancellationToken ct) =>
         store.UpdateAsync(
             tx =>
             {
@@ -81,7 +80,7 @@ internal sealed class ChannelOperations(StateStore store, DataKeyCipher cipher, 
                     "test",
                     name,
                     $"Test of channel {name}",
-                    $"{actor} sent this message.",
+                    $"{call.Actor} sent this message.",
                     "There is nothing to do."
                 );
                 var message = NotificationPlanner.Create(
@@ -97,22 +96,22 @@ internal sealed class ChannelOperations(StateStore store, DataKeyCipher cipher, 
                     RetryAt = null,
                 };
                 tx.Put(channel);
-                return Record(tx, channel, actor, NotificationEventType.Tested, "tested");
+                return Record(tx, channel, call.Actor, NotificationEventType.Tested, "tested");
             },
-            isDryRun,
+            call.IsDryRun,
             ct
         );
 
     /// <summary>Removes a channel with the messages that it has not received.</summary>
-    public ValueTask<ChannelItem> RemoveAsync(string name, Actor actor, bool isDryRun, CancellationToken ct) =>
+    public ValueTask<ChannelItem> RemoveAsync(string name, RequestContext call, CancellationToken ct) =>
         store.UpdateAsync(
             tx =>
             {
                 var channel = Get(tx.State, name);
                 tx.Remove(channel);
-                return Record(tx, channel, actor, NotificationEventType.Removed, "removed");
+                return Record(tx, channel, call.Actor, NotificationEventType.Removed, "removed");
             },
-            isDryRun,
+            call.IsDryRun,
             ct
         );
 

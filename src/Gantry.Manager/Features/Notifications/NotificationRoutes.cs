@@ -4,7 +4,6 @@ using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Notifications;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Notifications;
 
@@ -22,26 +21,17 @@ internal sealed class NotificationRoutes(ChannelOperations channels) : IApiRoute
         routes.MapMutation(
             NotificationApi.PutChannel,
             new RouteMetadata(AccessLevel.Admin, "Adds or replaces a notification channel."),
-            request =>
-                channels.AddAsync(
-                    ReadName(request),
-                    request.ReadBody(),
-                    request.Actor,
-                    request.IsDryRun,
-                    request.Aborted
-                )
+            request => channels.AddAsync(ReadName(request), request.ReadBody(), request.Context, request.Aborted)
         );
         routes.MapMutation(
             NotificationApi.TestChannel,
             new RouteMetadata(AccessLevel.Admin, "Queues a test message for a channel."),
-            async request =>
-                await channels.TestAsync(ReadName(request), request.Actor, request.IsDryRun, request.Aborted)
+            async request => await channels.TestAsync(ReadName(request), request.Context, request.Aborted)
         );
         routes.MapMutation(
             NotificationApi.RemoveChannel,
             new RouteMetadata(AccessLevel.Admin, "Removes a notification channel."),
-            async request =>
-                await channels.RemoveAsync(ReadName(request), request.Actor, request.IsDryRun, request.Aborted)
+            async request => await channels.RemoveAsync(ReadName(request), request.Context, request.Aborted)
         );
     }
 

@@ -103,8 +103,7 @@ internal sealed class ResourceRoutes(StateStore store, SharedVolumeHandler volum
         if (kind == ResourceKind.Volume)
             await volumes.RemoveMountsAsync(
                 Get(store.Current, kind, request.Http).Name,
-                request.Caller,
-                dryRun: true,
+                new RequestContext(request.Caller, IsDryRun: true),
                 request.Aborted
             );
 

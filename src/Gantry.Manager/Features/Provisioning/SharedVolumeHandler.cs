@@ -27,7 +27,7 @@ internal sealed class SharedVolumeHandler(StateStore store, NodeClient client, R
 
     /// <summary>Removes the volumes through which nodes mount the export. They contain no data.</summary>
     /// <exception cref="ApiProblemException">A service or a container uses the volume.</exception>
-    public async Task RemoveMountsAsync(string name, Caller caller, bool dryRun, CancellationToken ct)
+    public async Task RemoveMountsAsync(string name, RequestContext call, CancellationToken ct)
     {
         if (store.Current is var state && state.FindVolume(name) is { Spec.SharedOn: not null } volume)
             await removeVolume.RunAsync(
@@ -38,8 +38,7 @@ internal sealed class SharedVolumeHandler(StateStore store, NodeClient client, R
                     ),
                 ],
                 isEverywhere: true,
-                caller,
-                dryRun,
+                call,
                 ct
             );
     }
@@ -54,7 +53,7 @@ internal sealed class SharedVolumeHandler(StateStore store, NodeClient client, R
         if (attempt.Operation.Type == NodeOperationType.RemoveExport)
         {
             // First, because a mount hangs once its server is gone.
-            await RemoveMountsAsync(resource.Name, attempt.Caller, dryRun: false, ct);
+            await RemoveMountsAsync(resource.Name, new RequestContext(attempt.Caller), ct);
             await UndoAsync(attempt, member, new NodeCommand.RemoveExport(resource.Name, resource.DeletesData), ct);
             await DeleteMemberAsync(attempt, resource, member, ct);
             return;

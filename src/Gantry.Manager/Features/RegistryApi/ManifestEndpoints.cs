@@ -1,4 +1,5 @@
 using Gantry.Manager.BlobStorage;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -88,8 +89,7 @@ internal sealed class ManifestEndpoints(
             repository,
             reference,
             cascades: false,
-            http.Caller.Actor,
-            isDryRun: false,
+            new RequestContext(http.Caller),
             ct
         )
             is not null

@@ -54,14 +54,7 @@ internal sealed class RegistryLoginRoutes(
         var body = request.ReadBody();
         var login = new RegistryLogin(request.Http.GetRouteText("host"), body.Username, body.Password);
         return RegistryLoginItemMapper.ToItem(
-            await loginRegistry.RunAsync(
-                login,
-                body.Labels,
-                GetPrecondition(request),
-                request.Actor,
-                request.IsDryRun,
-                request.Aborted
-            )
+            await loginRegistry.RunAsync(login, body.Labels, GetPrecondition(request), request.Context, request.Aborted)
         );
     }
 
@@ -70,8 +63,7 @@ internal sealed class RegistryLoginRoutes(
             await removeRegistry.RunAsync(
                 request.Http.GetRouteText("host"),
                 GetPrecondition(request),
-                request.Actor,
-                request.IsDryRun,
+                request.Context,
                 request.Aborted
             )
         );

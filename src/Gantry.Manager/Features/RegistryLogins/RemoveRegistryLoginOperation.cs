@@ -9,14 +9,12 @@ namespace Gantry.Manager.Features.RegistryLogins;
 /// <summary>Deletes the login of a registry. Images that are already present keep running.</summary>
 internal sealed class RemoveRegistryLoginOperation(StateStore store, TimeProvider time)
 {
-    /// <param name="dryRun">Only returns the login that would be removed.</param>
     public ValueTask<StoredRegistryLogin> RunAsync(
         string host,
         RegistryLoginEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
-    ) => store.UpdateAsync(tx => Apply(tx, host, condition, actor, time.GetUtcNow()), dryRun, ct);
+    ) => store.UpdateAsync(tx => Apply(tx, host, condition, call.Actor, time.GetUtcNow()), call.IsDryRun, ct);
 
     internal static StoredRegistryLogin Apply(
         Transaction tx,

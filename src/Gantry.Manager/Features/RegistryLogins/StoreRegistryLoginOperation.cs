@@ -20,14 +20,13 @@ internal sealed class StoreRegistryLoginOperation(
 )
 {
     /// <param name="labels">Null keeps those of the stored login.</param>
-    /// <param name="dryRun">Validates the request and returns what would be stored, without testing the login.</param>
+    /// <remarks>A dry run validates the request and returns what would be stored, without testing the login.</remarks>
     /// <exception cref="NodeOperationException">No worker is available to test the login.</exception>
     public async ValueTask<StoredRegistryLogin> RunAsync(
         RegistryLogin login,
         IReadOnlyDictionary<string, string>? labels,
         RegistryLoginEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     )
     {
@@ -35,7 +34,7 @@ internal sealed class StoreRegistryLoginOperation(
             throw ApiProblemFactory.CreateRefused(unusable);
         if (condition.Check(store.Current, login.Host) is { } conflict)
             throw ApiProblemFactory.CreatePreconditionFailed(conflict);
-        if (dryRun)
+        if (call.IsDryRun)
             return WithLabels(
                 store.Current,
                 new StoredRegistryLogin(login.Host, login.Username, [], time.GetUtcNow()),
@@ -53,8 +52,8 @@ internal sealed class StoreRegistryLoginOperation(
             time.GetUtcNow()
         );
         return await store.UpdateAsync(
-            tx => Apply(tx, WithLabels(tx.State, registry, labels), condition, actor),
-            dryRun,
+            tx => Apply(tx, WithLabels(tx.State, registry, labels), condition, call.Actor),
+            call.IsDryRun,
             ct
         );
     }

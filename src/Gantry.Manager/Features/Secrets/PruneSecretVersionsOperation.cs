@@ -14,16 +14,15 @@ namespace Gantry.Manager.Features.Secrets;
 internal sealed class PruneSecretVersionsOperation(StateStore store, TimeProvider time)
 {
     /// <param name="all">Also remove the current version if no service uses it.</param>
-    /// <param name="dryRun">Only returns what would be removed.</param>
     public ValueTask<SecretPruneResult> RunAsync(
         SecretKind kind,
         string name,
         bool all,
         SecretEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
-    ) => store.UpdateAsync(tx => Apply(tx, kind, name, all, condition, actor, time.GetUtcNow()), dryRun, ct);
+    ) =>
+        store.UpdateAsync(tx => Apply(tx, kind, name, all, condition, call.Actor, time.GetUtcNow()), call.IsDryRun, ct);
 
     internal static SecretPruneResult Apply(
         Transaction tx,

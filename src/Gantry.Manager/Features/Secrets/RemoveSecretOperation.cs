@@ -9,15 +9,13 @@ namespace Gantry.Manager.Features.Secrets;
 /// <summary>Deletes a secret or config with all its versions. Refused while a service uses it.</summary>
 internal sealed class RemoveSecretOperation(StateStore store, TimeProvider time)
 {
-    /// <param name="dryRun">Only returns what would be removed.</param>
     public ValueTask<StoredSecretVersion> RunAsync(
         SecretKind kind,
         string name,
         SecretEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
-    ) => store.UpdateAsync(tx => Apply(tx, kind, name, condition, actor, time.GetUtcNow()), dryRun, ct);
+    ) => store.UpdateAsync(tx => Apply(tx, kind, name, condition, call.Actor, time.GetUtcNow()), call.IsDryRun, ct);
 
     internal static StoredSecretVersion Apply(
         Transaction tx,

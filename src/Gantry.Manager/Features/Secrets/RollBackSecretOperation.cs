@@ -21,22 +21,20 @@ internal sealed class RollBackSecretOperation(
     /// <param name="version">
     /// The version to restore. Null selects the latest version whose value differs from the current one.
     /// </param>
-    /// <param name="dryRun">Only returns the version that would be stored.</param>
     public ValueTask<StoredSecretVersion> RunAsync(
         SecretKind kind,
         string name,
         int? version,
         SecretEtagPrecondition condition,
-        Caller caller,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     ) =>
         store.UpdateAsync(
             tx =>
             {
-                StoreSecretOperation.RequireAccess(tx.State, kind, name, caller);
+                StoreSecretOperation.RequireAccess(tx.State, kind, name, call.Caller);
                 return Apply(
-                    new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids),
+                    new ChangeContext(tx, call.Actor, time.GetUtcNow(), ids),
                     cipher,
                     kind,
                     name,
@@ -44,7 +42,7 @@ internal sealed class RollBackSecretOperation(
                     condition
                 );
             },
-            dryRun,
+            call.IsDryRun,
             ct
         );
 

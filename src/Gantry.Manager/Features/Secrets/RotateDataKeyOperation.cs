@@ -15,11 +15,9 @@ namespace Gantry.Manager.Features.Secrets;
 /// </summary>
 internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher cipher, TimeProvider time)
 {
-    /// <param name="dryRun">Only returns what would be encrypted again.</param>
     public async ValueTask<ReencryptionResult> RunAsync(
         ClusterEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     )
     {
@@ -30,7 +28,7 @@ internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher cip
             state.EncryptedObjects.Count(o => o is not (StackRevision or IdempotencyRecord)),
             state.Stacks.Sum(s => state.GetRevisions(s.Name).Count())
         );
-        if (dryRun)
+        if (call.IsDryRun)
             return rotation;
 
         ct.ThrowIfCancellationRequested();
@@ -41,10 +39,10 @@ internal sealed class RotateDataKeyOperation(StateStore store, DataKeyCipher cip
         await store.UpdateAsync(
             tx =>
                 tx.AddEvent(
-                    actor.CreateEvent(
+                    call.Actor.CreateEvent(
                         time.GetUtcNow(),
                         EventType.SecretKeyRotated,
-                        $"{actor} rotated the data key: all encrypted values now use a new key."
+                        $"{call.Actor} rotated the data key: all encrypted values now use a new key."
                     )
                 ),
             CancellationToken.None

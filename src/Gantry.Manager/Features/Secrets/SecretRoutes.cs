@@ -36,13 +36,7 @@ internal sealed class SecretRoutes(
             {
                 IsExclusive = true,
             },
-            async request =>
-                await unlockSecrets.RunAsync(
-                    request.ReadBody(),
-                    request.ClusterCondition,
-                    request.Actor,
-                    request.IsDryRun
-                )
+            async request => await unlockSecrets.RunAsync(request.ReadBody(), request.ClusterCondition, request.Context)
         );
         routes.MapMutation(
             SecretApi.RotateDataKey,
@@ -53,8 +47,7 @@ internal sealed class SecretRoutes(
             {
                 IsExclusive = true,
             },
-            async request =>
-                await rotateDataKey.RunAsync(request.ClusterCondition, request.Actor, request.IsDryRun, request.Aborted)
+            async request => await rotateDataKey.RunAsync(request.ClusterCondition, request.Context, request.Aborted)
         );
     }
 
@@ -83,8 +76,7 @@ internal sealed class SecretRoutes(
                         request.Http.GetRouteText("name"),
                         request.ReadBody(),
                         GetPrecondition(request),
-                        request.Caller,
-                        request.IsDryRun,
+                        request.Context,
                         request.Aborted
                     )
                 )
@@ -101,8 +93,7 @@ internal sealed class SecretRoutes(
                         kind,
                         request.Http.GetRouteText("name"),
                         GetPrecondition(request),
-                        request.Actor,
-                        request.IsDryRun,
+                        request.Context,
                         request.Aborted
                     )
                 )
@@ -137,8 +128,7 @@ internal sealed class SecretRoutes(
                         request.Http.GetRouteText("name"),
                         request.ReadBody().Version,
                         GetPrecondition(request),
-                        request.Caller,
-                        request.IsDryRun,
+                        request.Context,
                         request.Aborted
                     )
                 )
@@ -155,8 +145,7 @@ internal sealed class SecretRoutes(
                     request.Http.GetRouteText("name"),
                     request.ReadBody().All,
                     GetPrecondition(request),
-                    request.Actor,
-                    request.IsDryRun,
+                    request.Context,
                     request.Aborted
                 )
         );

@@ -15,14 +15,12 @@ namespace Gantry.Manager.Features.Secrets;
 /// <summary>Stores a new version of a secret or config, and updates the services that use it.</summary>
 internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher cipher, IdGenerator ids, TimeProvider time)
 {
-    /// <param name="dryRun">Only returns the version that would be stored.</param>
     public ValueTask<StoredSecretVersion> RunAsync(
         SecretKind kind,
         string name,
         PutSecretRequest request,
         SecretEtagPrecondition condition,
-        Caller caller,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     )
     {
@@ -35,10 +33,10 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher ciphe
         return store.UpdateAsync(
             tx =>
             {
-                RequireAccess(tx.State, kind, name, caller);
-                return Apply(new ChangeContext(tx, caller.Actor, time.GetUtcNow(), ids), cipher, encrypted, condition);
+                RequireAccess(tx.State, kind, name, call.Caller);
+                return Apply(new ChangeContext(tx, call.Actor, time.GetUtcNow(), ids), cipher, encrypted, condition);
             },
-            dryRun,
+            call.IsDryRun,
             ct
         );
     }

@@ -17,12 +17,11 @@ internal sealed class UnlockSecretsOperation(
 )
 {
     /// <summary>Safe to repeat: does nothing when there is no passphrase.</summary>
-    /// <param name="dryRun">Only checks the passphrase.</param>
+    /// <remarks>A dry run only checks the passphrase.</remarks>
     public async ValueTask<SecretsLockStatus> RunAsync(
         UnlockSecretsRequest request,
         ClusterEtagPrecondition condition,
-        Actor actor,
-        bool dryRun
+        RequestContext call
     )
     {
         if (condition.Check(store.Current) is { } conflict)
@@ -41,7 +40,7 @@ internal sealed class UnlockSecretsOperation(
         }
 
         var changes = cipher.IsLocked || request.Remove;
-        if (dryRun || !changes)
+        if (call.IsDryRun || !changes)
             return GetStatus();
 
         if (cipher.IsLocked)
@@ -52,7 +51,9 @@ internal sealed class UnlockSecretsOperation(
         var description = request.Remove ? "removed the passphrase of the secrets" : "unlocked the secrets";
         await store.UpdateAsync(
             tx =>
-                tx.AddEvent(actor.CreateEvent(time.GetUtcNow(), EventType.SecretsUnlocked, $"{actor} {description}.")),
+                tx.AddEvent(
+                    call.Actor.CreateEvent(time.GetUtcNow(), EventType.SecretsUnlocked, $"{call.Actor} {description}.")
+                ),
             CancellationToken.None
         );
         return GetStatus();

@@ -12,10 +12,9 @@ internal sealed class RestartServiceOperation(ControlOperationExecutor executor)
     public ValueTask<StackChangeReport> RunAsync(
         ServiceId id,
         ServiceEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
-    ) => executor.RunAsync(context => Apply(context, id, condition), actor, dryRun, ct);
+    ) => executor.RunAsync(context => Apply(context, id, condition), call, ct);
 
     internal static StackChangeOutcome Apply(ChangeContext context, ServiceId id, ServiceEtagPrecondition condition) =>
         context.ChangeService(id, condition, service =>

@@ -16,10 +16,9 @@ internal sealed class RollBackServiceOperation(ControlOperationExecutor executor
     public ValueTask<StackChangeReport> RunAsync(
         ServiceId id,
         ServiceEtagPrecondition condition,
-        Caller caller,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
-    ) => executor.RunAsync(context => Apply(context, id, condition, caller), caller.Actor, dryRun, ct);
+    ) => executor.RunAsync(context => Apply(context, id, condition, call.Caller), call, ct);
 
     internal static StackChangeOutcome Apply(
         ChangeContext context,

@@ -15,10 +15,9 @@ internal sealed class ScaleServiceOperation(ControlOperationExecutor executor)
         ServiceId id,
         int replicas,
         ServiceEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
-    ) => executor.RunAsync(context => Apply(context, id, replicas, condition), actor, dryRun, ct);
+    ) => executor.RunAsync(context => Apply(context, id, replicas, condition), call, ct);
 
     internal static StackChangeOutcome Apply(
         ChangeContext context,

@@ -38,8 +38,7 @@ internal sealed class ServiceRoutes(
                     ResolveServiceId(request),
                     request.ReadBody().Replicas,
                     request.ServiceCondition,
-                    request.Actor,
-                    request.IsDryRun,
+                    request.Context,
                     request.Aborted
                 )
         );
@@ -51,8 +50,7 @@ internal sealed class ServiceRoutes(
                     ResolveServiceId(request),
                     request.ReadBody(),
                     request.ServiceCondition,
-                    request.Caller,
-                    request.IsDryRun,
+                    request.Context,
                     request.Aborted
                 )
         );
@@ -63,8 +61,7 @@ internal sealed class ServiceRoutes(
                 restartService.RunAsync(
                     ResolveServiceId(request),
                     request.ServiceCondition,
-                    request.Actor,
-                    request.IsDryRun,
+                    request.Context,
                     request.Aborted
                 )
         );
@@ -75,8 +72,7 @@ internal sealed class ServiceRoutes(
                 rollBackService.RunAsync(
                     ResolveServiceId(request),
                     request.ServiceCondition,
-                    request.Caller,
-                    request.IsDryRun,
+                    request.Context,
                     request.Aborted
                 )
         );
@@ -87,8 +83,7 @@ internal sealed class ServiceRoutes(
                 removeService.RunAsync(
                     ResolveServiceId(request),
                     request.ServiceCondition,
-                    request.Actor,
-                    request.IsDryRun,
+                    request.Context,
                     request.Aborted
                 )
         );

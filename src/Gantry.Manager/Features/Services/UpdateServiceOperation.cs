@@ -28,8 +28,7 @@ internal sealed class UpdateServiceOperation(
         ServiceId id,
         ServiceUpdateRequest request,
         ServiceEtagPrecondition condition,
-        Caller caller,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     )
     {
@@ -39,14 +38,13 @@ internal sealed class UpdateServiceOperation(
         return executor.RunAsync(
             context =>
             {
-                var outcome = CheckAccess(context.Tx.State, id, request, caller)
+                var outcome = CheckAccess(context.Tx.State, id, request, call.Caller)
                     ?? Apply(context, id, request, condition);
                 if (outcome is StackChangeOutcome.DeploymentStarted or StackChangeOutcome.Unchanged)
                     logins.Store(context, context.Tx.State.Find(id)!.Stack, specified);
                 return outcome;
             },
-            caller.Actor,
-            dryRun,
+            call,
             ct
         );
     }

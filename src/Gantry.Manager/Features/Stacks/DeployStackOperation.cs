@@ -42,27 +42,29 @@ internal sealed class DeployStackOperation(
         string name,
         DeployRequest request,
         StackEtagPrecondition condition,
-        Caller caller,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     )
     {
         if ((StackAdmissionChecks.ValidateName(name) ?? ValidateRequest(request)) is { } problem)
-            return CreateRejectionReport(new StackChangeOutcome.Rejected(problem), dryRun);
+            return CreateRejectionReport(new StackChangeOutcome.Rejected(problem), call.IsDryRun);
         var retained = FindBaseRevision(name, request);
         if (retained is not null)
             request = request with { Bundle = MergeBundles(request.Bundle, retained.Bundle) };
         var outcome = UploadedComposeReader.Read(name, request.Bundle);
         if (outcome is ComposeReadOutcome.Invalid invalid)
-            return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(invalid.Problems), dryRun);
+            return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(invalid.Problems), call.IsDryRun);
         var read = (ComposeReadOutcome.ParsedCompose)outcome;
         var project = await ResolveMountsAsync(addresses.Normalize(read.Stack) with { Name = name }, request, ct);
         if (project.Problems.Count > 0)
-            return CreateRejectionReport(StackChangeOutcome.Rejected.FromProblems([.. project.Problems]), dryRun);
+            return CreateRejectionReport(
+                StackChangeOutcome.Rejected.FromProblems([.. project.Problems]),
+                call.IsDryRun
+            );
         read = read with { Stack = project.Stack };
         await volumes.RefreshHomelessAsync(read.Stack, ct);
-        if (CheckAccess(caller, read.Stack) is { } forbidden)
-            return CreateRejectionReport(forbidden, dryRun);
+        if (CheckAccess(call.Caller, read.Stack) is { } forbidden)
+            return CreateRejectionReport(forbidden, call.IsDryRun);
         request = UploadedImageSelector.WithoutRenamedImages(retained?.Revision, read.Stack, request);
         var problems = new List<string>();
         var values = new ComposeBundleSecretReader(cipher).Read(
@@ -74,25 +76,19 @@ internal sealed class DeployStackOperation(
             problems
         );
         if (problems.Count > 0)
-            return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(problems), dryRun);
+            return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(problems), call.IsDryRun);
         var found = await ResolveImagesAsync(read.Stack, request, ct);
         IReadOnlyList<string> warnings = [.. read.Warnings, .. found.Warnings];
         if (request.Strict && warnings.Count > 0)
-            return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(warnings), dryRun);
+            return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(warnings), call.IsDryRun);
 
-        var prepared = Prepare(read.Stack, request, condition, caller) with
+        var prepared = Prepare(read.Stack, request, condition, call.Caller) with
         {
             Images = found,
             Secrets = WithoutReplacedSecrets(retained, values),
-            Trees = dryRun ? [] : await files.StoreAsync(project, ct),
+            Trees = call.IsDryRun ? [] : await files.StoreAsync(project, ct),
         };
-        var report = await CommitAsync(
-            prepared,
-            [.. warnings, .. read.Notices, .. project.Warnings],
-            caller.Actor,
-            dryRun,
-            ct
-        );
+        var report = await CommitAsync(prepared, [.. warnings, .. read.Notices, .. project.Warnings], call, ct);
         return await files.CompleteAsync(report, project, ct);
     }
 
@@ -132,17 +128,16 @@ internal sealed class DeployStackOperation(
     private async ValueTask<StackChangeReport> CommitAsync(
         PreparedStackDeployment prepared,
         List<string> warnings,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     )
     {
         var choices = await volumes.FindChoicesAsync(prepared.Stack, ct);
         if (!prepared.AllowsEmptyVolumes)
             choices.AddRange(await volumes.FindAbandonedDataAsync(prepared.Stack, prepared.Prune, ct));
-        if (choices.Count > 0 && !dryRun)
-            return CreateRejectionReport(StackChangeOutcome.Rejected.FromProblems(choices), dryRun);
-        var report = await executor.RunAsync(context => Apply(context, prepared), actor, dryRun, ct);
+        if (choices.Count > 0 && !call.IsDryRun)
+            return CreateRejectionReport(StackChangeOutcome.Rejected.FromProblems(choices), call.IsDryRun);
+        var report = await executor.RunAsync(context => Apply(context, prepared), call, ct);
         return report with { Warnings = [.. warnings, .. choices, .. report.Outcome.Warnings] };
     }
 
@@ -150,8 +145,7 @@ internal sealed class DeployStackOperation(
     public async ValueTask<StackChangeReport> RedeployAsync(
         string name,
         StackEtagPrecondition condition,
-        Caller caller,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     )
     {
@@ -161,7 +155,7 @@ internal sealed class DeployStackOperation(
         )
             return CreateRejectionReport(
                 new StackChangeOutcome.NotFound($"Stack '{name}' not found. List stacks with 'gantry stack ls'."),
-                dryRun
+                call.IsDryRun
             );
 
         var report = await RunAsync(
@@ -175,8 +169,7 @@ internal sealed class DeployStackOperation(
                 Origin = stack.Origin,
             },
             condition,
-            caller,
-            dryRun,
+            call,
             ct
         );
         return report is { Outcome: StackChangeOutcome.Unchanged { Reason: null } same, Warnings.Count: 0 }

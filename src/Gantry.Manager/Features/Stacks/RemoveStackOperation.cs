@@ -1,5 +1,4 @@
 using Gantry.Manager.Changes;
-using Gantry.Model.Events;
 
 namespace Gantry.Manager.Features.Stacks;
 
@@ -10,10 +9,9 @@ internal sealed class RemoveStackOperation(ControlOperationExecutor executor)
         string name,
         bool volumes,
         StackEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
-    ) => executor.RunAsync(context => Apply(context, name, volumes, condition), actor, dryRun, ct);
+    ) => executor.RunAsync(context => Apply(context, name, volumes, condition), call, ct);
 
     internal static StackChangeOutcome Apply(
         ChangeContext context,

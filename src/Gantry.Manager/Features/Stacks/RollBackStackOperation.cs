@@ -30,8 +30,7 @@ internal sealed class RollBackStackOperation(
         int? revision,
         bool runsJobs,
         StackEtagPrecondition condition,
-        Caller caller,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     )
     {
@@ -41,9 +40,8 @@ internal sealed class RollBackStackOperation(
             .. found.Where(volume => volume.Value is not { HasData: false }).Select(volume => $"{volume.Key}"),
         ];
         var report = await executor.RunAsync(
-            context => Apply(context, checks, new(name, revision, runsJobs, volumesWithData), condition, caller),
-            caller.Actor,
-            dryRun,
+            context => Apply(context, checks, new(name, revision, runsJobs, volumesWithData), condition, call.Caller),
+            call,
             ct
         );
         return report with { Warnings = report.Outcome.Warnings };

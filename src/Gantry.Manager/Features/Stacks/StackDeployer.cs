@@ -13,14 +13,20 @@ internal sealed class StackDeployer(StateStore store, DeployStackOperation deplo
     /// <summary>Checks that the deploy would be accepted.</summary>
     public async Task CheckAsync(string stack, DeployRequest request, Caller caller, CancellationToken ct) =>
         ChangeResponseMapper.ThrowIfRefused(
-            await deploy.RunAsync(stack, request, StackEtagPrecondition.None, caller, dryRun: true, ct)
+            await deploy.RunAsync(
+                stack,
+                request,
+                StackEtagPrecondition.None,
+                new RequestContext(caller, IsDryRun: true),
+                ct
+            )
         );
 
     /// <summary>Safe to repeat: it then waits for the deployment in progress, or retries one that has failed.</summary>
     /// <returns>Why the deployment failed; null if it succeeded.</returns>
     public async Task<string?> DeployAsync(string stack, DeployRequest request, Caller caller, CancellationToken ct)
     {
-        var report = await deploy.RunAsync(stack, request, StackEtagPrecondition.None, caller, dryRun: false, ct);
+        var report = await deploy.RunAsync(stack, request, StackEtagPrecondition.None, new RequestContext(caller), ct);
         ChangeResponseMapper.ThrowIfRefused(report);
         if (report.DeploymentId is not { } id)
             return null;
@@ -38,7 +44,7 @@ internal sealed class StackDeployer(StateStore store, DeployStackOperation deplo
             return;
 
         ChangeResponseMapper.ThrowIfRefused(
-            await remove.RunAsync(stack, deletesVolumes, StackEtagPrecondition.None, caller.Actor, dryRun: false, ct)
+            await remove.RunAsync(stack, deletesVolumes, StackEtagPrecondition.None, new RequestContext(caller), ct)
         );
         await store.WaitUntilAsync(state => state.FindStack(stack) is null, ct);
     }

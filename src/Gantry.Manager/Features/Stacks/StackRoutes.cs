@@ -54,8 +54,7 @@ internal sealed class StackRoutes(
                     request.Http.GetRouteText("name"),
                     request.ReadBody(),
                     request.StackCondition,
-                    request.Caller,
-                    request.IsDryRun,
+                    request.Context,
                     request.Aborted
                 ),
             ApiRouteTable.CreationHeaders
@@ -68,8 +67,7 @@ internal sealed class StackRoutes(
                     request.Http.GetRouteText("name"),
                     request.Http.GetQueryFlag("volumes"),
                     request.StackCondition,
-                    request.Actor,
-                    request.IsDryRun,
+                    request.Context,
                     request.Aborted
                 ),
             ApiRouteTable.CreationHeaders,
@@ -83,8 +81,7 @@ internal sealed class StackRoutes(
                     request.Http.GetRouteText("name"),
                     stop: true,
                     request.StackCondition,
-                    request.Actor,
-                    request.IsDryRun,
+                    request.Context,
                     request.Aborted
                 ),
             ApiRouteTable.CreationHeaders
@@ -97,8 +94,7 @@ internal sealed class StackRoutes(
                     request.Http.GetRouteText("name"),
                     stop: false,
                     request.StackCondition,
-                    request.Actor,
-                    request.IsDryRun,
+                    request.Context,
                     request.Aborted
                 ),
             ApiRouteTable.CreationHeaders
@@ -110,8 +106,7 @@ internal sealed class StackRoutes(
                 deployStack.RedeployAsync(
                     request.Http.GetRouteText("name"),
                     request.StackCondition,
-                    request.Caller,
-                    request.IsDryRun,
+                    request.Context,
                     request.Aborted
                 ),
             ApiRouteTable.CreationHeaders,
@@ -129,8 +124,7 @@ internal sealed class StackRoutes(
                     GetRequestedRevision(request.Http, "revision"),
                     request.Http.GetQueryFlag("runJobs"),
                     request.StackCondition,
-                    request.Caller,
-                    request.IsDryRun,
+                    request.Context,
                     request.Aborted
                 ),
             ApiRouteTable.CreationHeaders,

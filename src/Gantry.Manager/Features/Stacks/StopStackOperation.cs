@@ -12,10 +12,9 @@ internal sealed class StopStackOperation(ControlOperationExecutor executor)
         string name,
         bool stop,
         StackEtagPrecondition condition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
-    ) => executor.RunAsync(context => Apply(context, name, stop, condition), actor, dryRun, ct);
+    ) => executor.RunAsync(context => Apply(context, name, stop, condition), call, ct);
 
     internal static StackChangeOutcome Apply(
         ChangeContext context,

@@ -7,7 +7,6 @@ using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Stacks;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Standalone;
 
@@ -51,8 +50,7 @@ internal sealed class StandaloneIngressRoutes(StateStore store, DeployStackOpera
                     service.Stack,
                     new DeployRequest(file.ToBundle()) { Origin = current.Origin, KeepsFiles = true },
                     new StackEtagPrecondition(current.Tag),
-                    request.Caller,
-                    request.IsDryRun,
+                    request.Context,
                     request.Aborted
                 );
             }

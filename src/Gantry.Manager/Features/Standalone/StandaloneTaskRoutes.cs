@@ -130,8 +130,7 @@ internal sealed class StandaloneTaskRoutes(
             file.StackName,
             new DeployRequest(file.ToBundle()) { Origin = StackOrigin.Task },
             new StackEtagPrecondition(MustBeNew: true),
-            caller,
-            request.IsDryRun,
+            new RequestContext(caller, request.IsDryRun),
             request.Aborted
         );
         if (report.Outcome is StackChangeOutcome.PreconditionFailed)

@@ -120,8 +120,7 @@ internal sealed class ExecBridge(StateStore store, NodeClient nodeClient, TimePr
                     task.ServiceId,
                     number: null,
                     ServiceEtagPrecondition.None,
-                    http.Caller.Actor,
-                    dryRun: false,
+                    new RequestContext(http.Caller),
                     CancellationToken.None
                 );
         }

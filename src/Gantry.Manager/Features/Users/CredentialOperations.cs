@@ -129,23 +129,26 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
     public async ValueTask<(Credential, EncodedCredential)> CreateAsync(
         string user,
         CreateCredentialRequest request,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     )
     {
         if (request.Kind is not (CredentialKind.Token or CredentialKind.AccessKey))
-            return Reject("Only tokens and access keys can be created. To start a session, log in.");
+            throw ApiProblemFactory.CreateRefused(
+                "Only tokens and access keys can be created. To start a session, log in."
+            );
         if (
             TimeSpan.FromSeconds(request.LifeSeconds) is var lifetime
             && (lifetime < MinLifetime || lifetime > MaxLifetime)
         )
-            return Reject("A token must be valid for 1 minute to 730 days.");
+            throw ApiProblemFactory.CreateRefused("A token must be valid for 1 minute to 730 days.");
         if (request.Name is not { Length: > 0 and <= 63 })
-            return Reject("A token needs a name of up to 63 characters that says what it is for.");
+            throw ApiProblemFactory.CreateRefused(
+                "A token needs a name of up to 63 characters that says what it is for."
+            );
         if (LabelValidator.Validate("A token", request.Labels) is { } problem)
-            return Reject(problem);
-        return await AddAsync(user, request, actor, EventType.CredentialCreated, dryRun, ct);
+            throw ApiProblemFactory.CreateRefused(problem);
+        return await AddAsync(user, request, EventType.CredentialCreated, call, ct);
     }
 
     /// <summary>Creates a session or token for a user who has been authenticated.</summary>
@@ -167,14 +170,13 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
         return await AddAsync(
             user.Name,
             new CreateCredentialRequest(kind, name ?? $"{user.Address}", LifeSeconds: (int)lifetime.Value.TotalSeconds),
-            user,
             EventType.UserLoggedIn,
-            dryRun: false,
+            new RequestContext(user),
             ct
         );
     }
 
-    public ValueTask<Credential> RevokeAsync(CredentialId id, Actor actor, bool dryRun, CancellationToken ct) =>
+    public ValueTask<Credential> RevokeAsync(CredentialId id, RequestContext call, CancellationToken ct) =>
         store.UpdateAsync(
             tx =>
             {
@@ -184,24 +186,23 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
                     );
                 tx.Remove(credential);
                 tx.AddEvent(
-                    actor.CreateEvent(
+                    call.Actor.CreateEvent(
                         time.GetUtcNow(),
                         EventType.CredentialRevoked,
-                        $"{actor} revoked {credential.Name} of {credential.User}."
+                        $"{call.Actor} revoked {credential.Name} of {credential.User}."
                     )
                 );
                 return credential;
             },
-            dryRun,
+            call.IsDryRun,
             ct
         );
 
     private ValueTask<(Credential, EncodedCredential)> AddAsync(
         string user,
         CreateCredentialRequest request,
-        Actor actor,
         string type,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     )
     {
@@ -223,30 +224,27 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             tx =>
             {
                 if (tx.State.FindUser(user) is null)
-                    return Reject(
+                    throw ApiProblemFactory.CreateRefused(
                         $"User '{user}' not found. A token must belong to a user: name one with --user. List users with 'gantry user ls'."
                     );
                 foreach (var old in tx.State.Credentials.Where(c => c.ExpiresAt <= now).ToList())
                     tx.Remove(old);
                 tx.Put(created);
                 tx.AddEvent(
-                    actor.CreateEvent(
+                    call.Actor.CreateEvent(
                         now,
                         type,
                         type == EventType.UserLoggedIn
                             ? $"{user} logged in from {name}."
-                            : $"{actor} created {name} for {user}, valid until {created.ExpiresAt:u}."
+                            : $"{call.Actor} created {name} for {user}, valid until {created.ExpiresAt:u}."
                     )
                 );
                 return (created, encoded);
             },
-            dryRun,
+            call.IsDryRun,
             ct
         );
     }
-
-    private static (Credential, EncodedCredential) Reject(string reason) =>
-        throw ApiProblemFactory.CreateRefused(reason);
 
     private static byte[] ComputeHash(string secret) => SHA256.HashData(Encoding.ASCII.GetBytes(secret));
 }

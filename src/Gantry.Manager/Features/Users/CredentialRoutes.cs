@@ -5,7 +5,6 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Users;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Users;
 
@@ -92,8 +91,7 @@ internal sealed class CredentialRoutes(
                 var (created, encoded) = await credentialOperations.CreateAsync(
                     body.User ?? request.Caller.Name,
                     body,
-                    request.Actor,
-                    request.IsDryRun,
+                    request.Context,
                     request.Aborted
                 );
                 return new NewCredential(UserItemMapper.ToItem(created), encoded.ToString());
@@ -116,12 +114,7 @@ internal sealed class CredentialRoutes(
                 if (credential.Id != request.Caller.Credential)
                     RejectLimitedCaller(request.Caller);
                 return UserItemMapper.ToItem(
-                    await credentialOperations.RevokeAsync(
-                        credential.Id,
-                        request.Actor,
-                        request.IsDryRun,
-                        request.Aborted
-                    )
+                    await credentialOperations.RevokeAsync(credential.Id, request.Context, request.Aborted)
                 );
             }
         );

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
+using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -68,8 +69,7 @@ internal sealed class LoginEndpoint(
             name,
             new PutUserRequest(Password: body.New),
             new(MustExist: true),
-            request.Actor,
-            request.IsDryRun,
+            request.Context,
             request.Aborted
         );
     }
@@ -82,7 +82,7 @@ internal sealed class LoginEndpoint(
         Begin(request.Http, name);
         if (!await MatchesAsync(name, body.Password, request.Aborted))
             throw ApiProblemFactory.CreateWrongPassword("Wrong password.");
-        var user = await totp.ChangeAsync(body, request.Actor, request.IsDryRun, request.Aborted);
+        var user = await totp.ChangeAsync(body, request.Context, request.Aborted);
         _limits.RecordSuccess(request.Http.Connection.RemoteIpAddress, name);
         return user;
     }
@@ -93,8 +93,7 @@ internal sealed class LoginEndpoint(
         if (SessionCookie.Read(http.Request) is { } old && credentialOperations.Authenticate(old) is { } owner)
             await credentialOperations.RevokeAsync(
                 old.Id,
-                new Actor(owner.Name, RouteAccessCheck.GetClientAddress(http)),
-                dryRun: false,
+                new RequestContext(new Actor(owner.Name, RouteAccessCheck.GetClientAddress(http))),
                 http.RequestAborted
             );
         http.Response.Cookies.Append(
@@ -108,7 +107,7 @@ internal sealed class LoginEndpoint(
     {
         var caller = http.Caller;
         if (caller.Credential is { } credential)
-            await credentialOperations.RevokeAsync(credential, caller.Actor, dryRun: false, ct);
+            await credentialOperations.RevokeAsync(credential, new RequestContext(caller), ct);
         http.Response.Cookies.Delete(SessionCookie.Name, SessionCookie.CreateOptions(time.GetUtcNow()));
         http.Response.StatusCode = StatusCodes.Status204NoContent;
     }

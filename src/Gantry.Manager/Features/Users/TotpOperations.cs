@@ -29,21 +29,22 @@ internal sealed class TotpOperations(StateStore store, DataKeyCipher cipher, Tim
     }
 
     /// <exception cref="ApiProblemException">They are already on or off, or the request is wrong.</exception>
-    public ValueTask<User> ChangeAsync(TotpRequest request, Actor actor, bool dryRun, CancellationToken ct) =>
+    public ValueTask<User> ChangeAsync(TotpRequest request, RequestContext call, CancellationToken ct) =>
         store.UpdateAsync(
             tx =>
             {
-                var user = tx.State.FindUser(actor.Name)
-                    ?? throw ApiProblemFactory.CreateFullNameNotFound("user", actor.Name);
+                var user = tx.State.FindUser(call.Actor.Name)
+                    ?? throw ApiProblemFactory.CreateFullNameNotFound("user", call.Actor.Name);
                 var next = request.Secret is { } secret
                     ? Enable(user, secret, request.Otp)
                     : Disable(user, request.Otp);
                 tx.Put(next);
-                var message = $"{actor} turned their one-time passwords {(next.TotpSecret is null ? "off" : "on")}.";
-                tx.AddEvent(actor.CreateEvent(time.GetUtcNow(), EventType.UserUpdated, message));
+                var message =
+                    $"{call.Actor} turned their one-time passwords {(next.TotpSecret is null ? "off" : "on")}.";
+                tx.AddEvent(call.Actor.CreateEvent(time.GetUtcNow(), EventType.UserUpdated, message));
                 return next;
             },
-            dryRun,
+            call.IsDryRun,
             ct
         );
 

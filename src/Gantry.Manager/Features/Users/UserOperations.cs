@@ -27,18 +27,9 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         string name,
         PutUserRequest request,
         ExistencePrecondition precondition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
-    ) =>
-        StoreIfAsync(
-            state => precondition.Require("user", name, state.FindUser(name)),
-            name,
-            request,
-            actor,
-            dryRun,
-            ct
-        );
+    ) => StoreIfAsync(state => precondition.Require("user", name, state.FindUser(name)), name, request, call, ct);
 
     /// <summary>Creates an administrator, unless there is a user already.</summary>
     public ValueTask<User> CreateFirstAsync(string password, Actor actor, CancellationToken ct) =>
@@ -50,8 +41,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             },
             actor.Name,
             new PutUserRequest([Admin], Password: password),
-            actor,
-            dryRun: false,
+            new RequestContext(actor),
             ct
         );
 
@@ -59,8 +49,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         Action<Snapshot> check,
         string name,
         PutUserRequest request,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     )
     {
@@ -73,9 +62,9 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             tx =>
             {
                 check(tx.State);
-                return Store(tx, name, request, hash, actor);
+                return Store(tx, name, request, hash, call.Actor);
             },
-            dryRun,
+            call.IsDryRun,
             ct
         );
     }
@@ -116,7 +105,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         return next;
     }
 
-    public ValueTask<User> RemoveAsync(string name, Actor actor, bool dryRun, CancellationToken ct) =>
+    public ValueTask<User> RemoveAsync(string name, RequestContext call, CancellationToken ct) =>
         store.UpdateAsync(
             tx =>
             {
@@ -124,16 +113,22 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                     throw ApiProblemFactory.CreateNotFound(
                         $"User '{name}' not found. List users with 'gantry user ls'."
                     );
-                if (FindLockout(tx.State, tx.State.Users.Except([user]), tx.State.UserGroups, actor) is { } lockout)
+                if (
+                    FindLockout(tx.State, tx.State.Users.Except([user]), tx.State.UserGroups, call.Actor) is { } lockout
+                )
                     throw ApiProblemFactory.CreateRefused(lockout);
                 Revoke(tx, name, _ => true);
                 tx.Remove(user);
                 tx.AddEvent(
-                    actor.CreateEvent(time.GetUtcNow(), EventType.UserRemoved, $"{actor} removed user {name}.")
+                    call.Actor.CreateEvent(
+                        time.GetUtcNow(),
+                        EventType.UserRemoved,
+                        $"{call.Actor} removed user {name}."
+                    )
                 );
                 return user;
             },
-            dryRun,
+            call.IsDryRun,
             ct
         );
 
@@ -141,8 +136,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
         string name,
         PutUserGroupRequest request,
         ExistencePrecondition precondition,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     ) =>
         store.UpdateAsync(
@@ -156,7 +150,7 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                     SsoGroups = GetSsoGroups(request, before),
                     Labels = request.Labels ?? before?.Labels ?? ReadOnlyDictionary<string, string>.Empty,
                 };
-                if (FindProblem(tx.State, group, actor) is { } problem)
+                if (FindProblem(tx.State, group, call.Actor) is { } problem)
                     throw ApiProblemFactory.CreateRefused(problem);
                 if (before is not null && AreDifferent(before.Roles, group.Roles))
                     tx.State.Users.Where(u => u.Groups.Contains(name))
@@ -164,19 +158,19 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                         .ForEach(member => EndSessions(tx, member.Name));
                 tx.Put(group);
                 tx.AddEvent(
-                    actor.CreateEvent(
+                    call.Actor.CreateEvent(
                         time.GetUtcNow(),
                         EventType.GroupUpdated,
-                        $"{actor} changed group {name}: {string.Join(", ", group.Roles)}{FormatRules(group.AllowRules)}{string.Concat(group.SsoGroups.Select(value => $", SSO group {value}"))}."
+                        $"{call.Actor} changed group {name}: {string.Join(", ", group.Roles)}{FormatRules(group.AllowRules)}{string.Concat(group.SsoGroups.Select(value => $", SSO group {value}"))}."
                     )
                 );
                 return group;
             },
-            dryRun,
+            call.IsDryRun,
             ct
         );
 
-    public ValueTask<UserGroup> RemoveGroupAsync(string name, Actor actor, bool dryRun, CancellationToken ct) =>
+    public ValueTask<UserGroup> RemoveGroupAsync(string name, RequestContext call, CancellationToken ct) =>
         store.UpdateAsync(
             tx =>
             {
@@ -193,11 +187,15 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                     );
                 tx.Remove(group);
                 tx.AddEvent(
-                    actor.CreateEvent(time.GetUtcNow(), EventType.GroupRemoved, $"{actor} removed group {name}.")
+                    call.Actor.CreateEvent(
+                        time.GetUtcNow(),
+                        EventType.GroupRemoved,
+                        $"{call.Actor} removed group {name}."
+                    )
                 );
                 return group;
             },
-            dryRun,
+            call.IsDryRun,
             ct
         );
 

@@ -37,8 +37,7 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
                             GetName(request, "user"),
                             request.ReadBody(),
                             request.ExistenceCondition,
-                            request.Actor,
-                            request.IsDryRun,
+                            request.Context,
                             request.Aborted
                         ),
                     UserItemMapper.ToItem
@@ -51,13 +50,7 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
                 ChangeAsync(
                     request,
                     "A user",
-                    () =>
-                        userOperations.RemoveAsync(
-                            GetName(request, "user"),
-                            request.Actor,
-                            request.IsDryRun,
-                            request.Aborted
-                        ),
+                    () => userOperations.RemoveAsync(GetName(request, "user"), request.Context, request.Aborted),
                     UserItemMapper.ToItem
                 )
         );
@@ -103,8 +96,7 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
                             GetName(request, "group"),
                             request.ReadBody(),
                             request.ExistenceCondition,
-                            request.Actor,
-                            request.IsDryRun,
+                            request.Context,
                             request.Aborted
                         ),
                     g => UserItemMapper.ToItem(store.Current, g)
@@ -117,13 +109,7 @@ internal sealed class UserRoutes(StateStore store, UserOperations userOperations
                 ChangeAsync(
                     request,
                     "A group",
-                    () =>
-                        userOperations.RemoveGroupAsync(
-                            GetName(request, "group"),
-                            request.Actor,
-                            request.IsDryRun,
-                            request.Aborted
-                        ),
+                    () => userOperations.RemoveGroupAsync(GetName(request, "group"), request.Context, request.Aborted),
                     g => UserItemMapper.ToItem(store.Current, g)
                 )
         );

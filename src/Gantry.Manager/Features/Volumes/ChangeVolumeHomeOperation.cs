@@ -1,7 +1,6 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
-using Gantry.Model.Events;
 using Gantry.Model.Ids;
 
 namespace Gantry.Manager.Features.Volumes;
@@ -14,16 +13,15 @@ internal sealed class ChangeVolumeHomeOperation(StateStore store, IdGenerator id
     public ValueTask<T> RunAsync<T>(
         Func<ChangeContext, string?> change,
         Func<Snapshot, T> describe,
-        Actor actor,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     ) =>
         store.UpdateAsync(
             tx =>
-                change(new ChangeContext(tx, actor, time.GetUtcNow(), ids)) is { } reason
+                change(new ChangeContext(tx, call.Actor, time.GetUtcNow(), ids)) is { } reason
                     ? throw ApiProblemFactory.CreateRefused(reason)
                     : describe(tx.State),
-            dryRun,
+            call.IsDryRun,
             ct
         );
 }

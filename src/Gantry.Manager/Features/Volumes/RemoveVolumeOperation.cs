@@ -15,7 +15,7 @@ namespace Gantry.Manager.Features.Volumes;
 internal sealed class RemoveVolumeOperation(StateStore store, NodeClient nodeClient, TimeProvider time)
 {
     /// <param name="isEverywhere">Whether these are all nodes that have the volume.</param>
-    /// <param name="dryRun">Only checks whether services use the volume.</param>
+    /// <remarks>A dry run only checks whether services use the volume.</remarks>
     /// <returns>The names of the nodes from which the volume was, or would be, removed.</returns>
     /// <exception cref="NodeOperationException">
     /// A node cannot be reached. The volume has already been removed from the preceding nodes.
@@ -24,15 +24,14 @@ internal sealed class RemoveVolumeOperation(StateStore store, NodeClient nodeCli
         string volume,
         IReadOnlyList<Node> nodes,
         bool isEverywhere,
-        Caller caller,
-        bool dryRun,
+        RequestContext call,
         CancellationToken ct
     )
     {
-        var (actor, isOperator) = (caller.Actor, caller.Access >= AccessLevel.Operate);
+        var isOperator = call.Caller.Access >= AccessLevel.Operate;
         if (CheckNotInUse(store.Current, volume, nodes) is { } used)
             throw ApiProblemFactory.CreateRefused(used);
-        foreach (var node in dryRun ? [] : nodes)
+        foreach (var node in call.IsDryRun ? [] : nodes)
         {
             try
             {
@@ -47,12 +46,19 @@ internal sealed class RemoveVolumeOperation(StateStore store, NodeClient nodeCli
                 throw ApiProblemFactory.CreateRefused($"Node {node.Name} did not remove volume {volume}: {ex.Reason}");
             }
 
-            await store.UpdateAsync(tx => Forget(tx, volume, node.Id, actor, time.GetUtcNow()), CancellationToken.None);
+            await store.UpdateAsync(
+                tx => Forget(tx, volume, node.Id, call.Actor, time.GetUtcNow()),
+                CancellationToken.None
+            );
         }
 
         if (
             isEverywhere
-            && await store.UpdateAsync(tx => RemoveStandalone(tx, volume, actor, time.GetUtcNow()), dryRun, ct)
+            && await store.UpdateAsync(
+                tx => RemoveStandalone(tx, volume, call.Actor, time.GetUtcNow()),
+                call.IsDryRun,
+                ct
+            )
                 is { } stillUsed
         )
             throw ApiProblemFactory.CreateRefused(stillUsed);

@@ -7,7 +7,6 @@ using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Volumes;
 
@@ -104,8 +103,7 @@ internal sealed class VolumeHomeRoutes(
         var item = await changeVolumeHome.RunAsync(
             context => change(context, name, body),
             state => VolumeItemMapper.Find(state, name) ?? new VolumeItem(name, null, "local", false, [], []),
-            request.Actor,
-            request.IsDryRun,
+            request.Context,
             request.Aborted
         );
 

@@ -4,7 +4,6 @@ using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Provisioning;
 using Gantry.Model.Wire;
-using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Volumes;
 
@@ -55,8 +54,7 @@ internal sealed class VolumeRoutes(
                     name,
                     nodes,
                     isEverywhere: node is null,
-                    request.Caller,
-                    request.IsDryRun,
+                    request.Context,
                     request.Aborted
                 );
                 return item with { Nodes = removed, StaleNodes = [.. item.StaleNodes.Intersect(removed)] };

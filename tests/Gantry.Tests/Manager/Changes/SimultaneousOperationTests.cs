@@ -10,8 +10,8 @@ using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Hosting;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Certificates;
-using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Secrets;
@@ -29,34 +29,32 @@ namespace Gantry.Tests.Manager.Changes;
 /// </summary>
 public sealed class SimultaneousOperationTests : IDisposable
 {
-    private static readonly Actor Actor = new("ann");
+    private static readonly RequestContext Call = new(new Caller("ann", AccessLevel.Admin));
 
     private static readonly Dictionary<string, Func<ServiceProvider, Task>> Operations = new()
     {
         ["join a"] = api => JoinAsync(api, token: 1, "a"),
         ["join a with another token"] = api => JoinAsync(api, token: 2, "a"),
         ["join b"] = api => JoinAsync(api, token: 3, "b"),
-        ["remove an admin"] = async api =>
-            await api.GetRequiredService<UserOperations>().RemoveAsync("ann", Actor, false, Ct),
+        ["remove an admin"] = async api => await api.GetRequiredService<UserOperations>().RemoveAsync("ann", Call, Ct),
         ["demote the other admin"] = async api =>
             await api.GetRequiredService<UserOperations>()
-                .StoreAsync("bob", new([new(Role.Viewer)], []), default, Actor, false, Ct),
+                .StoreAsync("bob", new([new(Role.Viewer)], []), default, Call, Ct),
         ["demote the group of admins"] = async api =>
             await api.GetRequiredService<UserOperations>()
-                .StoreGroupAsync("admins", new([new(Role.Viewer)]), default, Actor, false, Ct),
+                .StoreGroupAsync("admins", new([new(Role.Viewer)]), default, Call, Ct),
         ["create a token"] = async api =>
             await api.GetRequiredService<CredentialOperations>()
-                .CreateAsync("ann", new(CredentialKind.Token, "ci"), Actor, false, Ct),
+                .CreateAsync("ann", new(CredentialKind.Token, "ci"), Call, Ct),
         ["add a member"] = async api =>
-            await api.GetRequiredService<UserOperations>()
-                .StoreAsync("eve", new(Groups: ["empty"]), default, Actor, false, Ct),
+            await api.GetRequiredService<UserOperations>().StoreAsync("eve", new(Groups: ["empty"]), default, Call, Ct),
         ["remove the group"] = async api =>
-            await api.GetRequiredService<UserOperations>().RemoveGroupAsync("empty", Actor, false, Ct),
+            await api.GetRequiredService<UserOperations>().RemoveGroupAsync("empty", Call, Ct),
         ["remove the secret"] = async api =>
             await api.GetRequiredService<RemoveSecretOperation>()
-                .RunAsync(SecretKind.Secret, "key", new(null, false), Actor, false, Ct),
+                .RunAsync(SecretKind.Secret, "key", new(null, false), Call, Ct),
         ["remove the certificate"] = async api =>
-            await api.GetRequiredService<RemoveCertificateOperation>().RunAsync("site", Actor, false, Ct),
+            await api.GetRequiredService<RemoveCertificateOperation>().RunAsync("site", Call, Ct),
         ["use the secret"] = api => DeployAsync(api, "a", "secrets: [key]", "secrets: {key: {external: true}}"),
         ["use the certificate"] = api =>
             DeployAsync(api, "b", "x-gantry: {ingress: {host: a.test, port: 80, tls: site}}"),
@@ -85,7 +83,7 @@ public sealed class SimultaneousOperationTests : IDisposable
             var (api, before) = (CreateOperations(store), store.Current.Revision);
             disk.Flush = flush.Task;
 
-            var both = Task.WhenAll(Operations[first](api), Operations[second](api));
+            var both = Task.WhenAll(TryAsync(first, api), TryAsync(second, api));
             flush.SetResult();
             await both;
 
@@ -110,6 +108,18 @@ public sealed class SimultaneousOperationTests : IDisposable
     }
 
     public void Dispose() => _folder.Delete(recursive: true);
+
+    private static async Task TryAsync(string operation, ServiceProvider api)
+    {
+        try
+        {
+            await Operations[operation](api);
+        }
+        catch (ApiProblemException)
+        {
+            // A refusal is how an operation keeps a rule.
+        }
+    }
 
     private static Dictionary<string, bool> CheckRules(Snapshot state)
     {
@@ -214,8 +224,7 @@ public sealed class SimultaneousOperationTests : IDisposable
                 stack,
                 ApiRig.Compose($"services: {{web: {{image: web, {service}}}}}\n{topLevel}"),
                 StackEtagPrecondition.None,
-                new Caller("ann", AccessLevel.Admin),
-                false,
+                Call,
                 Ct
             );
 }

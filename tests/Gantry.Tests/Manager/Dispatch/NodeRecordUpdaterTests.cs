@@ -81,9 +81,15 @@ public sealed class NodeRecordUpdaterTests : IAsyncLifetime
         await Registration.AdmitOwnAsync(own, "here", "192.0.2.9", Ct);
 
         var remove = new RemoveNodeOperation(Rig.Store, Rig.Time);
-        await remove.RunAsync(earlier, force: false, NodeEtagPrecondition.None, new Actor("ann"), dryRun: false, Ct);
+        await remove.RunAsync(
+            earlier,
+            force: false,
+            NodeEtagPrecondition.None,
+            new RequestContext(new Actor("ann")),
+            Ct
+        );
         var refusal = await Assert.ThrowsAsync<ApiProblemException>(async () =>
-            await remove.RunAsync(own, force: true, NodeEtagPrecondition.None, new Actor("ann"), dryRun: false, Ct)
+            await remove.RunAsync(own, force: true, NodeEtagPrecondition.None, new RequestContext(new Actor("ann")), Ct)
         );
 
         Assert.Null(Rig.Store.Current.Find(earlier));

@@ -37,8 +37,7 @@ public sealed class RotateDataKeyOperationTests : IDisposable
 
         await new RotateDataKeyOperation(store, cipher, TimeProvider.System).RunAsync(
             new ClusterEtagPrecondition(null),
-            new Actor("ann"),
-            dryRun: false,
+            new RequestContext(new Actor("ann")),
             Ct
         );
 
@@ -108,8 +107,7 @@ public sealed class RotateDataKeyOperationTests : IDisposable
         DecryptionCheck.ThrowIfWrongKeys(store.Current, cipher, keys);
         await new RotateDataKeyOperation(store, cipher, TimeProvider.System).RunAsync(
             new(null),
-            new Actor("ann"),
-            dryRun: false,
+            new RequestContext(new Actor("ann")),
             Ct
         );
 

@@ -110,15 +110,13 @@ public sealed class CredentialOperationsTests
             "ann",
             new PutUserRequest([new RoleGrant(Role.Viewer)]),
             default,
-            new Actor("local"),
-            dryRun: false,
+            new RequestContext(new Actor("local")),
             Ct
         );
         var created = await credentials.CreateAsync(
             "ann",
             new CreateCredentialRequest(CredentialKind.Token, "laptop"),
-            new Actor("local"),
-            dryRun: false,
+            new RequestContext(new Actor("local")),
             Ct
         );
         return (credentials, created.Item2);
