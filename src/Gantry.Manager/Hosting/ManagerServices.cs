@@ -9,6 +9,7 @@ using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Manager.Transport.OpenApi;
+using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
@@ -79,6 +80,7 @@ internal static class ManagerServices
             .AddSingleton<NodeHeartbeatTracker>()
             .AddSingleton<NodeResourceUsageCache>()
             .AddSingleton<ImageRelay>()
+            .AddSingleton<Func<Snapshot, ServiceTask, AssignedTask?>>(NodeAssignments.CreateTask)
             .AddSingleton(provider => new WorkerSessions(
                 options.Store,
                 provider.GetRequiredService<TaskStatusInbox>(),
@@ -97,6 +99,5 @@ internal static class ManagerServices
             .AddSingleton(provider => provider.GetRequiredService<WorkerSessions>().NodeClient)
             .AddSingleton<LeaderLoop, NodeFailureDetector>()
             .AddSingleton<LeaderLoop, ResourceUsageRecorder>()
-            .AddSingleton<LeaderLoop, CaRotationLoop>()
-            .AddSingleton<LeaderLoop, VolumeMoveLoop>();
+            .AddSingleton<LeaderLoop, CaRotationLoop>();
 }

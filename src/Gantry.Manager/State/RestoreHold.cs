@@ -1,4 +1,5 @@
 using Gantry.Model.Backups;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Settings;
 using Gantry.Model.Upgrades;
 using Gantry.Model.Volumes;
@@ -21,6 +22,19 @@ internal static class RestoreHold
             tx.Put(service with { CronStart = null });
         foreach (var status in state.GetAll<BackupStatus>())
             tx.Put(status with { IsRunning = false, StartedRequests = status.Requests });
+        foreach (
+            var operation in state
+                .GetAll<NodeOperation>()
+                .Where(operation => operation is { IsActive: true, CopiesData: true })
+        )
+            tx.Put(
+                operation with
+                {
+                    State = NodeOperationState.Cancelled,
+                    EndedAt = now,
+                    Problem = "The cluster was restored.",
+                }
+            );
         foreach (var upgrade in state.GetAll<ClusterUpgrade>())
             tx.Remove(upgrade);
         CancelVolumeChanges(tx, now);

@@ -13,7 +13,7 @@ public sealed record NodeOperationItem(
     int Batch,
     NodeOperationType Type,
     string Subject,
-    string Node,
+    string? Node,
     NodeOperationState State,
     string? Message,
     int Failures,
@@ -24,7 +24,8 @@ public sealed record NodeOperationItem(
     DateTimeOffset Deadline,
     DateTimeOffset? StartedAt,
     DateTimeOffset? EndedAt,
-    IReadOnlyList<string> Output
+    IReadOnlyList<string> Output,
+    TransferProgress? Progress = null
 );
 
 /// <summary>Body of <c>POST /v1/nodes/{node}/reboot</c>.</summary>

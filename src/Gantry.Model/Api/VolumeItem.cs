@@ -82,6 +82,9 @@ public sealed record VolumeMoveItem(
     string? Message
 )
 {
+    /// <summary>The ID of the operation that carries it out.</summary>
+    public int Operation { get; init; }
+
     /// <summary>Why its tasks cannot be stopped yet; null if they can.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? WaitReason { get; init; }

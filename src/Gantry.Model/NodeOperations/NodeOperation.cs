@@ -1,14 +1,16 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 
 namespace Gantry.Model.NodeOperations;
 
-/// <summary>One stored step that changes a node. It is safe to repeat, and runs until it ends or times out.</summary>
+/// <summary>One stored step of work that takes long. It is safe to repeat, and runs until it ends or times out.</summary>
 /// <param name="Id">Counts up from 1.</param>
 /// <param name="Subject">What it belongs to, for example <c>swarm/edge</c> or <c>node/two</c>.</param>
+/// <param name="NodeId">The node that must be connected for it; null if it needs none in particular.</param>
 /// <param name="Timeout">Counted from <see cref="QueuedAt"/>, including all waiting.</param>
-public sealed record NodeOperation(int Id, NodeOperationType Type, string Subject, NodeId NodeId, TimeSpan Timeout)
+public sealed record NodeOperation(int Id, NodeOperationType Type, string Subject, NodeId? NodeId, TimeSpan Timeout)
     : IEncryptedObject
 {
     /// <summary>The ID of the first operation that the same request queued.</summary>
@@ -50,6 +52,9 @@ public sealed record NodeOperation(int Id, NodeOperationType Type, string Subjec
         init => field = value ?? [];
     } = [];
 
+    /// <summary>Null unless it is copying data.</summary>
+    public TransferProgress? Progress { get; init; }
+
     /// <summary>Input and saved progress. The type defines the keys.</summary>
     public IReadOnlyDictionary<string, string> Values
     {
@@ -61,6 +66,11 @@ public sealed record NodeOperation(int Id, NodeOperationType Type, string Subjec
     public byte[]? SealedInput { get; init; }
 
     public bool IsActive => State is NodeOperationState.Pending or NodeOperationState.Running;
+
+    /// <summary>Whether it is a volume move or a backup.</summary>
+    [JsonIgnore]
+    public bool CopiesData =>
+        Type is NodeOperationType.MoveVolume or NodeOperationType.BackUpCluster or NodeOperationType.BackUpVolumes;
 
     byte[] IEncryptedObject.Ciphertext => SealedInput ?? [];
 

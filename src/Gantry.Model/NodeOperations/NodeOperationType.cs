@@ -28,4 +28,7 @@ public enum NodeOperationType
     RemoveK3sNode,
     Import,
     UndoImport,
+    MoveVolume,
+    BackUpCluster,
+    BackUpVolumes,
 }

@@ -6,6 +6,9 @@ namespace Gantry.Model.Volumes;
 /// <param name="Id">Volumes that one task mounts move together, and have equal records.</param>
 public sealed record VolumeMove(string Id, NodeId From, NodeId To, VolumeMovePhase Phase, DateTimeOffset StartedAt)
 {
+    /// <summary>The ID of the operation that carries it out.</summary>
+    public int Operation { get; init; }
+
     /// <summary>Disk space that the volumes took when the move began; 0 until they are measured.</summary>
     public long TotalBytes { get; init; }
 

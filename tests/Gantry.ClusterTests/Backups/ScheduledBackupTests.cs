@@ -83,7 +83,7 @@ public sealed class ScheduledBackupTests(LocalEngine engine)
 
         Assert.Equal(2, owners.Split('\n').Distinct().Count());
         Assert.Equal(3, (await server.Cluster.GetRunningAsync(stack, Ct)).Count);
-        Assert.Contains("within 1s", failed.Expect(ExitCode.Error).Errors, StringComparison.Ordinal);
+        Assert.Contains("timed out after 1s", failed.Expect(ExitCode.Error).Errors, StringComparison.Ordinal);
     }
 
     [Fact]

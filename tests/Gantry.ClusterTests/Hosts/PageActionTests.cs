@@ -489,8 +489,9 @@ public sealed class PageActionTests
         await _browser.OpenAsync("provisioning");
         await _browser.RowAsync("outside", "--shared-dir");
         await Button("Repair outside").ClickAsync();
-        await Button("Retry operation 2").ClickAsync();
-        await Page.GetByText("Operation 2 is queued again.").WaitForAsync();
+        // The backup was operation 1.
+        await Button("Retry operation 3").ClickAsync();
+        await Page.GetByText("Operation 3 is queued again.").WaitForAsync();
         await Button("Remove outside").ClickAsync();
         await ConfirmAsync("Remove", "outside");
         await GoneAsync(Button("Remove outside"));

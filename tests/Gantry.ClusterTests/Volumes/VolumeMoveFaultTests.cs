@@ -13,7 +13,7 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task A_process_that_is_killed_at_any_step_loses_nothing()
+    public async Task A_process_that_is_killed_at_any_step_loses_nothing_and_the_move_finishes()
     {
         string[] steps =
         [
@@ -27,26 +27,24 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
             "target-installed",
             "manager-switched",
         ];
-        var (stack, checksum) = await DeployAsync();
         foreach (var step in steps)
         {
+            var (stack, checksum) = await DeployAsync();
             var restart = await ArmAsync(step);
 
             var moving = lab.Cluster.RunGantryAsync(Ct, "volume", "move", $"{stack}_data", "--to", "m3");
             await restart();
             var outcome = await moving;
 
-            var isMoved = step == "manager-switched";
-            Assert.True(outcome.ExitCode == (isMoved ? 0 : 1), $"{step}: {outcome}");
+            Assert.True(outcome.ExitCode == 0, $"{step}: {outcome}");
             Assert.Contains(
-                isMoved ? "from m2 to m3. The data on m2 is kept" : "The complete data is still on m2",
+                "from m2 to m3. The data on m2 is kept",
                 outcome.Output + outcome.Errors,
                 StringComparison.Ordinal
             );
-            await AssertCompleteAsync(stack, isMoved ? "m3" : "m2", checksum);
+            await AssertCompleteAsync(stack, "m3", checksum);
+            await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
         }
-
-        await lab.RunAsync(0, "stack", "rm", stack, "--volumes", "-y");
     }
 
     [Fact]
@@ -65,6 +63,7 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
         {
             var failed = await lab.RunAsync(1, "volume", "move", volume, "--to", "m3");
             Assert.Contains("No space left on device", failed.Errors, StringComparison.Ordinal);
+            Assert.Contains("The complete data is still on m2", failed.Errors, StringComparison.Ordinal);
         }
         finally
         {

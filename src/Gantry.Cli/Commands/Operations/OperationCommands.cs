@@ -11,7 +11,7 @@ internal static class OperationCommands
     private const int MaxMessageLength = 60;
 
     public static Command Create(SharedArguments shared) =>
-        new Command("operation", "Follow, retry and cancel the operations that change nodes").With(
+        new Command("operation", "Follow, retry and cancel volume moves, backups and changes of nodes").With(
             SharedArguments
                 .CreateListCommand("List the operations that are in progress, and the last 200 that have ended")
                 .WithListOptions(shared, canWatch: true)
@@ -115,7 +115,7 @@ internal static class OperationCommands
                 new("ID", (operation, _) => $"{operation.Id}"),
                 new("TYPE", (operation, _) => $"{operation.Type}"),
                 new("SUBJECT", (operation, _) => operation.Subject),
-                new("NODE", (operation, _) => operation.Node),
+                new("NODE", (operation, _) => operation.Node ?? ""),
                 new("STATE", (operation, _) => $"{operation.State}"),
                 new("QUEUED", (operation, cell) => AgeFormatter.FormatAgo(cell.Now, operation.QueuedAt)),
                 new("BY", (operation, _) => operation.CreatedBy ?? "", IsWide: true),
@@ -123,7 +123,7 @@ internal static class OperationCommands
             ],
             new Dictionary<string, FilterKeyDefinition<NodeOperationItem>>
             {
-                ["node"] = new(operation => [operation.Node]),
+                ["node"] = new(operation => [operation.Node ?? ""]),
                 ["state"] = new(operation => [$"{operation.State}".ToLowerInvariant()]),
                 ["subject"] = new(operation => [operation.Subject]),
             }

@@ -8,7 +8,13 @@ namespace Gantry.Cli.Commands.Operations;
 /// <summary>Follows the operations of one request until all have ended, and prints their progress.</summary>
 internal sealed class OperationMonitor(CommandContext context, int batch)
 {
+    private const int BarWidth = 30;
+    private const string ClearLine = "\r\e[K";
     private readonly SortedDictionary<int, NodeOperationItem> _operations = [];
+    private bool _hasBar;
+
+    /// <summary>Leaves out the name and the final state of each operation, for a command that reports the result itself.</summary>
+    public bool PrintsOnlyOutput { get; init; }
 
     /// <summary>Only this operation is printed and waited for. Null selects all.</summary>
     public int? Only { get; init; }
@@ -51,6 +57,8 @@ internal sealed class OperationMonitor(CommandContext context, int batch)
 
     private string GetHint(NodeOperationItem failed)
     {
+        if (failed.Type == NodeOperationType.MoveVolume)
+            return "The data is where it was. Run 'gantry volume move' again.";
         if (failed.Type == NodeOperationType.Reboot)
             return $"Check with 'gantry node ls' whether {failed.Node} is still drained. To go on, run: gantry operation retry {failed.Id}";
         if (failed.Type == NodeOperationType.UndoImport)
@@ -66,7 +74,8 @@ internal sealed class OperationMonitor(CommandContext context, int batch)
             : "The old services run as before, and no volume was deleted.";
     }
 
-    private async Task WatchAsync(CancellationToken ct)
+    /// <summary>Returns when all operations have ended, whether or not they succeeded.</summary>
+    public async Task WatchAsync(CancellationToken ct)
     {
         var request = OperationApi.List.WithQuery("batch", batch);
         await foreach (var update in context.Api.WatchAsync(request, ct))
@@ -111,10 +120,25 @@ internal sealed class OperationMonitor(CommandContext context, int batch)
 
         var before = _operations.GetValueOrDefault(operation.Id);
         _operations[operation.Id] = operation;
-        foreach (var line in GetNewLines(before, operation).Where(_ => !context.IsQuiet))
-            context.Printer.WriteLine(
-                TerminalTextSanitizer.Sanitize($"{operation.Id} {operation.Type} on {operation.Node}: {line}")
-            );
+        if (context.IsQuiet)
+            return;
+        if (_hasBar)
+            context.Printer.WriteRaw(ClearLine);
+        var prefix = PrintsOnlyOutput
+            ? ""
+            : $"{operation.Id} {operation.Type}{(operation.Node is { } node ? $" on {node}" : "")}: ";
+        foreach (var line in GetNewLines(before, operation))
+            context.Printer.WriteLine(TerminalTextSanitizer.Sanitize(prefix + line));
+        _hasBar = context.Printer.IsTerminal && operation.Progress is not null;
+        if (_hasBar)
+            context.Printer.WriteRaw(FormatBar(operation.Progress!));
+    }
+
+    private static string FormatBar(TransferProgress progress)
+    {
+        var copied = Math.Min(progress.Bytes, progress.TotalBytes);
+        var bar = new string('=', (int)(BarWidth * copied / progress.TotalBytes)).PadRight(BarWidth);
+        return $"[{bar}] {ByteSizeFormatter.Format(copied)} of {ByteSizeFormatter.Format(progress.TotalBytes)}";
     }
 
     private List<string> GetNewLines(NodeOperationItem? before, NodeOperationItem operation)
@@ -126,7 +150,7 @@ internal sealed class OperationMonitor(CommandContext context, int batch)
             && operation.DependsOn.All(id => _operations.GetValueOrDefault(id)?.EndedAt is not null)
         )
             lines.Add(message);
-        if (operation.EndedAt is not null && before?.EndedAt is null)
+        if (!PrintsOnlyOutput && operation.EndedAt is not null && before?.EndedAt is null)
             lines.Add($"{operation.State}.");
         return lines;
     }

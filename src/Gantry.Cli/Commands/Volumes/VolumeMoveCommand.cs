@@ -1,7 +1,9 @@
 using System.CommandLine;
+using Gantry.Cli.Commands.Operations;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
+using Gantry.Model.Volumes;
 
 namespace Gantry.Cli.Commands.Volumes;
 
@@ -65,9 +67,61 @@ internal static class VolumeMoveCommand
             $"{(context.IsDryRun ? "Would move" : "Moving")} {string.Join(", ", move.Volumes)} from {move.From} to {move.To}."
         );
         context.Printer.Flush();
-        return context.IsDryRun || isDetached
-            ? ExitCode.Ok
-            : await new VolumeMoveMonitor(context, volume, move).RunAsync(ct);
+        return context.IsDryRun || isDetached ? ExitCode.Ok : await FollowAsync(context, volume, move, ct);
+    }
+
+    private static async Task<int> FollowAsync(
+        CommandContext context,
+        string volume,
+        VolumeMoveItem move,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            await new OperationMonitor(context, move.Operation) { PrintsOnlyOutput = true }.WatchAsync(ct);
+            var ended = await ReadOutcomeAsync(context, volume, move.Id, ct);
+            if (ended.Phase != VolumeMovePhase.Succeeded)
+                throw new CliException(
+                    ExitCode.Error,
+                    ended.Message!,
+                    $"To try again: gantry volume move {volume} --to {move.To}"
+                );
+            context.Printer.WriteLine(ended.Message!);
+            context.Printer.Flush();
+            await new VolumeServiceMonitor(context, volume, move.To).WaitAsync(ct);
+            return ExitCode.Ok;
+        }
+        catch (OperationCanceledException) when (ct.IsCancellationRequested)
+        {
+            context.Printer.WriteNote(
+                $"The move continues. Follow it with: gantry volume move {volume} --to {move.To}; cancel it with: gantry volume move {volume} --cancel"
+            );
+            return ExitCode.Interrupted;
+        }
+    }
+
+    // A move fails a moment after its operation.
+    private static async Task<VolumeMoveItem> ReadOutcomeAsync(
+        CommandContext context,
+        string volume,
+        string id,
+        CancellationToken ct
+    )
+    {
+        await foreach (var _ in context.Api.WatchAsync(VolumeApi.List, ct))
+        {
+            var move = (await context.Api.CallAsync(VolumeApi.Get.For(volume), ct)).Move;
+            if (move?.Id != id)
+                break;
+            if (move.Message is not null)
+                return move;
+        }
+        throw new CliException(
+            ExitCode.Conflict,
+            $"Volume {volume} was changed by somebody else during the move.",
+            $"See where its data is with: gantry volume inspect {volume}"
+        );
     }
 
     private static async Task<int> CancelAsync(CommandContext context, string volume, CancellationToken ct)

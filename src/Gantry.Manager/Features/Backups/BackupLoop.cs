@@ -1,15 +1,21 @@
+using Gantry.Backup;
+using Gantry.Manager.Changes;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Leadership;
-using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.NodeOperations;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Backups;
 
-/// <summary>Makes backups when they are due, one at a time, and records their results.</summary>
-internal abstract partial class BackupLoop(StateStore store, TimeProvider time, ILogger log)
-    : SnapshotLoop(store, time, log)
+/// <summary>Queues an operation for each backup that is due, one at a time. It also runs them, and records their results.</summary>
+internal abstract partial class BackupLoop(StateStore store, MonotonicClock clock, IdGenerator ids, ILogger log)
+    : SnapshotLoop(store, clock.Wall, log),
+        INodeOperationHandler
 {
     /// <summary>How late a backup may start in an idle cluster.</summary>
     private static readonly TimeSpan MaxInterval = TimeSpan.FromSeconds(20);
@@ -19,16 +25,65 @@ internal abstract partial class BackupLoop(StateStore store, TimeProvider time, 
     /// <summary>Limits the work in a busy cluster, and gives each backup a name of its own.</summary>
     protected override TimeSpan MinInterval => TimeSpan.FromSeconds(1);
 
+    protected abstract NodeOperationType OperationType { get; }
+
+    public bool CanRun(NodeOperationType type) => type == OperationType;
+
+    // Every attempt writes the same names: a manager that keeps failing must not replace all older backups with new ones.
+    public async Task RunAsync(NodeOperationAttempt attempt, CancellationToken ct)
+    {
+        var plan = FindPlans(attempt.State)
+            .FirstOrDefault(candidate => GetSubject(candidate) == attempt.Operation.Subject);
+        if (plan?.Status.BackupTime is not { } backupTime)
+            throw new NodeOperationException("The service no longer has x-gantry.backup.");
+        // A user has retried the operation.
+        if (!plan.Status.IsRunning)
+            await attempt.UpdateAsync(
+                change => change.Tx.Put(change.Tx.State.GetBackupStatus(plan.Name) with { IsRunning = true }),
+                ct
+            );
+        try
+        {
+            var locations = await BackUpAsync(plan, backupTime, ct);
+            var message = $"Backed up {plan.Name} to {string.Join(", ", locations)}.";
+            await attempt.LogAsync(message, ct);
+            await RecordAsync(
+                plan,
+                BackupEventType.Succeeded,
+                message,
+                status => status with { Problem = null, LastSuccessAt = backupTime, Locations = locations },
+                ct
+            );
+        }
+        catch (Exception ex)
+            when (ex
+                    is BackupException
+                        or SecretsLockedException
+                        or IOException
+                        or InvalidDataException
+                        or UnauthorizedAccessException
+            )
+        {
+            throw new NodeOperationException(ex.Message, ex);
+        }
+    }
+
     protected sealed override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
     {
+        if (state.GetAll<NodeOperation>().Any(operation => operation.IsActive && CanRun(operation.Type)))
+            return MaxInterval;
         var (plans, now) = (FindPlans(state).ToList(), Time.GetUtcNow());
-        if (plans.Find(plan => plan.Status.IsRunning) is { } interrupted)
-            await RecordFailureAsync(interrupted, "The manager was interrupted.", ct);
+        if (plans.Find(plan => plan.Status.IsRunning) is { } failed)
+            await RecordFailureAsync(
+                failed,
+                state.GetLatestBatch(GetSubject(failed)).LastOrDefault()?.Problem ?? "The manager was replaced.",
+                ct
+            );
         else if (
             plans.Where(plan => plan.GetDueTime(now) <= now).MinBy(plan => plan.Status.LastAttemptAt ?? default) is
             { } due
         )
-            await AttemptAsync(due, now, ct);
+            await Store.UpdateAsync(tx => Enqueue(tx, due, now), ct);
         else if (FindObsolete(state).FirstOrDefault() is { } obsolete)
             await Store.UpdateAsync(tx => tx.Remove(obsolete), ct);
         return MaxInterval;
@@ -48,46 +103,30 @@ internal abstract partial class BackupLoop(StateStore store, TimeProvider time, 
         CancellationToken ct
     );
 
-    private async Task AttemptAsync(BackupPlan plan, DateTimeOffset now, CancellationToken ct)
-    {
-        var backupTime = plan.GetBackupTime(now);
+    private static string GetSubject(BackupPlan plan) => $"backup/{plan.Name}";
 
-        // Recorded first: a manager that keeps failing must not replace all older backups with a burst of new ones.
-        await Store.UpdateAsync(
-            tx =>
-                tx.Put(
-                    tx.State.GetBackupStatus(plan.Name) with
-                    {
-                        IsRunning = true,
-                        LastAttemptAt = now,
-                        BackupTime = backupTime,
-                        StartedRequests = plan.Status.Requests,
-                        KeyState = plan.KeyState,
-                    }
-                ),
-            ct
+    private void Enqueue(Transaction tx, BackupPlan plan, DateTimeOffset now)
+    {
+        tx.Put(
+            tx.State.GetBackupStatus(plan.Name) with
+            {
+                IsRunning = true,
+                LastAttemptAt = now,
+                BackupTime = plan.GetBackupTime(now),
+                StartedRequests = plan.Status.Requests,
+                KeyState = plan.KeyState,
+            }
         );
-        using var timeoutCts = new CancellationTokenSource(GetTimeout(plan), Time);
-        using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
-        try
-        {
-            var locations = await BackUpAsync(plan, backupTime, linkedCts.Token);
-            await RecordAsync(
-                plan,
-                BackupEventType.Succeeded,
-                $"Backed up {plan.Name} to {string.Join(", ", locations)}.",
-                status => status with { Problem = null, LastSuccessAt = backupTime, Locations = locations },
-                ct
-            );
-        }
-        catch (Exception ex) when (!ct.IsCancellationRequested)
-        {
-            // Loop boundary: whatever went wrong, the user must see that there is no new backup.
-            var problem = timeoutCts.IsCancellationRequested
-                ? $"It did not finish within {SpecDiffBuilder.FormatDuration(GetTimeout(plan))}."
-                : ex.Message;
-            await RecordFailureAsync(plan, problem, ct);
-        }
+        var previous = tx.State.GetLatestBatch(GetSubject(plan));
+        new NodeOperationBatch(new ChangeContext(tx, new Actor("gantry"), clock.GetUtcNow(), ids)).Add(
+            OperationType,
+            GetSubject(plan),
+            node: null,
+            GetTimeout(plan)
+        );
+        // Hourly backups would push all other operations out of the history.
+        foreach (var operation in previous)
+            tx.Remove(operation);
     }
 
     private ValueTask RecordFailureAsync(BackupPlan plan, string problem, CancellationToken ct)

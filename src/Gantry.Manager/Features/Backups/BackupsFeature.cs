@@ -1,3 +1,4 @@
+using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
 using Microsoft.Extensions.DependencyInjection;
@@ -15,6 +16,8 @@ internal static class BackupsFeature
             .AddSingleton<RecoveryKeyFile>()
             .AddSingleton<UpdateBackupSettingsOperation>()
             .AddSingleton<LeaderLoop, ClusterBackupLoop>()
+            .AddSingleton<INodeOperationHandler, ClusterBackupLoop>()
             .AddSingleton<LeaderLoop, VolumeBackupLoop>()
+            .AddSingleton<INodeOperationHandler, VolumeBackupLoop>()
             .AddSingleton<IApiRoutes, BackupRoutes>();
 }

@@ -3,6 +3,8 @@ using Gantry.Backup.Archive;
 using Gantry.Backup.Storage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
+using Gantry.Model.Ids;
+using Gantry.Model.NodeOperations;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Backups;
@@ -12,11 +14,12 @@ internal sealed partial class ClusterBackupLoop(
     StateStore store,
     ClusterCertificateAuthority authority,
     MonotonicClock clock,
+    IdGenerator ids,
     ClusterArchiveBuilder builder,
     BackupStorageProvider storages,
     EncryptionKeyStore keys,
     ILogger<ClusterBackupLoop> log
-) : BackupLoop(store, clock.Wall, log)
+) : BackupLoop(store, clock, ids, log)
 {
     // Workers do not trust a manager that is restored with an earlier CA, so a rotation needs a new backup at once.
     protected override IEnumerable<BackupPlan> FindPlans(Snapshot state)
@@ -33,6 +36,8 @@ internal sealed partial class ClusterBackupLoop(
             },
         ];
     }
+
+    protected override NodeOperationType OperationType => NodeOperationType.BackUpCluster;
 
     protected override TimeSpan GetTimeout(BackupPlan plan) => TimeSpan.FromMinutes(15);
 

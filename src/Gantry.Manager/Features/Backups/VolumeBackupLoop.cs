@@ -5,6 +5,8 @@ using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
+using Gantry.Model.Ids;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
@@ -17,12 +19,12 @@ internal sealed class VolumeBackupLoop(
     StateStore store,
     NodeClient nodeClient,
     MonotonicClock clock,
+    IdGenerator ids,
     VolumeBackupRelay relay,
     BackupStorageProvider storages,
     ILogger<VolumeBackupLoop> log
-) : BackupLoop(store, clock.Wall, log)
+) : BackupLoop(store, clock, ids, log)
 {
-    /// <summary>Timers cannot wait much longer.</summary>
     private static readonly TimeSpan MaxTimeout = TimeSpan.FromDays(30);
 
     protected override IEnumerable<BackupPlan> FindPlans(Snapshot state) => BackupPlan.FindForServices(state);
@@ -31,6 +33,8 @@ internal sealed class VolumeBackupLoop(
         state
             .GetAll<BackupStatus>()
             .ExceptBy(BackupPlan.FindAll(state).Select(plan => plan.Name), status => status.Name);
+
+    protected override NodeOperationType OperationType => NodeOperationType.BackUpVolumes;
 
     protected override TimeSpan GetTimeout(BackupPlan plan)
     {

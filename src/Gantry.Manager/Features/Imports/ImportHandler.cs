@@ -85,7 +85,7 @@ internal sealed class ImportHandler(
     private async Task PrepareAsync(NodeOperationAttempt attempt, CancellationToken ct)
     {
         var values = attempt.Operation.Values;
-        var node = attempt.State.Find(attempt.Operation.NodeId)
+        var node = attempt.State.Find(attempt.NodeId)
             ?? throw new NodeOperationException("Its node was removed from the cluster.");
         var current = await plans.ReadAsync(
             Enum.Parse<ImportSource>(values[SourceKey]),

@@ -22,14 +22,16 @@ internal sealed class NodeOperationAttempt(
     /// <summary>As it is stored now.</summary>
     public NodeOperation Operation => State.FindOperation(operation.Id) ?? operation;
 
+    public NodeId NodeId =>
+        operation.NodeId ?? throw new InvalidOperationException($"Operation {operation.Id} has no node.");
+
     public Snapshot State => store.Current;
 
     /// <summary>The administrator who queued it. Its changes are recorded under that name.</summary>
     public Caller Caller => new(operation.CreatedBy ?? "gantry", AccessLevel.Admin);
 
     /// <summary>Runs a command on the operation's node.</summary>
-    public Task<T> SendAsync<T>(NodeCommand<T> command, CancellationToken ct) =>
-        SendAsync(operation.NodeId, command, ct);
+    public Task<T> SendAsync<T>(NodeCommand<T> command, CancellationToken ct) => SendAsync(NodeId, command, ct);
 
     public Task<T> SendAsync<T>(NodeId node, NodeCommand<T> command, CancellationToken ct) =>
         State.Find(node) is null

@@ -16,7 +16,7 @@ internal sealed class NodeOperationBatch(ChangeContext change)
     public NodeOperation Add(
         NodeOperationType type,
         string subject,
-        NodeId node,
+        NodeId? node,
         TimeSpan timeout,
         Func<NodeOperation, NodeOperation>? configure = null
     )

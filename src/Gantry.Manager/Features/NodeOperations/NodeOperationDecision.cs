@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.State;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
@@ -24,7 +25,7 @@ internal abstract record NodeOperationDecision
         var wait = DescribeWait(state, operation);
         if (now >= operation.QueuedAt + operation.Timeout)
             return new Fail(
-                $"It timed out after {operation.Timeout.TotalMinutes:0.#} minutes. {wait ?? operation.Problem ?? (operation.Output is [.., var last] ? last : null)}".Trim()
+                $"It timed out after {SpecDiffBuilder.FormatDuration(operation.Timeout)}. {wait ?? operation.Problem ?? (operation.Output is [.., var last] ? last : null)}".Trim()
             );
         return wait is not null || operation.RetryAt > now ? new Wait() : new Run();
     }
@@ -34,7 +35,7 @@ internal abstract record NodeOperationDecision
         state.Settings.IsRestoring ? "Waiting until the restore of the cluster is confirmed."
         : GetDependencies(state, operation).Find(other => other.IsActive) is { } dependency
             ? $"Waiting for operation {dependency.Id}."
-        : state.Find(operation.NodeId) is { State: not (NodeState.Ready or NodeState.EngineDown) } node
+        : operation.NodeId is { } id && state.Find(id) is { State: not (NodeState.Ready or NodeState.EngineDown) } node
             ? $"Waiting for node {node.Name}, which is not connected."
         : null;
 

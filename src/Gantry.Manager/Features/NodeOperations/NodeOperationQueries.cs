@@ -24,7 +24,7 @@ internal static class NodeOperationQueries
                 operation.Batch,
                 operation.Type,
                 operation.Subject,
-                state.GetNodeName(operation.NodeId),
+                operation.NodeId is { } node ? state.GetNodeName(node) : null,
                 operation.State,
                 operation.IsActive
                     ? NodeOperationDecision.DescribeWait(state, operation) ?? operation.Problem
@@ -37,7 +37,8 @@ internal static class NodeOperationQueries
                 operation.QueuedAt + operation.Timeout,
                 operation.StartedAt,
                 operation.EndedAt,
-                operation.Output
+                operation.Output,
+                operation.IsActive ? operation.Progress : null
             );
     }
 }

@@ -18,15 +18,15 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
     public void Map(ApiRouteTable routes)
     {
         routes.MapList(
-            AccessLevel.Admin,
+            AccessLevel.Operate,
             OperationApi.List,
-            "Returns the node operations that are in progress, and the last 200 that have ended.",
-            http => CreateList(http.GetQueryNumber("batch", int.MaxValue)),
+            "Returns the operations that are in progress, and the last 200 that have ended. Operators get only volume moves and backups.",
+            http => CreateList(http.Caller, http.GetQueryNumber("batch", int.MaxValue)),
             [],
             ("batch", "Only the operations of one request: the ID of its first operation.")
         );
         routes.MapItem(
-            AccessLevel.Admin,
+            AccessLevel.Operate,
             OperationApi.Get,
             "Returns one node operation, with its output.",
             (http, state) => (state.ToItem(Get(state, http)), null)
@@ -64,26 +64,31 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
     }
 
     private static NodeOperation Get(Snapshot state, HttpContext http) =>
-        Find(state, http.GetRouteText("operation"))
+        Find(state, http.Caller, http.GetRouteText("operation"))
         ?? throw ApiProblemFactory.CreateNotFound(
             $"Operation '{http.GetRouteText("operation")}' not found. List operations with 'gantry operation ls'."
         );
 
-    private static NodeOperation? Find(Snapshot state, string text) =>
+    private static NodeOperation? Find(Snapshot state, Caller caller, string text) =>
         int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var id)
-            ? state.FindOperation(id)
+        && state.FindOperation(id) is { } operation
+        && MaySee(caller, operation)
+            ? operation
             : null;
 
-    private static WatchableList<NodeOperationItem> CreateList(int? batch) =>
+    private static bool MaySee(Caller caller, NodeOperation operation) =>
+        caller.Access >= AccessLevel.Admin || operation.CopiesData;
+
+    private static WatchableList<NodeOperationItem> CreateList(Caller caller, int? batch) =>
         new(
             state =>
                 state
                     .GetAll<NodeOperation>()
-                    .Where(operation => operation.Batch == (batch ?? operation.Batch))
+                    .Where(operation => MaySee(caller, operation) && operation.Batch == (batch ?? operation.Batch))
                     .Select(state.ToItem),
             item => $"{item.Id}",
             (state, id) =>
-                Find(state, id) is { } operation && operation.Batch == (batch ?? operation.Batch)
+                Find(state, caller, id) is { } operation && operation.Batch == (batch ?? operation.Batch)
                     ? state.ToItem(operation)
                     : null,
             FindTouched

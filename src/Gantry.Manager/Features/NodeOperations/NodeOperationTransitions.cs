@@ -33,7 +33,7 @@ internal static class NodeOperationTransitions
                     SealedInput = null,
                 }
             );
-            tx.AddEvent(CreateEvent(tx, operation, now, NodeOperationEventType.Succeeded, "succeeded."));
+            RecordEvent(tx, operation, now, NodeOperationEventType.Succeeded, "succeeded.");
             RemoveOldest(tx);
             return;
         }
@@ -54,7 +54,7 @@ internal static class NodeOperationTransitions
     public static void Fail(Transaction tx, NodeOperation operation, string problem, DateTimeOffset now)
     {
         tx.Put(operation with { State = NodeOperationState.Failed, EndedAt = now, Problem = problem });
-        tx.AddEvent(CreateEvent(tx, operation, now, NodeOperationEventType.Failed, $"failed. {problem}"));
+        RecordEvent(tx, operation, now, NodeOperationEventType.Failed, $"failed. {problem}");
         RemoveOldest(tx);
     }
 
@@ -123,7 +123,7 @@ internal static class NodeOperationTransitions
         operation.State is NodeOperationState.Failed or NodeOperationState.Cancelled;
 
     private static bool CanRetry(NodeOperation operation) =>
-        operation.Type is not (NodeOperationType.Import or NodeOperationType.Upgrade);
+        operation.Type is not (NodeOperationType.Import or NodeOperationType.Upgrade or NodeOperationType.MoveVolume);
 
     // Two at a time, so that the history shrinks faster than it grows.
     private static void RemoveOldest(Transaction tx)
@@ -135,13 +135,23 @@ internal static class NodeOperationTransitions
     }
 
     private static string Describe(Snapshot state, NodeOperation operation) =>
-        $"operation {operation.Id} ({operation.Type} of {operation.Subject} on node {state.GetNodeName(operation.NodeId)})";
+        $"operation {operation.Id} ({operation.Type} of {operation.Subject}{(operation.NodeId is { } node ? $" on node {state.GetNodeName(node)}" : "")})";
 
-    private static ClusterEvent CreateEvent(
+    // Moves and backups record events of their own.
+    private static void RecordEvent(
         Transaction tx,
         NodeOperation operation,
         DateTimeOffset now,
         string type,
         string outcome
-    ) => new(now, type, $"The {Describe(tx.State, operation)} {outcome}") { NodeId = operation.NodeId };
+    )
+    {
+        if (!operation.CopiesData)
+            tx.AddEvent(
+                new ClusterEvent(now, type, $"The {Describe(tx.State, operation)} {outcome}")
+                {
+                    NodeId = operation.NodeId,
+                }
+            );
+    }
 }

@@ -66,7 +66,7 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
 
     public async Task RunAsync(NodeOperationAttempt attempt, CancellationToken ct)
     {
-        var id = attempt.Operation.NodeId;
+        var id = attempt.NodeId;
         if (!attempt.Operation.Values.ContainsKey(BootIdKey))
         {
             var bootId = await attempt.SendAsync(new NodeCommand.PrepareReboot(), ct);
@@ -89,7 +89,7 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
     private static void SaveStart(ChangeContext change, int id, string bootId)
     {
         var operation = change.Tx.State.FindOperation(id)!;
-        var availability = change.Tx.State.Find(operation.NodeId)?.Availability ?? NodeAvailability.Active;
+        var availability = change.Tx.State.Find(operation.NodeId!.Value)?.Availability ?? NodeAvailability.Active;
         change.Tx.Put(
             operation with
             {

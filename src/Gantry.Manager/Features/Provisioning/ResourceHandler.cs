@@ -20,7 +20,7 @@ internal abstract class ResourceHandler : INodeOperationHandler
         var operation = attempt.Operation;
         var node = operation.Values.TryGetValue(ResourceOperationPlanner.MemberKey, out var id)
             ? NodeId.Parse(id)
-            : operation.NodeId;
+            : attempt.NodeId;
         return
             attempt.State.FindByName<ProvisionedResource>(operation.Subject) is { } resource
             && resource.Members.FirstOrDefault(member => member.NodeId == node) is { } member

@@ -32,7 +32,7 @@ internal sealed class UpgradeNodeHandler(NodeClient client, ManagerHealthTracker
         {
             // A node on trial takes these calls as proof that the leader finds it ready.
             if (
-                attempt.State.Find(attempt.Operation.NodeId) is { State: NodeState.Ready } node
+                attempt.State.Find(attempt.NodeId) is { State: NodeState.Ready } node
                 && (!node.IsManager || managers.IsReachable(node.Id))
                 && await TryAdvanceAsync(node.Id, command, ct)
             )

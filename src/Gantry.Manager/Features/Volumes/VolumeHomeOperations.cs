@@ -1,4 +1,6 @@
 using Gantry.Manager.Changes;
+using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.Features.VolumeMoves;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
@@ -15,7 +17,7 @@ namespace Gantry.Manager.Features.Volumes;
 /// </summary>
 internal static class VolumeHomeOperations
 {
-    /// <summary>Queues a move, which <c>VolumeMoveLoop</c> carries out. Safe to repeat.</summary>
+    /// <summary>Queues a move, which <c>VolumeMoveHandler</c> carries out. Safe to repeat.</summary>
     /// <param name="from">The source node, or null for the volume's only home.</param>
     public static string? Move(ChangeContext context, string name, Node? from, Node to)
     {
@@ -39,6 +41,8 @@ internal static class VolumeHomeOperations
         if (context.Tx.State.FindVolume(name)?.Move is not { IsActive: true } move)
             return $"Volume {name} is not being moved.";
         VolumeMoveTransitions.Fail(context.Tx, move.Id, $"{context.Actor} cancelled it.", context.Now);
+        if (context.Tx.State.FindOperation(move.Operation) is { IsActive: true } operation)
+            NodeOperationTransitions.Cancel(context, operation);
         return null;
     }
 
@@ -125,7 +129,10 @@ internal static class VolumeHomeOperations
             target.Id,
             VolumeMovePhase.Queued,
             context.Now
-        );
+        )
+        {
+            Operation = VolumeMoveHandler.Enqueue(context, plan.Volumes[0].Name, source.Id).Id,
+        };
         foreach (var volume in plan.Volumes)
             context.Tx.Put(volume with { Move = move });
         RecordEvent(

@@ -94,6 +94,7 @@ internal static class VolumeItemMapper
                     move.Message
                 )
                 {
+                    Operation = move.Operation,
                     WaitReason =
                         move.Phase == VolumeMovePhase.Copying ? DisruptionBudget.FindWaitReason(state, move) : null,
                 },

@@ -1,3 +1,6 @@
+using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.Features.VolumeMoves;
+using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -13,6 +16,8 @@ internal static class VolumesFeature
             .AddSingleton<VolumeBackupRelay>()
             .AddSingleton<VolumeCopyInspector>()
             .AddSingleton<VolumeDiskUsageCollector>()
+            .AddSingleton<INodeOperationHandler, VolumeMoveHandler>()
+            .AddSingleton<LeaderLoop, VolumeMoveLoop>()
             .AddSingleton<IApiRoutes, VolumeHomeRoutes>()
             .AddSingleton<IApiRoutes, VolumeRoutes>();
 }

@@ -1,9 +1,10 @@
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Wire;
 
-namespace Gantry.Manager.Dispatch;
+namespace Gantry.Manager.Features.VolumeMoves;
 
 /// <summary>
-/// A stream to one worker of a move. Every failure is a <see cref="WorkerConnectionException"/> that names the node.
+/// A stream to one worker of a move. Every failure is a <see cref="NodeOperationException"/> that names the node.
 /// </summary>
 internal sealed class VolumeMoveStream(Stream stream, string node) : IAsyncDisposable
 {
@@ -15,7 +16,7 @@ internal sealed class VolumeMoveStream(Stream stream, string node) : IAsyncDispo
         var result = await GuardAsync(() => stream.ReadMessageAsync<VolumeOperationResult>(ct));
         return result.Problem is null
             ? result
-            : throw new WorkerConnectionException($"Node {node} reports: {result.Problem}");
+            : throw new NodeOperationException($"Node {node} reports: {result.Problem}");
     }
 
     /// <summary>Runs a call that uses <see cref="Stream"/>.</summary>
@@ -27,7 +28,7 @@ internal sealed class VolumeMoveStream(Stream stream, string node) : IAsyncDispo
         }
         catch (Exception ex) when (ex is WorkerConnectionException or IOException or InvalidOperationException)
         {
-            throw new WorkerConnectionException($"The connection to node {node} was lost.", ex);
+            throw new NodeOperationException($"The connection to node {node} was lost.", ex) { IsTransient = true };
         }
     }
 

@@ -1,6 +1,7 @@
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Wire;
 
-namespace Gantry.Manager.Dispatch;
+namespace Gantry.Manager.Features.VolumeMoves;
 
 /// <summary>Passes one volume from the source of a move to its target, see <see cref="VolumeCopyPass"/>.</summary>
 internal sealed class VolumeCopyRelay : IAsyncDisposable
@@ -12,7 +13,7 @@ internal sealed class VolumeCopyRelay : IAsyncDisposable
     /// <summary>The warning in the target's last result; null if there is none.</summary>
     public string? Warning { get; private set; }
 
-    /// <exception cref="WorkerConnectionException">A worker cannot be reached, or refuses.</exception>
+    /// <exception cref="NodeOperationException">A worker cannot be reached, or refuses.</exception>
     public async Task ConnectAsync(
         Func<Task<VolumeMoveStream>> openSource,
         Func<Task<VolumeMoveStream>> openTarget,
@@ -27,7 +28,7 @@ internal sealed class VolumeCopyRelay : IAsyncDisposable
 
     /// <summary>Returns when the target has the pass on its disk.</summary>
     /// <param name="progress">Called with the length of each block.</param>
-    /// <exception cref="WorkerConnectionException">A worker was lost, or reports a problem.</exception>
+    /// <exception cref="NodeOperationException">A worker was lost, or reports a problem.</exception>
     public async Task CopyPassAsync(bool isFinal, Func<int, CancellationToken, Task> progress, CancellationToken ct)
     {
         var (source, target) =

@@ -1,0 +1,206 @@
+using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.NodeCalls;
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Faults;
+using Gantry.Model.Ids;
+using Gantry.Model.NodeOperations;
+using Gantry.Model.Nodes;
+using Gantry.Model.Tasks;
+using Gantry.Model.Volumes;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.VolumeMoves;
+
+/// <summary>
+/// One attempt of a move: copies while the tasks run, waits for them to stop, copies the rest and switches the home.
+/// </summary>
+internal sealed class VolumeMoveRun(
+    NodeOperationAttempt attempt,
+    VolumeMove move,
+    NodeClient nodeClient,
+    Func<Snapshot, ServiceTask, AssignedTask?> createAssignment,
+    TimeProvider time
+)
+{
+    /// <summary>
+    /// A pass that sends less than this is short enough for the services to be stopped during the next one.
+    /// </summary>
+    private const long SmallPassBytes = 32 << 20;
+
+    /// <summary>A volume that changes faster than it is copied never has a small pass.</summary>
+    private const int MaxLivePasses = 4;
+
+    private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
+
+    private readonly List<VolumeCopyRelay> _relays = [];
+    private long _copiedBytes;
+    private long _totalBytes;
+    private long _reportedAt;
+    private VolumeMovePhase _phase;
+
+    /// <exception cref="NodeOperationException">A node was lost, or reports a problem.</exception>
+    public async Task RunAsync(CancellationToken ct)
+    {
+        try
+        {
+            await CopyAsync(ct);
+        }
+        catch (Exception) when (!ct.IsCancellationRequested)
+        {
+            // The tasks that were stopped must not wait for the next attempt.
+            await EnterAsync(VolumeMovePhase.Copying, ct);
+            throw;
+        }
+        finally
+        {
+            foreach (var relay in _relays)
+                await relay.DisposeAsync();
+        }
+    }
+
+    private async Task CopyAsync(CancellationToken ct)
+    {
+        await EnterAsync(VolumeMovePhase.Copying, ct);
+        var volumes = attempt.State.FindMoving(move.Id);
+        var isRepeated = move.Phase != VolumeMovePhase.Queued;
+        await attempt.WaitUntilAsync(state => state.Find(move.To)?.State == NodeState.Ready, ct);
+        try
+        {
+            await ConnectAsync(volumes, ct);
+        }
+        catch (NodeOperationException ex) when (isRepeated)
+        {
+            // A worker may still be clearing away the previous attempt.
+            throw new NodeOperationException(ex.Message, ex) { IsTransient = true };
+        }
+        await attempt.LogAsync($"Copying {(isRepeated ? "again " : "")}while the services run.", ct);
+        await PrepareImagesAsync(volumes, ct);
+        for (var pass = 1; pass <= MaxLivePasses && await CopyPassAsync(isFinal: false, ct) >= SmallPassBytes; pass++)
+            Failpoint.Hit("move.manager-copy");
+
+        await EnterStoppingAsync(ct);
+        Failpoint.Hit("move.manager-stopping");
+        await attempt.WaitUntilAsync(state => !state.FindHolders(move.From, volumes).Any(), ct);
+
+        await EnterAsync(VolumeMovePhase.Finishing, ct);
+        await attempt.LogAsync("Copying the last changes, and verifying the copy.", ct);
+        await CopyPassAsync(isFinal: true, ct);
+        Failpoint.Hit("move.manager-verified");
+        await attempt.UpdateAsync(
+            change =>
+                VolumeMoveTransitions.Complete(
+                    change.Tx,
+                    move.Id,
+                    _relays.Select(r => r.Warning).OfType<string>(),
+                    change.Now
+                ),
+            ct
+        );
+        Failpoint.Hit("move.manager-switched");
+    }
+
+    private async Task ConnectAsync(List<Volume> volumes, CancellationToken ct)
+    {
+        var inspection = new NodeCommand.InspectVolumes(volumes.ConvertAll(v => v.Name), IsMeasured: true);
+        _totalBytes = (await nodeClient.CallAsync(move.From, inspection, ct)).Sum(v => Math.Max(0, v.Bytes));
+
+        foreach (var volume in volumes)
+        {
+            var relay = new VolumeCopyRelay();
+            _relays.Add(relay);
+            await relay.ConnectAsync(
+                () => OpenAsync(move.From, new NodeCommand.SendVolumeCopy(volume.Name), ct),
+                () =>
+                    OpenAsync(
+                        move.To,
+                        new NodeCommand.ReceiveVolumeCopy(volume.Spec with { Stack = volume.Stack }, _totalBytes),
+                        ct
+                    ),
+                ct
+            );
+        }
+    }
+
+    // Otherwise the services would stay stopped while the target pulls their images, or for good if it cannot.
+    private async Task PrepareImagesAsync(List<Volume> volumes, CancellationToken ct)
+    {
+        var state = attempt.State;
+        foreach (
+            var task in state
+                .FindHolders(move.From, volumes)
+                .Select(t => createAssignment(state, t))
+                .OfType<AssignedTask>()
+                .DistinctBy(t => t.Image)
+        )
+            await nodeClient.CallAsync(move.To, new NodeCommand.PrepareImage(task), ct);
+    }
+
+    /// <returns>The bytes that were sent.</returns>
+    private async Task<long> CopyPassAsync(bool isFinal, CancellationToken ct)
+    {
+        var before = _copiedBytes;
+        foreach (var relay in _relays)
+            await relay.CopyPassAsync(isFinal, ReportProgressAsync, ct);
+        return _copiedBytes - before;
+    }
+
+    private async Task ReportProgressAsync(int bytes, CancellationToken ct)
+    {
+        _copiedBytes += bytes;
+        if (time.GetElapsedTime(_reportedAt) >= ProgressInterval)
+            await EnterAsync(_phase, ct);
+    }
+
+    private async Task EnterStoppingAsync(CancellationToken ct)
+    {
+        while (true)
+        {
+            string? reason = null;
+            // In one transaction, so that two moves, or a move and an update, do not each stop a member.
+            await attempt.UpdateAsync(
+                change =>
+                {
+                    reason = DisruptionBudget.FindWaitReason(change.Tx.State, move);
+                    if (reason is null)
+                        Save(change.Tx, VolumeMovePhase.Stopping);
+                },
+                ct
+            );
+            if (reason is null)
+                break;
+            await attempt.LogAsync($"The move has to wait: {reason}.", ct);
+            await attempt.WaitUntilAsync(state => DisruptionBudget.FindWaitReason(state, move) != reason, ct);
+        }
+        await attempt.LogAsync("Stopping the services that use the data.", ct);
+    }
+
+    private async Task EnterAsync(VolumeMovePhase phase, CancellationToken ct)
+    {
+        await attempt.UpdateAsync(change => Save(change.Tx, phase), ct);
+        (_phase, _reportedAt) = (phase, time.GetTimestamp());
+    }
+
+    private void Save(Transaction tx, VolumeMovePhase phase)
+    {
+        if (
+            !VolumeMoveTransitions.Update(tx, move.Id, m =>
+                m with
+                {
+                    Phase = phase,
+                    CopiedBytes = _copiedBytes,
+                    TotalBytes = _totalBytes,
+                }
+            )
+        )
+            throw new NodeOperationException("The move has ended.");
+        var progress =
+            phase == VolumeMovePhase.Copying && _totalBytes > 0
+                ? new TransferProgress(_copiedBytes, _totalBytes)
+                : null;
+        tx.Put(tx.State.FindOperation(move.Operation)! with { Progress = progress });
+    }
+
+    private async Task<VolumeMoveStream> OpenAsync(NodeId node, StreamCommand command, CancellationToken ct) =>
+        new(await nodeClient.OpenAsync(node, command, ct), attempt.State.GetNodeName(node));
+}
