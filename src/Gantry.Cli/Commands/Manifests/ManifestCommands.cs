@@ -2,6 +2,7 @@ using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Compose.Manifests;
+using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Manifests;
 
@@ -71,6 +72,35 @@ internal static class ManifestCommands
         return steps;
     }
 
+    // The leader carries out each step, and each is safe to repeat. See decision 0059.
+    private static async Task<int> RunStepAsync(CommandContext context, ManifestStep step, CancellationToken ct)
+    {
+        var backoff = new ReconnectBackoff(context.Time);
+        backoff.Reset();
+        for (var isRepeated = false; ; isRepeated = true)
+        {
+            try
+            {
+                return await step.RunAsync(ct);
+            }
+            catch (CliException ex)
+                when (isRepeated && step.Kind == PlannedChangeType.Remove && ex.ExitCode == ExitCode.NotFound)
+            {
+                return ExitCode.Ok;
+            }
+            catch (CliException ex)
+                when (ex.Code
+                        is FailoverProtocol.AlreadyApplied
+                            or FailoverProtocol.LeaderChanged
+                            or FailoverProtocol.NoLeader
+                    && backoff.RecordFailure(wasOpen: false)
+                )
+            {
+                await backoff.WaitAsync(ct);
+            }
+        }
+    }
+
     private static async Task<int> RunAsync(CommandContext context, List<ManifestStep> steps, CancellationToken ct)
     {
         if (
@@ -88,7 +118,7 @@ internal static class ManifestCommands
         {
             try
             {
-                if (await step.RunAsync(ct) is not ExitCode.Ok and var code)
+                if (await RunStepAsync(context, step, ct) is not ExitCode.Ok and var code)
                     return code;
             }
             catch (CliException ex)
