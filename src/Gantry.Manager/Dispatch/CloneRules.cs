@@ -1,6 +1,9 @@
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
+using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Dispatch;
@@ -36,10 +39,26 @@ internal static class CloneRules
             }
         );
         tx.AddEvent(new ClusterEvent(now, EventType.NodeRefused, Describe(node, hello)) { NodeId = node.Id });
+        if (!tx.State.Settings.IsRestoring)
+            RenewGenerations(tx, node.Id);
     }
 
     public static string Describe(Node node, WorkerHello hello) =>
         $"Two machines use the key of node {node.Name}: {node.Address} is connected, so {hello.Address} was rejected. One data directory is a copy of the other. Run 'gantry worker uninstall' on the copy, and join it with its own token (gantry node token create). To use the copy instead, switch the other machine off, and run 'gantry node update {node.Name} --forget-clones'.";
+
+    // The clone has the volumes too. Their old generation keeps tasks from using them, should it ever take the node's place.
+    private static void RenewGenerations(Transaction tx, NodeId node)
+    {
+        var state = tx.State;
+        foreach (var volume in state.Volumes)
+        {
+            if (
+                volume.FindHome(node) is { State: VolumeHomeState.Confirmed } home
+                && state.FindCopies(volume.Name).Exists(copy => copy.Node.Id == node && copy.Matches(home))
+            )
+                tx.Put(volume.AddHome(node, VolumeHomeState.Chosen, home.Slots));
+        }
+    }
 
     private static IEnumerable<string> GetOtherAddresses(Node node, WorkerHello hello) =>
         hello.Facts.Addresses.Prepend(hello.Address).Except([node.Address, .. node.Facts.Addresses]);

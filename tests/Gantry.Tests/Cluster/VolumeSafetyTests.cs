@@ -122,6 +122,36 @@ public sealed class VolumeSafetyTests
         );
     }
 
+    [Fact]
+    public async Task A_clone_that_takes_the_place_of_its_node_does_not_start_on_its_older_data()
+    {
+        await using var cluster = await StartAsync();
+        var (original, clone) = (cluster["two"], cluster["three"]);
+        // Gives the engine of the clone the image and the volume.
+        await cluster.RunAsync("volume move shop_data --to three");
+        await cluster.RunAsync("volume move shop_data --to two");
+        clone.ReplaceDataDirectory(original.CopyDataDirectory());
+        new FolderSnapshot(original.Engine.VolumesFolder!).WriteTo(clone.Engine.VolumesFolder!);
+        var running = cluster.ListContainerIds();
+        await clone.StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        Assert.Equal(running, cluster.ListContainerIds());
+        await clone.StopAsync();
+        await cluster.RunAsync("node update two --forget-clones");
+
+        original.PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(60));
+        await clone.StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(60));
+
+        Assert.Empty(cluster.RunningContainers());
+        Assert.Contains(await cluster.ListConditionsAsync(), condition =>
+            condition.StartsWith("volume_unavailable shop_data", StringComparison.Ordinal)
+        );
+        await cluster.RunAsync("volume use shop_data --node two -y");
+        await cluster.AdvanceUntilAsync(() => cluster.RunningContainers().Count == 1);
+    }
+
     /// <summary>Runs a database on node two, which notes each start and stop in the file <c>log</c> of its volume.</summary>
     private static async Task<TestCluster> StartAsync(string mount = "data:/d")
     {

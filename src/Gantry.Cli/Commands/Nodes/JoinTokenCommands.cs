@@ -64,7 +64,7 @@ internal static class JoinTokenCommands
                 var created = await context.ChangeAsync(NodeApi.CreateJoinToken.For(request), ct);
                 if (request.Replaces is not null)
                     context.Printer.WriteWarning(
-                        "Tasks wait for volumes that the new machine lacks, but not for folders that they mount by an absolute path. Restore those before it joins."
+                        "Tasks wait for volumes that the new machine lacks, but not for folders that they mount by an absolute path. Restore those before it joins. Volumes that it has are used as they are, even if they come from an old image of the disk."
                     );
                 if (context.IsDryRun)
                     context.Printer.WriteLine(
