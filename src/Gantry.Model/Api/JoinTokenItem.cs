@@ -16,6 +16,9 @@ public sealed record JoinTokenItem(
     bool IsOpen
 )
 {
+    /// <summary>The node whose place the machine takes; null for a new node.</summary>
+    public NodeId? Replaces { get; init; }
+
     public IReadOnlyDictionary<string, string> Labels
     {
         get;

@@ -407,6 +407,19 @@ public sealed class RecoveryTests
         Assert.DoesNotContain("has moved", (await cluster.RunAsync("events")).Out, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_second_token_for_a_lost_manager_is_for_a_manager_too()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
+        cluster["two"].PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(60));
+        await cluster.RunAsync("node token create --replace two");
+
+        var second = await cluster.RunAsync("node token create --replace two");
+
+        Assert.Contains("gantry server --join", second.Out, StringComparison.Ordinal);
+    }
+
     /// <summary>Runs the commands of a section of the runbook.</summary>
     /// <returns>The output of the last one.</returns>
     private static async Task<string> FollowAsync(

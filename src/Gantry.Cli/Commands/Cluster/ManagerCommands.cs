@@ -106,6 +106,12 @@ internal static class ManagerCommands
     public static async Task<bool> DemoteIfLostAsync(CommandContext context, string name, CancellationToken ct)
     {
         var node = await context.Api.CallAsync(NodeApi.Get.For(name), ct);
+        // An earlier run has demoted it, and its token is still unused.
+        if (!node.IsManager)
+            return (await context.Api.CallAsync(NodeApi.ListJoinTokens, ct))
+                .Items.Where(token => token.Replaces == node.Id)
+                .MaxBy(token => token.CreatedAt)
+                is { Role: NodeRole.Manager, UsesLeft: > 0 };
         if (context.IsDryRun || node is not { IsManager: true, State: NodeState.Down })
             return false;
         await WaitAsync(

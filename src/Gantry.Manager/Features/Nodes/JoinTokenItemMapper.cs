@@ -10,5 +10,6 @@ internal static class JoinTokenItemMapper
         new(token.Id, token.Role, token.UsesLeft, token.CreatedAt, token.ExpiresAt, token.CreatedBy, token.IsOpen(now))
         {
             Labels = token.Labels,
+            Replaces = token.Replaces,
         };
 }
