@@ -21,7 +21,14 @@ internal static class ApiProblemTranslator
                     ct
                 );
                 if (problem is not null)
-                    return ToException(problem);
+                    return ToException(
+                        problem.Code == FailoverProtocol.NoLeader && address is ApiAddress.Https
+                            ? problem with
+                            {
+                                Detail = $"{problem.Detail} The manager that answered is {address}.",
+                            }
+                            : problem
+                    );
             }
             catch (JsonException)
             {

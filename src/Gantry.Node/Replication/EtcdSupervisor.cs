@@ -146,7 +146,7 @@ internal sealed partial class EtcdSupervisor : IManagerEtcd
 
     [LoggerMessage(
         LogLevel.Error,
-        "{Failure}. Restarting it. If its data is damaged, demote this node and promote it again"
+        "{Failure}. Restarting it. If its data is damaged, demote this node and promote it again, unless this machine is a clone"
     )]
     private partial void LogFailed(string failure);
 
