@@ -52,6 +52,7 @@ internal static class CommandTree
             .. groups.SelectMany(group => group.Commands),
             CompletionCandidatesCommand.Create(shared, extension),
         ]);
+        AcceptYes(root, new Option<bool>("--yes", "-y") { Hidden = true });
         var builtInCount = root.Subcommands.Count;
         extension(root, shared, environment);
         groups.Add(new CommandGroup("This machine", [.. root.Subcommands.Skip(builtInCount)]));
@@ -62,6 +63,19 @@ internal static class CommandTree
             root.Options.Remove(builtIn);
         root.Add(new HelpOption("--help", "-h", "-?") { Action = new GroupedHelpAction(groups) });
         return root;
+    }
+
+    // A script need not know which commands ask for confirmation.
+    private static void AcceptYes(Command command, Option<bool> yes)
+    {
+        if (
+            command is not RootCommand
+            && command.Action is not null
+            && command.Options.All(option => option.Name != yes.Name)
+        )
+            command.Add(yes);
+        foreach (var inner in command.Subcommands)
+            AcceptYes(inner, yes);
     }
 
     private static List<CommandGroup> CreateGroups(SharedArguments shared) =>

@@ -31,7 +31,7 @@ public sealed class DurableOperationTests
         await cluster.RunAsync("volume move shop_data --to three --detach");
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
 
-        await cluster.RunAsync("operation cancel 1");
+        await cluster.RunAsync("operation cancel 1 --yes");
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
 
         AssertHasOrder(cluster, "two");
