@@ -1,6 +1,7 @@
 using System.Text.Json.Nodes;
 using Gantry.Compose.Writing;
 using Gantry.Model.Json;
+using Gantry.Model.Services;
 
 namespace Gantry.Compose.Importing;
 
@@ -9,21 +10,9 @@ internal static class ComposeHostSettingsWriter
 {
     private const long DefaultShmBytes = 64 << 20;
 
-    private static readonly (string Member, string Key)[] Texts =
-    [
-        ("CgroupParent", "cgroup_parent"),
-        ("CpusetCpus", "cpuset"),
-        ("UTSMode", "uts"),
-        ("UsernsMode", "userns_mode"),
-    ];
+    private static readonly (string Member, string Key)[] Texts = [("UTSMode", "uts"), ("UsernsMode", "userns_mode")];
 
-    private static readonly (string Member, string Key)[] Flags =
-    [
-        ("Init", "init"),
-        ("Privileged", "privileged"),
-        ("ReadonlyRootfs", "read_only"),
-        ("OomKillDisable", "oom_kill_disable"),
-    ];
+    private static readonly (string Member, string Key)[] Flags = [("Init", "init"), ("ReadonlyRootfs", "read_only")];
 
     private static readonly (string Member, string Key)[] Lists =
     [
@@ -43,14 +32,7 @@ internal static class ComposeHostSettingsWriter
         ("Annotations", "annotations"),
     ];
 
-    private static readonly (string Member, string Key)[] Numbers =
-    [
-        ("CpuShares", "cpu_shares"),
-        ("CpuPeriod", "cpu_period"),
-        ("CpuQuota", "cpu_quota"),
-        ("OomScoreAdj", "oom_score_adj"),
-        ("PidsLimit", "pids_limit"),
-    ];
+    private static readonly (string Member, string Key)[] Numbers = [("PidsLimit", "pids_limit")];
 
     private static readonly (string Member, string Key)[] Namespaces =
     [
@@ -90,6 +72,7 @@ internal static class ComposeHostSettingsWriter
     {
         var (section, container) = (service.Definition, service.Containers[0]);
         var host = container.Json["HostConfig"];
+        AddPassThroughKeys(section, host);
         Array.ForEach(Texts, pair => section.SetText(pair.Key, host.GetText(pair.Member)));
         Array.ForEach(Flags, pair => section.SetFlag(pair.Key, host.IsTrue(pair.Member)));
         Array.ForEach(Lists, pair => section.SetTexts(pair.Key, host.GetTexts(pair.Member)));
@@ -139,12 +122,27 @@ internal static class ComposeHostSettingsWriter
             host,
             [
                 .. OtherMembers,
+                .. PassThroughKeys.All.Select(key => key.EngineMember),
                 .. (
                     (IEnumerable<(string Member, string Key)>)
                         [.. Texts, .. Flags, .. Lists, .. Maps, .. Numbers, .. Namespaces]
                 ).Select(pair => pair.Member),
             ]
         );
+    }
+
+    /// <param name="settings">A container's <c>HostConfig</c>, or the <c>ContainerSpec</c> of a Swarm service.</param>
+    public static void AddPassThroughKeys(JsonObject section, JsonNode? settings)
+    {
+        foreach (var key in PassThroughKeys.All)
+        {
+            if (key is PassThroughKey.Text)
+                section.SetText(key.Name, settings.GetText(key.EngineMember));
+            else if (key is PassThroughKey.Flag)
+                section.SetFlag(key.Name, settings.IsTrue(key.EngineMember));
+            else
+                section.SetNumber(key.Name, settings.GetNumber(key.EngineMember));
+        }
     }
 
     private static string ToNamespace(SourceService service, string mode, IReadOnlyList<SourceContainer> project)

@@ -43,8 +43,8 @@ public sealed class SwarmStackReader(EngineInventory swarm, IReadOnlyList<Engine
         "CapabilityAdd",
         "CapabilityDrop",
         "Ulimits",
-        "OomScoreAdj",
         "Privileges",
+        .. PassThroughKeys.All.Select(key => key.EngineMember),
     ];
 
     private readonly SwarmConstraintTranslator _constraints = new(swarm, engines);
@@ -125,8 +125,8 @@ public sealed class SwarmStackReader(EngineInventory swarm, IReadOnlyList<Engine
             .SetCapabilities("cap_add", container.GetTexts("CapabilityAdd"))
             .SetCapabilities("cap_drop", container.GetTexts("CapabilityDrop"))
             .SetTexts("security_opt", container.IsTrue("Privileges.NoNewPrivileges") ? ["no-new-privileges:true"] : [])
-            .SetNumber("oom_score_adj", container.GetNumber("OomScoreAdj"))
             .SetUlimits(container.GetItems("Ulimits"));
+        ComposeHostSettingsWriter.AddPassThroughKeys(service.Definition, container);
         foreach (var mount in container.GetItems("Mounts"))
             ResourceSectionWriter.AddMount(service, WithSlotTemplate(service, mount), createsHostPath: false);
 

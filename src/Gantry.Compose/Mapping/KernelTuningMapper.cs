@@ -7,28 +7,16 @@ namespace Gantry.Compose.Mapping;
 /// <summary>Keys for CPU, memory and kernel limits of a container.</summary>
 internal static class KernelTuningMapper
 {
-    public static void Change(ServiceDeclaration service, Func<CpuTuning, CpuTuning> change)
-    {
-        var changed = change(service.Container.Cpu ?? new CpuTuning());
-        service.Container = service.Container with { Cpu = changed == new CpuTuning() ? null : changed };
-    }
-
-    public static void Change(ServiceDeclaration service, Func<MemoryTuning, MemoryTuning> change)
-    {
-        var changed = change(service.Container.Memory ?? new MemoryTuning());
-        service.Container = service.Container with { Memory = changed == new MemoryTuning() ? null : changed };
-    }
-
-    /// <summary>Parses a number of microseconds, or a duration.</summary>
-    public static long ReadMicroseconds(YamlValue value, long min = 0)
+    public static long ReadNumber(YamlValue value, PassThroughKey.Number key)
     {
         if (
-            value.Node is YamlNode.Scalar scalar
+            key.IsMicroseconds
+            && value.Node is YamlNode.Scalar scalar
             && !NumberParser.TryInteger(scalar.Text, out _)
             && DurationParser.Parse(scalar.Text) is { } duration
         )
             return duration.Ticks / TimeSpan.TicksPerMicrosecond;
-        return value.ReadLong(min) ?? 0;
+        return (key.Max is { } max ? ReadIntInRange(value, key.Min, max) : value.ReadLong(key.Min)) ?? 0;
     }
 
     /// <summary>Parses a size, or -1 for no limit.</summary>
@@ -36,8 +24,6 @@ internal static class KernelTuningMapper
         value.Node is YamlNode.Scalar { Text: "-1" } ? -1 : value.ReadByteSize() ?? 0;
 
     public static int? ReadSwappiness(YamlValue value) => ReadIntInRange(value, 0, 100);
-
-    public static int ReadOomScoreAdj(YamlValue value) => ReadIntInRange(value, -1000, 1000) ?? 0;
 
     /// <summary>Rejects values that the engine would reject later, when it creates the container.</summary>
     public static void Check(ServiceDeclaration service, ComputeResources limits)

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
 using Gantry.Model.Services;
@@ -9,7 +10,9 @@ internal static class ServiceSectionMapper
 {
     public static readonly ComposeKeyTable<ServiceDeclaration> Table = new(
         "services.*",
-        new Dictionary<string, Action<ServiceDeclaration, YamlValue>>
+        new Dictionary<string, Action<ServiceDeclaration, YamlValue>>(
+            PassThroughKeys.All.ToDictionary(key => key.Name, CreateReader)
+        )
         {
             ["annotations"] = static (s, v) => s.Container = s.Container with { Annotations = v.ReadStringMap() },
             ["attach"] = static (_, v) => WarnComposeOnly(v, "docker compose up", v.ReadBool() is not null),
@@ -24,8 +27,6 @@ internal static class ServiceSectionMapper
                         Cgroup = LinuxNamespaceMapper.Read(v, "host", "private"),
                     }
                 ),
-            ["cgroup_parent"] = static (s, v) =>
-                s.Container = s.Container with { CgroupParent = v.ReadOptionalString() },
             ["command"] = static (s, v) =>
                 s.Container = s.Container with { Command = ContainerSettingParser.ParseStrings(v) },
             ["configs"] = SecretMountMapper.ReadConfigs,
@@ -33,39 +34,7 @@ internal static class ServiceSectionMapper
                 s.ContainerName = NetworkSettingsMapper.ReadContainerName(v) is { } name
                     ? new ValueWithPosition<string>(name, v.Position)
                     : null,
-            ["cpu_period"] = static (s, v) =>
-                KernelTuningMapper.Change(s, (CpuTuning c) =>
-                    c with
-                    {
-                        PeriodMicros = KernelTuningMapper.ReadMicroseconds(v),
-                    }
-                ),
-            ["cpu_quota"] = static (s, v) =>
-                KernelTuningMapper.Change(s, (CpuTuning c) =>
-                    c with
-                    {
-                        QuotaMicros = KernelTuningMapper.ReadMicroseconds(v, min: -1),
-                    }
-                ),
-            ["cpu_rt_period"] = static (s, v) =>
-                KernelTuningMapper.Change(s, (CpuTuning c) =>
-                    c with
-                    {
-                        RealtimePeriodMicros = KernelTuningMapper.ReadMicroseconds(v),
-                    }
-                ),
-            ["cpu_rt_runtime"] = static (s, v) =>
-                KernelTuningMapper.Change(s, (CpuTuning c) =>
-                    c with
-                    {
-                        RealtimeRuntimeMicros = KernelTuningMapper.ReadMicroseconds(v),
-                    }
-                ),
-            ["cpu_shares"] = static (s, v) =>
-                KernelTuningMapper.Change(s, (CpuTuning c) => c with { Shares = v.ReadLong() ?? 0 }),
             ["cpus"] = static (s, v) => s.ServiceResources.CpuLimit = ComputeResourceParser.ParseCpus(v),
-            ["cpuset"] = static (s, v) =>
-                KernelTuningMapper.Change(s, (CpuTuning c) => c with { Set = v.ReadOptionalString() }),
             ["depends_on"] = DependsOnMapper.Read,
             ["deploy"] = static (s, v) => DeploySectionMapper.Table.Read(v, s),
             ["develop"] = static (_, v) =>
@@ -112,30 +81,11 @@ internal static class ServiceSectionMapper
             ["mem_reservation"] = static (s, v) =>
                 s.ServiceResources.MemoryReservation = ComputeResourceParser.ParseMemory(v),
             ["mem_swappiness"] = static (s, v) =>
-                KernelTuningMapper.Change(s, (MemoryTuning m) =>
-                    m with
-                    {
-                        Swappiness = KernelTuningMapper.ReadSwappiness(v),
-                    }
-                ),
+                s.Container = s.Container.WithMemory(m => m with { Swappiness = KernelTuningMapper.ReadSwappiness(v) }),
             ["memswap_limit"] = static (s, v) =>
-                KernelTuningMapper.Change(s, (MemoryTuning m) =>
-                    m with
-                    {
-                        WithSwapBytes = KernelTuningMapper.SwapBytes(v),
-                    }
-                ),
+                s.Container = s.Container.WithMemory(m => m with { WithSwapBytes = KernelTuningMapper.SwapBytes(v) }),
             ["network_mode"] = LinuxNamespaceMapper.ReadNetworkMode,
             ["networks"] = NetworkAttachmentMapper.Read,
-            ["oom_kill_disable"] = static (s, v) =>
-                KernelTuningMapper.Change(s, (MemoryTuning m) => m with { OomKillDisable = v.ReadBool() ?? false }),
-            ["oom_score_adj"] = static (s, v) =>
-                KernelTuningMapper.Change(s, (MemoryTuning m) =>
-                    m with
-                    {
-                        OomScoreAdj = KernelTuningMapper.ReadOomScoreAdj(v),
-                    }
-                ),
             ["pid"] = static (s, v) =>
                 LinuxNamespaceMapper.Change(s, n => n with { Pid = LinuxNamespaceMapper.ReadPidMode(s, v) }),
             ["pids_limit"] = static (s, v) => s.ServiceResources.PidsLimit = ComputeResourceParser.ParsePids(v),
@@ -153,7 +103,6 @@ internal static class ServiceSectionMapper
                 {
                     PreStop = LifecycleHookMapper.Read(v, LifecycleHookMapper.PreStopTable),
                 },
-            ["privileged"] = static (s, v) => s.Container = s.Container with { Privileged = v.ReadBool() ?? false },
             ["profiles"] = static (s, v) => s.Profiles = v.ReadStringList(),
             ["pull_policy"] = static (s, v) => s.Container = ContainerSettingParser.WithPullPolicy(s.Container, v),
             ["pull_refresh_after"] = ReadRefreshInterval,
@@ -194,6 +143,19 @@ internal static class ServiceSectionMapper
         "models",
         "provider"
     );
+
+    private static Action<ServiceDeclaration, YamlValue> CreateReader(PassThroughKey key) =>
+        (service, value) =>
+            service.Container = key switch
+            {
+                PassThroughKey.Text text => text.Set(service.Container, value.ReadOptionalString()),
+                PassThroughKey.Flag flag => flag.Set(service.Container, value.ReadBool() ?? false),
+                PassThroughKey.Number number => number.Set(
+                    service.Container,
+                    KernelTuningMapper.ReadNumber(value, number)
+                ),
+                _ => throw new UnreachableException(),
+            };
 
     // A service that is built needs no name for its image, so the variable that holds one may be unset.
     private static void ReadImage(ServiceDeclaration service, YamlValue value)

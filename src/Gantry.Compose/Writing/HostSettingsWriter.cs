@@ -11,13 +11,15 @@ internal static class HostSettingsWriter
     {
         AddNamespaces(tree, container.Namespaces ?? new LinuxNamespaces());
         AddDevices(tree, container.Devices ?? new DeviceAccess());
-        AddCpu(tree, container.Cpu ?? new CpuTuning());
+        foreach (var key in PassThroughKeys.All)
+        {
+            if (key.ToJson(container) is { } value)
+                tree[key.Name] = key is PassThroughKey.Text ? WriteText($"{value}") : value;
+        }
         AddMemory(tree, container.Memory ?? new MemoryTuning());
         tree.Add("annotations", container.Annotations.Count > 0, () => WriteTexts(container.Annotations))
             .Add("blkio_config", container.BlockIo is not null, () => ToJson(container.BlockIo!))
-            .Add("cgroup_parent", container.CgroupParent is not null, () => WriteText(container.CgroupParent!))
             .Add("group_add", container.GroupAdd.Count > 0, () => WriteTexts(container.GroupAdd))
-            .Add("privileged", container.Privileged, () => true)
             .Add("runtime", container.Runtime is not null, () => WriteText(container.Runtime!))
             .Add("security_opt", container.SecurityOpt.Count > 0, () => WriteTexts(container.SecurityOpt))
             .Add("storage_opt", container.StorageOptions.Count > 0, () => WriteTexts(container.StorageOptions));
@@ -58,19 +60,9 @@ internal static class HostSettingsWriter
             ["target"] = WriteText(device.Target),
         };
 
-    private static void AddCpu(JsonObject tree, CpuTuning cpu) =>
-        tree.Add("cpu_period", cpu.PeriodMicros != 0, () => cpu.PeriodMicros)
-            .Add("cpu_quota", cpu.QuotaMicros != 0, () => cpu.QuotaMicros)
-            .Add("cpu_rt_period", cpu.RealtimePeriodMicros != 0, () => cpu.RealtimePeriodMicros)
-            .Add("cpu_rt_runtime", cpu.RealtimeRuntimeMicros != 0, () => cpu.RealtimeRuntimeMicros)
-            .Add("cpu_shares", cpu.Shares != 0, () => cpu.Shares)
-            .Add("cpuset", cpu.Set is not null, () => WriteText(cpu.Set!));
-
     private static void AddMemory(JsonObject tree, MemoryTuning memory) =>
         tree.Add("mem_swappiness", memory.Swappiness is not null, () => memory.Swappiness)
-            .Add("memswap_limit", memory.WithSwapBytes != 0, () => WriteBytes(memory.WithSwapBytes))
-            .Add("oom_kill_disable", memory.OomKillDisable, () => true)
-            .Add("oom_score_adj", memory.OomScoreAdj != 0, () => memory.OomScoreAdj);
+            .Add("memswap_limit", memory.WithSwapBytes != 0, () => WriteBytes(memory.WithSwapBytes));
 
     private static JsonObject ToJson(BlockIoTuning io) =>
         new JsonObject()

@@ -100,6 +100,20 @@ public sealed record ContainerSpec(string Image)
 
     public MemoryTuning? Memory { get; init; }
 
+    /// <summary>Changes <see cref="Cpu"/>, which is null while it has only defaults.</summary>
+    public ContainerSpec WithCpu(Func<CpuTuning, CpuTuning> change)
+    {
+        var changed = change(Cpu ?? new());
+        return this with { Cpu = changed == new CpuTuning() ? null : changed };
+    }
+
+    /// <summary>Changes <see cref="Memory"/>, which is null while it has only defaults.</summary>
+    public ContainerSpec WithMemory(Func<MemoryTuning, MemoryTuning> change)
+    {
+        var changed = change(Memory ?? new());
+        return this with { Memory = changed == new MemoryTuning() ? null : changed };
+    }
+
     public BlockIoTuning? BlockIo { get; init; }
 
     /// <summary>Options of the engine's storage driver for the container's writable layer.</summary>

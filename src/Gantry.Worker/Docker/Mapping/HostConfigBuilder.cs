@@ -1,3 +1,5 @@
+using System.Text.Json;
+using System.Text.Json.Nodes;
 using Gantry.Model.Services;
 using Gantry.Worker.Docker.Wire;
 
@@ -15,7 +17,7 @@ internal static class HostConfigBuilder
                 WithDns(
                     spec.Dns,
                     resolvers,
-                    new HostConfig
+                    MapPassThroughKeys(spec) with
                     {
                         NetworkMode = network ?? spec.Namespaces?.Network,
                         Binds = ToListOrNull(
@@ -45,6 +47,11 @@ internal static class HostConfigBuilder
             )
         );
 
+    private static HostConfig MapPassThroughKeys(ContainerSpec spec) =>
+        new JsonObject(PassThroughKeys.All.ToDictionary(key => key.EngineMember, key => key.ToJson(spec))).Deserialize(
+            DockerJsonContext.Default.HostConfig
+        )!;
+
     // Our DNS server forwards to the container's own servers itself.
     private static HostConfig WithDns(ContainerDnsSettings? dns, IReadOnlyList<string> resolvers, HostConfig host) =>
         host with
@@ -61,7 +68,7 @@ internal static class HostConfigBuilder
         {
             CapAdd = ToListOrNull(spec.CapAdd),
             CapDrop = ToListOrNull(spec.CapDrop),
-            Privileged = spec.Privileged ? true : null,
+
             SecurityOpt = ToListOrNull(spec.SecurityOpt.Where(o => !IsOpenPaths(o))),
             MaskedPaths = hasOpenPaths ? [] : null,
             ReadonlyPaths = hasOpenPaths ? [] : null,
@@ -76,8 +83,7 @@ internal static class HostConfigBuilder
             host = WithNamespaces(host, namespaces);
         if (spec.Devices is { } devices)
             host = WithDevices(host, devices);
-        if (spec.Cpu is { } cpu)
-            host = WithCpu(host, cpu);
+
         if (spec.Memory is { } memory)
             host = WithMemory(host, memory);
         if (spec.BlockIo is { } io)
@@ -85,7 +91,7 @@ internal static class HostConfigBuilder
         return host with
         {
             Runtime = spec.Runtime,
-            CgroupParent = spec.CgroupParent,
+
             StorageOpt = spec.StorageOptions.Count == 0 ? null : spec.StorageOptions,
             Annotations = spec.Annotations.Count == 0 ? null : spec.Annotations,
         };
@@ -118,24 +124,11 @@ internal static class HostConfigBuilder
             ),
         };
 
-    private static HostConfig WithCpu(HostConfig host, CpuTuning cpu) =>
-        host with
-        {
-            CpuShares = OmitZero(cpu.Shares),
-            CpuPeriod = OmitZero(cpu.PeriodMicros),
-            CpuQuota = OmitZero(cpu.QuotaMicros),
-            CpuRealtimePeriod = OmitZero(cpu.RealtimePeriodMicros),
-            CpuRealtimeRuntime = OmitZero(cpu.RealtimeRuntimeMicros),
-            CpusetCpus = cpu.Set,
-        };
-
     private static HostConfig WithMemory(HostConfig host, MemoryTuning memory) =>
         host with
         {
             MemorySwap = OmitZero(memory.WithSwapBytes),
             MemorySwappiness = memory.Swappiness,
-            OomKillDisable = memory.OomKillDisable ? true : null,
-            OomScoreAdj = memory.OomScoreAdj == 0 ? null : memory.OomScoreAdj,
         };
 
     private static HostConfig WithBlockIo(HostConfig host, BlockIoTuning io) =>

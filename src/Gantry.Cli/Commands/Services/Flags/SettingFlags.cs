@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Gantry.Compose;
+using Gantry.Model.Services;
 using Gantry.Model.Settings;
 
 namespace Gantry.Cli.Commands.Services.Flags;
@@ -19,6 +20,14 @@ internal static class SettingFlags
         new(name, helpName, description, (file, text) =>
             file.Set(path, text.Length > 0 ? SingleServiceFile.Quote(text) : null)
         );
+
+    private static ServiceFlag Create(PassThroughKey key)
+    {
+        var name = $"--{key.Name.Replace('_', '-')}";
+        return key is PassThroughKey.Flag
+            ? CreateSwitch(name, key.Name, key.OptionHelp!)
+            : Create(name, key is PassThroughKey.Number ? "N" : "VALUE", key.Name, key.OptionHelp!);
+    }
 
     private static ServiceFlag CreateSwitch(string name, string path, string description) =>
         new(name, null, description, (file, text) => file.Set(path, bool.Parse(text)));
@@ -44,12 +53,7 @@ internal static class SettingFlags
                 var (key, value) = FieldList.SplitPair(text);
                 file.GetMap("logging.options")[key] = SingleServiceFile.Quote(value);
             }),
-            Create(
-                "--oom-score-adj",
-                "N",
-                "oom_score_adj",
-                "-1000 to 1000; higher values are killed first when memory runs out"
-            ),
+            .. PassThroughKeys.All.Where(key => key.OptionHelp is not null).Select(Create),
             CreateSwitch("--read-only", "read_only", "Mount the root file system read-only"),
             Create("--stop-grace-period", "DURATION", "stop_grace_period", "Time between the stop signal and the kill"),
             Create("--stop-signal", "SIGNAL", "stop_signal", "Signal to stop the containers"),
