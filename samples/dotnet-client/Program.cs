@@ -1,0 +1,29 @@
+// Prints the services of a cluster, and then each change. See docs/api-clients.md.
+using System.Security.Cryptography.X509Certificates;
+using Gantry.Client;
+using Gantry.Client.Routes;
+
+if (args is not [var manager, var caFile])
+{
+    await Console.Error.WriteLineAsync("Usage: GANTRY_TOKEN=TOKEN ListServices https://MANAGER:4000 CA_FILE");
+    return 2;
+}
+
+var trust = new X509ChainPolicy
+{
+    TrustMode = X509ChainTrustMode.CustomRootTrust,
+    RevocationMode = X509RevocationMode.NoCheck,
+};
+trust.CustomTrustStore.ImportFromPemFile(caFile);
+using var http = new HttpClient(new SocketsHttpHandler { SslOptions = { CertificateChainPolicy = trust } })
+{
+    BaseAddress = new Uri(manager),
+};
+http.DefaultRequestHeaders.Authorization = new("Bearer", Environment.GetEnvironmentVariable("GANTRY_TOKEN"));
+
+await foreach (var update in new GantryClient(http, TimeProvider.System).WatchAsync(ServiceApi.List))
+{
+    foreach (var service in update.Items)
+        Console.WriteLine($"{service.FullName}: {service.InService} of {service.Wanted} ready");
+}
+return 0;
