@@ -1,4 +1,5 @@
 using Gantry.Manager.Dispatch;
+using Gantry.Manager.Orchestration.Reconcile.Rollouts;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
@@ -137,10 +138,21 @@ public sealed class ImagePinningTests : IAsyncLifetime
         Assert.Equal("busybox:1.36", GetAssignment(first).Image);
     }
 
+    [Fact]
+    public async Task A_deployment_warns_of_replicas_that_started_with_different_local_images()
+    {
+        foreach (var (slot, node) in new[] { (1, _rig.Here), (2, _rig.There) })
+            await ReportAsync(await _rig.AddTaskAsync(slot, node), $"sha256:{slot:D64}", content: $"{slot}");
+
+        var warning = EngineWarningCollector.FindImageWarning(_rig.Store.Current, _rig.Service);
+
+        Assert.Contains("differs from the one that new tasks get", warning, StringComparison.Ordinal);
+    }
+
     private AssignedTask GetAssignment(ServiceTask task) =>
         NodeAssignments.Build(ClusterWideAssignments.Build(_rig.Store.Current), task.NodeId!.Value).Tasks[task.Id];
 
-    private Task ReportAsync(ServiceTask task, string image) =>
+    private Task ReportAsync(ServiceTask task, string image, string? content = null) =>
         _rig.ReportAsync(
             (
                 task.NodeId == _rig.Here.Id ? _rig.Here : _rig.There,
@@ -148,6 +160,7 @@ public sealed class ImagePinningTests : IAsyncLifetime
                 new ObservedTaskStatus(TaskState.Ready, _rig.Time.GetUtcNow(), "Ready to start.")
                 {
                     ImageIdentity = image,
+                    ImageContent = content,
                 }
             )
         );

@@ -27,7 +27,26 @@ internal static class EngineWarningCollector
                 .GroupBy(w => w.Words, w => w.Node)
                 .OrderBy(g => g.Key, StringComparer.Ordinal)
             select $"Service '{service.Name}': warning from the engine of {FormatNodeNames(message)}: {message.Key}",
+            .. services.Select(service => FindImageWarning(state, service)).OfType<string>(),
         ];
+
+    // The first replicas start before the tag is pinned, each with the image that its node has under that name.
+    internal static string? FindImageWarning(Snapshot state, Service service)
+    {
+        if (state.FindRevision(service.Id, service.Revision) is not { IsLocalImage: true, ImageContent: { } pinned })
+            return null;
+        var others = state
+            .GetTasks(service.Id)
+            .Where(task =>
+                task.IsLive && task.Revision == service.Revision && (task.Observed.ImageContent ?? pinned) != pinned
+            )
+            .Select(task => state.GetNodeName(task.NodeId!.Value))
+            .Distinct()
+            .ToList();
+        return others is []
+            ? null
+            : $"Service '{service.Name}': the image {service.Container.Image} on {FormatNodeNames(others)} differs from the one that new tasks get. To run the same image everywhere, push it to the cluster's registry.";
+    }
 
     private static string FormatNodeNames(IEnumerable<string> nodes)
     {
