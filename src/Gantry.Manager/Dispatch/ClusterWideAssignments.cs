@@ -2,6 +2,7 @@ using Gantry.Manager.Orchestration.Endpoints;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Volumes;
+using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Dispatch;
 
@@ -27,6 +28,15 @@ internal sealed class ClusterWideAssignments
                 .Volumes.SelectMany(v => v.Nodes.Select(n => (Node: n, Volume: v)))
                 .ToLookup(entry => entry.Node, entry => entry.Volume);
     }
+
+    /// <inheritdoc cref="IManagerClient.ListServiceAddressesAsync"/>
+    public IReadOnlyList<ServiceNetworkEndpoints> ListServiceAddresses() =>
+        [
+            .. State
+                .Networks.Where(network => network.Spec is { SpansNodes: true, Internal: false })
+                .SelectMany(network => Names.GetEndpoints(network.Name))
+                .DistinctBy(service => service.FullName),
+        ];
 
     public static ClusterWideAssignments Build(Snapshot state, ClusterWideAssignments? before = null) =>
         new(state, before);

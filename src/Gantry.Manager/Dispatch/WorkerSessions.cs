@@ -211,6 +211,9 @@ internal sealed class WorkerSessions(
                 IsRefused = true,
             };
 
+    public Task<IReadOnlyList<ServiceNetworkEndpoints>> ListServiceAddressesAsync(NodeId node, CancellationToken ct) =>
+        Task.FromResult(GetSharedAssignments().ListServiceAddresses());
+
     /// <exception cref="WorkerConnectionException">
     /// Neither a task nor the ingress of the node uses the secret.
     /// </exception>

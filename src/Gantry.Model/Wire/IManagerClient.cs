@@ -38,6 +38,9 @@ public interface IManagerClient
     /// </summary>
     Task<SecretValue?> GetSecretAsync(NodeId node, SecretKind kind, string name, int version, CancellationToken ct);
 
+    /// <summary>The services of all networks that span nodes and are not internal, for DNS queries of the machine itself.</summary>
+    Task<IReadOnlyList<ServiceNetworkEndpoints>> ListServiceAddressesAsync(NodeId node, CancellationToken ct);
+
     /// <summary>Responds to a <see cref="ManagerToWorkerMessage.StreamId"/> by opening a separate two-way byte stream.</summary>
     Task<Stream> OpenStreamAsync(NodeId node, string streamId, CancellationToken ct);
 

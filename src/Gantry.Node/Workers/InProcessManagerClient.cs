@@ -43,6 +43,11 @@ internal sealed class InProcessManagerClient(IManagerClient manager) : IManagerC
         CancellationToken ct
     ) => await manager.GetRegistryLoginAsync(node, registryHost, stack, ct) is { } login ? CloneViaJson(login) : null;
 
+    public async Task<IReadOnlyList<ServiceNetworkEndpoints>> ListServiceAddressesAsync(
+        NodeId node,
+        CancellationToken ct
+    ) => CloneViaJson(await manager.ListServiceAddressesAsync(node, ct));
+
     public async Task<SecretValue?> GetSecretAsync(
         NodeId node,
         SecretKind kind,

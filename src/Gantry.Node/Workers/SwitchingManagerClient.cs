@@ -47,6 +47,9 @@ internal sealed class SwitchingManagerClient : IManagerClient
         CancellationToken ct
     ) => Session.GetRegistryLoginAsync(node, registryHost, stack, ct);
 
+    public Task<IReadOnlyList<ServiceNetworkEndpoints>> ListServiceAddressesAsync(NodeId node, CancellationToken ct) =>
+        Session.ListServiceAddressesAsync(node, ct);
+
     public Task<SecretValue?> GetSecretAsync(
         NodeId node,
         SecretKind kind,

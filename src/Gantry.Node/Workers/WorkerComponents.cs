@@ -72,7 +72,8 @@ internal sealed class WorkerComponents : IDisposable
             },
             time,
             new Random(),
-            logs.CreateLogger<DnsServer>()
+            logs.CreateLogger<DnsServer>(),
+            new ClusterNameCache(ct => managerClient.ListServiceAddressesAsync(Identity.Id, ct), time)
         );
         var ports = network.CreatePortRules(clusterId[..RandomId.ShownLength]);
         var published = new PublishedBackendAddresses();

@@ -21,6 +21,9 @@ internal sealed class DnsQueryHandler(
 
     private uint _answers = seed;
 
+    /// <summary>Null answers only from the networks of this node.</summary>
+    public ClusterNameCache? ClusterNames { get; init; }
+
     public bool IsKnownClient(IPAddress client) => names().FindView(client) is not null;
 
     /// <summary>Answers the query from memory if possible.</summary>
@@ -41,7 +44,7 @@ internal sealed class DnsQueryHandler(
         var view = table.FindView(client);
         var result = DnsQuery.Read(packet, out query);
         var decision = DnsAnswerPolicy.Decide(result, query, view, table);
-        if (CanAnswerChange(result, decision, table, client))
+        if (CanAnswerChange(result, decision, table, client) || MayExistElsewhere(decision, query, client))
             return true;
         if (decision is DnsDecision.Forward && upstreams.Find(query, view?.Servers ?? []) is { } known)
         {
@@ -56,9 +59,7 @@ internal sealed class DnsQueryHandler(
             return false;
         }
 
-        // Answering from memory costs little more than rate-limiting the query.
-        var isLimited = view is null || decision is DnsDecision.Forward;
-        if (isLimited && !rates.TryTake(view is null ? UnknownClients : client))
+        if (IsRateLimited(view, decision, client))
         {
             counters.CountDropped();
             return false;
@@ -94,7 +95,12 @@ internal sealed class DnsQueryHandler(
             () => CanAnswerChange(QueryParseResult.Query, DecideNow(query, client), names(), client),
             ct
         );
-        if (DecideNow(query, client) is not DnsDecision.Forward and var decision)
+        var decision = DecideNow(query, client);
+        if (MayExistElsewhere(decision, query, client))
+            decision = await ClusterNames!.GetAsync() is { } all
+                ? DnsAnswerPolicy.Decide(QueryParseResult.Query, query, all.FindView(client), all)
+                : new DnsDecision.EmptyReply(ResponseCode.ServerFailure);
+        if (decision is not DnsDecision.Forward)
         {
             Count(decision);
             return decision is DnsDecision.Drop
@@ -123,6 +129,16 @@ internal sealed class DnsQueryHandler(
         && decision is DnsDecision.Drop or DnsDecision.EmptyReply { Code: ResponseCode.NameError }
         && starting.IsAnyExpected
         && !table.ContainsClient(client);
+
+    // Answering from memory costs little more than rate-limiting the query.
+    private bool IsRateLimited(ClientVisibleNames? view, DnsDecision decision, IPAddress client) =>
+        view is null ? !rates.TryTake(UnknownClients) : decision is DnsDecision.Forward && !rates.TryTake(client);
+
+    private bool MayExistElsewhere(DnsDecision decision, in DnsQuery query, IPAddress client) =>
+        ClusterNames is not null
+        && decision is DnsDecision.EmptyReply { Code: ResponseCode.NameError }
+        && IPAddress.IsLoopback(client)
+        && query.Name.EndsWith(NetworkNameIndex.Domain, StringComparison.Ordinal);
 
     private void Count(DnsDecision decision)
     {

@@ -40,8 +40,14 @@ internal sealed partial class DnsServer : BackgroundService
     private ImmutableDictionary<IPEndPoint, string> _problems = [];
     private NameTable _names = NameTable.Empty;
 
-    public DnsServer(DnsSettings settings, TimeProvider time, Random random, ILogger<DnsServer> log)
-        : this(settings, new ResolvConfReader(settings.ResolvConfPath).GetServers, time, random, log) { }
+    public DnsServer(
+        DnsSettings settings,
+        TimeProvider time,
+        Random random,
+        ILogger<DnsServer> log,
+        ClusterNameCache? clusterNames = null
+    )
+        : this(settings, new ResolvConfReader(settings.ResolvConfPath).GetServers, time, random, log, clusterNames) { }
 
     /// <param name="upstreams">Resolvers to use instead of the servers in resolv.conf.</param>
     public DnsServer(
@@ -49,7 +55,8 @@ internal sealed partial class DnsServer : BackgroundService
         Func<IReadOnlyList<IPEndPoint>> upstreams,
         TimeProvider time,
         Random random,
-        ILogger<DnsServer> log
+        ILogger<DnsServer> log,
+        ClusterNameCache? clusterNames = null
     )
     {
         _settings = settings;
@@ -70,7 +77,10 @@ internal sealed partial class DnsServer : BackgroundService
             Starting,
             Counters,
             (uint)random.Next()
-        );
+        )
+        {
+            ClusterNames = clusterNames,
+        };
     }
 
     /// <summary>

@@ -124,6 +124,14 @@ internal sealed class WorkerApiRoutes(
         );
         MapNodeRoute(
             routes,
+            HttpMethods.Get,
+            "names",
+            "Returns the addresses of services, for the DNS port of the node.",
+            async (http, node, ct) =>
+                await WriteJsonAsync(http, await managerClient.ListServiceAddressesAsync(node, ct), ct)
+        );
+        MapNodeRoute(
+            routes,
             HttpMethods.Post,
             "streams/{id}",
             "Opens a bidirectional stream that the manager has requested.",

@@ -164,6 +164,11 @@ internal sealed class HttpsManagerClient(
         CancellationToken ct
     ) => Main.FindAsync<RegistryLogin>(BuildPath(node, $"logins/{Uri.EscapeDataString(registryHost)}"), ct, stack);
 
+    public async Task<IReadOnlyList<ServiceNetworkEndpoints>> ListServiceAddressesAsync(
+        NodeId node,
+        CancellationToken ct
+    ) => await Main.FindAsync<IReadOnlyList<ServiceNetworkEndpoints>>(BuildPath(node, "names"), ct) ?? [];
+
     public Task<SecretValue?> GetSecretAsync(
         NodeId node,
         SecretKind kind,

@@ -48,7 +48,10 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
         return this;
     }
 
-    public void ServeDns(DnsServer server, IReadOnlySet<IPEndPoint> addresses) { }
+    /// <summary>It listens only on the loopback address of the node's settings.</summary>
+    public DnsServer? Dns { get; private set; }
+
+    public void ServeDns(DnsServer server, IReadOnlySet<IPEndPoint> addresses) => Dns = server;
 
     public IReadOnlyList<string> ListAddresses() => [address];
 

@@ -107,6 +107,9 @@ internal sealed class ScriptedLink : IManagerClient
         CancellationToken ct
     ) => Task.FromResult<RegistryLogin?>(null);
 
+    public Task<IReadOnlyList<ServiceNetworkEndpoints>> ListServiceAddressesAsync(NodeId node, CancellationToken ct) =>
+        Task.FromResult<IReadOnlyList<ServiceNetworkEndpoints>>([]);
+
     public Task<SecretValue?> GetSecretAsync(
         NodeId node,
         SecretKind kind,
