@@ -1,5 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
+using System.Runtime.ExceptionServices;
 using Gantry.Model.Faults;
 using Gantry.Model.Ids;
 using Gantry.Model.Settings;
@@ -302,7 +303,7 @@ internal sealed partial class StateStore : IAsyncDisposable
         CancellationToken ct
     )
     {
-        T result;
+        T result = default!;
         Task<bool> committing;
         await _updateLock.WaitAsync(ct);
         try
@@ -310,8 +311,15 @@ internal sealed partial class StateStore : IAsyncDisposable
             var (state, saved) = _commits.GetAhead();
             ThrowIfOutage();
             var tx = BeginOn(state);
-            result = change(tx);
-            committing = TryCommitAsync(tx, saved, ct);
+            try
+            {
+                result = change(tx);
+                committing = TryCommitAsync(tx, saved, ct);
+            }
+            catch (Exception ex)
+            {
+                committing = RethrowIfSavedAsync(ex, saved);
+            }
         }
         finally
         {
@@ -320,6 +328,15 @@ internal sealed partial class StateStore : IAsyncDisposable
         }
 
         return (await committing, result);
+    }
+
+    // A refusal may rest on an earlier change that is never saved. The update then runs again.
+    private static async Task<bool> RethrowIfSavedAsync(Exception refusal, Task baseSaved)
+    {
+        await baseSaved.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!baseSaved.IsFaulted)
+            ExceptionDispatchInfo.Throw(refusal);
+        return false;
     }
 
     private async Task<bool> TryCommitAsync(Transaction tx, Task baseSaved, CancellationToken ct)

@@ -101,10 +101,15 @@ public sealed class SimultaneousOperationTests : IDisposable
 
         var removal = store.UpdateAsync(tx => tx.Remove(StoredObjectKey.FromName<User>("ann")), Ct).AsTask();
         var lookup = store.UpdateAsync(tx => tx.State.FindUser("ann"), Ct);
+        var check = store.UpdateAsync(
+            tx => tx.State.FindUser("ann") ?? throw ApiProblemFactory.CreateNotFound("ann"),
+            Ct
+        );
         flush.SetException(new StoreUnavailableException(StoreFailureReason.Full, "The disk is full."));
 
         await Assert.ThrowsAsync<StoreUnavailableException>(() => removal);
         Assert.NotNull(await lookup);
+        Assert.NotNull(await check);
     }
 
     public void Dispose() => _folder.Delete(recursive: true);
