@@ -175,7 +175,9 @@ internal sealed class ManagerConnection : IDisposable
                 ex
             );
         }
-        catch (HttpRequestException ex)
+        // HttpClient reports its own connect timeout as a cancellation.
+        catch (Exception ex)
+            when (ex is HttpRequestException or OperationCanceledException { InnerException: TimeoutException })
         {
             throw new WorkerConnectionException($"Cannot reach {Manager}: {GetInnermostException(ex).Message}", ex);
         }
