@@ -33,7 +33,7 @@ public abstract record ApiRequest(HttpMethod Method, string Path)
     public HttpRequestMessage ToMessage(string origin)
     {
         if (Path.Contains('{'))
-            throw new InvalidOperationException($"{Method} {Path} needs a name. Pass it to For().");
+            throw new InvalidOperationException($"{Method} {Path} needs a name. Pass it to Bind().");
         // The path is sent unchanged, because access keys sign it.
         var url = new Uri(
             origin + Path,
@@ -81,6 +81,6 @@ public record ApiRequest<TResponse>(HttpMethod Method, string Path) : ApiRequest
 
     /// <summary>Makes a change fail if the object has changed since it was read.</summary>
     /// <param name="tag">Its ETag; null for no condition.</param>
-    public ApiRequest<TResponse> IfMatch(string? tag) =>
+    public ApiRequest<TResponse> ExpectETag(string? tag) =>
         tag is null ? this : WithHeader("If-Match", $"\"{tag.Trim('"')}\"");
 }

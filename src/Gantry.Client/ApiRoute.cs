@@ -18,7 +18,7 @@ public sealed record ApiRoute<TResponse>(HttpMethod Method, string Path)
     /// <summary>Creates the request for one object.</summary>
     /// <param name="name">Its name or ID, not escaped.</param>
     /// <exception cref="InvalidOperationException">The path has no placeholder.</exception>
-    public ApiRequest<TResponse> For(string name)
+    public ApiRequest<TResponse> Bind(string name)
     {
         if (Path.Split('{', '}') is not [var before, _, var after])
             throw new InvalidOperationException($"{Method} {Path} takes no name.");
@@ -36,11 +36,11 @@ public sealed record ApiRoute<TBody, TResponse>(HttpMethod Method, string Path) 
     public Type? ResponseType => typeof(TResponse);
 
     /// <summary>Creates the request for a path without a placeholder.</summary>
-    public ApiRequest<TResponse> For(TBody body) => new(Method, Path) { Body = Serialize(body) };
+    public ApiRequest<TResponse> Bind(TBody body) => new(Method, Path) { Body = Serialize(body) };
 
-    /// <inheritdoc cref="ApiRoute{TResponse}.For"/>
-    public ApiRequest<TResponse> For(string name, TBody body) =>
-        new ApiRoute<TResponse>(Method, Path).For(name) with
+    /// <inheritdoc cref="ApiRoute{TResponse}.Bind"/>
+    public ApiRequest<TResponse> Bind(string name, TBody body) =>
+        new ApiRoute<TResponse>(Method, Path).Bind(name) with
         {
             Body = Serialize(body),
         };

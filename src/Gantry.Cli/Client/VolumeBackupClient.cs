@@ -18,7 +18,7 @@ internal sealed class VolumeBackupClient(ApiClient api)
     /// <exception cref="CliException">The copy is missing or incomplete.</exception>
     public async Task BackUpAsync(string volume, string? node, bool isPaused, Stream to, CancellationToken ct)
     {
-        var request = VolumeApi.BackUp.For(volume).WithQuery("node", node).WithQuery("pause", isPaused);
+        var request = VolumeApi.BackUp.Bind(volume).WithQuery("node", node).WithQuery("pause", isPaused);
         await using var answer = await api.OpenAsync(request, ct);
         try
         {
@@ -48,7 +48,7 @@ internal sealed class VolumeBackupClient(ApiClient api)
         CancellationToken ct
     )
     {
-        var request = VolumeApi.Restore.For(volume).WithQuery("node", node).WithQuery("force", isForced);
+        var request = VolumeApi.Restore.Bind(volume).WithQuery("node", node).WithQuery("force", isForced);
         using var socket = await api.ConnectWebSocketAsync(request, VolumeOperationResult.Protocol, ct);
         await using var stream = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
         try

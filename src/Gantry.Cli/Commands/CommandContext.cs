@@ -130,7 +130,7 @@ internal sealed class CommandContext(ParseResult parseResult, SharedArguments sh
             names,
             async name =>
             {
-                var item = await Api.CallAsync(route.For(name), ct);
+                var item = await Api.CallAsync(route.Bind(name), ct);
                 found.Add(table.Key(item));
                 if (!Get(Common.Watch))
                     listPrinter.PrintOne(item);

@@ -57,7 +57,7 @@ internal static class PerObjectCommandRunner
             names,
             async name =>
             {
-                await context.Api.SendAsync(route.For(name).AsDryRun(context.IsDryRun), ct);
+                await context.Api.SendAsync(route.Bind(name).AsDryRun(context.IsDryRun), ct);
                 context.Printer.WriteLine(context.IsDryRun ? dryRunText(name) : name);
                 return ExitCode.Ok;
             },

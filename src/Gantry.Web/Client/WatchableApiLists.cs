@@ -36,7 +36,7 @@ public static class WatchableApiLists
 
     /// <summary>The services including their specs, which only a few pages need.</summary>
     public static WatchableApiList<ServiceItem> ListStackServices(string stack) =>
-        new(StackApi.ListServices.For(stack), s => $"{s.Id}");
+        new(StackApi.ListServices.Bind(stack), s => $"{s.Id}");
 
     public static WatchableApiList<TaskItem> Tasks { get; } = new(TaskApi.List, t => $"{t.Id}");
 
@@ -71,13 +71,13 @@ public static class WatchableApiLists
     public static WatchableApiList<SecretItem> ListSecrets(SecretKind kind) => new(SecretApi.List(kind), s => s.Name);
 
     public static WatchableApiList<SecretVersionItem> ListSecretVersions(SecretKind kind, string name) =>
-        new(SecretApi.ListVersions(kind).For(name), v => $"{v.Version}");
+        new(SecretApi.ListVersions(kind).Bind(name), v => $"{v.Version}");
 
     public static WatchableApiList<StackRevisionItem> ListRevisions(string stack) =>
-        new(StackApi.ListRevisions.For(stack), r => $"{r.Revision}");
+        new(StackApi.ListRevisions.Bind(stack), r => $"{r.Revision}");
 
     public static WatchableApiList<JobRun> ListRuns(string service) =>
-        new(JobApi.ListRuns.For(service), r => $"{r.Number}");
+        new(JobApi.ListRuns.Bind(service), r => $"{r.Number}");
 
     /// <summary>The current tasks of a service's slots, and those before them.</summary>
     public static WatchableApiList<TaskItem> ListServiceTasks(string service) =>
@@ -87,7 +87,7 @@ public static class WatchableApiLists
         };
 
     public static WatchableApiList<DrainBlockingTask> ListDrainBlockers(string node) =>
-        new(NodeApi.ListDrainBlockers.For(node), t => $"{t.Id}");
+        new(NodeApi.ListDrainBlockers.Bind(node), t => $"{t.Id}");
 
     /// <summary>The newest <see cref="InitialEventCount"/>, and all that follow.</summary>
     /// <param name="stack">The stack, or null for the whole cluster.</param>

@@ -56,7 +56,7 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
             $"gantry stack rollback {stack} {revision}{(runsJobs ? " --run-jobs" : "")}",
             () =>
                 api.SendAsync(
-                    StackApi.RollBack.For(stack).WithQuery("revision", revision).WithQuery("runJobs", runsJobs)
+                    StackApi.RollBack.Bind(stack).WithQuery("revision", revision).WithQuery("runJobs", runsJobs)
                 )
         );
 

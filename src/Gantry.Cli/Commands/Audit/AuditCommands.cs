@@ -75,7 +75,7 @@ internal static class AuditCommands
                     : null;
                 var request = context.Get(address) is { } text
                     ? AuditApi
-                        .SetForwarding.For(new AuditForwardingRequest(text == Off ? null : text, pem))
+                        .SetForwarding.Bind(new AuditForwardingRequest(text == Off ? null : text, pem))
                         .AsDryRun(context.IsDryRun)
                     : AuditApi.GetForwarding.AsDryRun(context.IsDryRun);
                 return Print(context, await context.Api.CallAsync(request, ct));

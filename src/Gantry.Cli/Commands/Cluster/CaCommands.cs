@@ -49,7 +49,7 @@ internal static class CaCommands
             {
                 var limit = timeout.GetTimeout(context);
                 var request = new CaRotateRequest(context.Get(finish));
-                var ca = await context.ChangeAsync(ClusterApi.RotateCa.For(request), ct);
+                var ca = await context.ChangeAsync(ClusterApi.RotateCa.Bind(request), ct);
                 if (context.IsDryRun)
                     context.Printer.WriteLine(
                         request.Finish

@@ -164,7 +164,7 @@ internal static class ClusterCommands
                         "No changes given.",
                         "Run gantry cluster update --help to see the options."
                     );
-                Print(context.Printer, await context.ChangeAsync(ClusterApi.Update.For(request), ct));
+                Print(context.Printer, await context.ChangeAsync(ClusterApi.Update.Bind(request), ct));
                 return ExitCode.Ok;
             });
     }

@@ -65,7 +65,7 @@ internal static class ClusterUpgradeCommand
         file.Position = 0;
         await UploadAsync(context.Api, file, ct);
         var request = ClusterApi
-            .StartUpgrade.For(new StartUpgradeRequest(checksum, (int)nodeTimeout.TotalSeconds))
+            .StartUpgrade.Bind(new StartUpgradeRequest(checksum, (int)nodeTimeout.TotalSeconds))
             .AsDryRun(context.IsDryRun);
         return await context.Api.CallAsync(request, ct);
     }

@@ -40,7 +40,7 @@ internal static class ConfirmRestoreCommand
                 Task<RestoreItem> ConfirmAsync(bool isDryRun)
                 {
                     var request = BackupApi
-                        .ConfirmRestore.For(new ConfirmRestoreRequest(context.Get(force)))
+                        .ConfirmRestore.Bind(new ConfirmRestoreRequest(context.Get(force)))
                         .AsDryRun(isDryRun);
                     return context.Api.CallAsync(request, ct);
                 }

@@ -105,7 +105,7 @@ internal static class ManagerCommands
     /// <returns>Whether it was one.</returns>
     public static async Task<bool> DemoteIfLostAsync(CommandContext context, string name, CancellationToken ct)
     {
-        var node = await context.Api.CallAsync(NodeApi.Get.For(name), ct);
+        var node = await context.Api.CallAsync(NodeApi.Get.Bind(name), ct);
         // An earlier run has demoted it, and its token is still unused.
         if (!node.IsManager)
             return (await context.Api.CallAsync(NodeApi.ListJoinTokens, ct))
@@ -155,7 +155,7 @@ internal static class ManagerCommands
         foreach (var name in names)
             nodes.Add(await NodeNameResolver.ResolveAsync(context, name, ct));
 
-        var request = route.For(new ManagerSelection(nodes));
+        var request = route.Bind(new ManagerSelection(nodes));
 
         // The names come from a dry run, because the change may end the term before its response is saved.
         var selection = await context.Api.CallAsync(request.AsDryRun(), ct);

@@ -30,7 +30,7 @@ internal static class RebalanceCommand
             {
                 var listPrinter = context.CreateListPrinter(TaskMoveTableDefinition.Create());
                 var request = new RebalanceRequest(context.Get(moves), context.Get(perService));
-                var (items, revision, warnings) = await context.ChangeAsync(ClusterApi.Rebalance.For(request), ct);
+                var (items, revision, warnings) = await context.ChangeAsync(ClusterApi.Rebalance.Bind(request), ct);
                 foreach (var warning in warnings ?? [])
                     context.Printer.WriteWarning(warning);
                 if (items.Count == 0 && context.GetOutputFormat() is OutputFormat.Table)

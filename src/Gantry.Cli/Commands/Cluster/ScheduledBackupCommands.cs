@@ -29,7 +29,7 @@ internal static class ScheduledBackupCommands
             .WithAction(shared, async (context, ct) =>
             {
                 var name = context.Get(service) ?? BackupStatus.Cluster;
-                await context.Api.SendAsync(BackupApi.Run.For(new RunBackupRequest(name)), ct);
+                await context.Api.SendAsync(BackupApi.Run.Bind(new RunBackupRequest(name)), ct);
                 var status = await ClusterStatusCommand.WaitAsync(
                     context,
                     s => !s.Backups.Any(b => b.Name == name && b.IsInProgress),
@@ -94,7 +94,7 @@ internal static class ScheduledBackupCommands
                         "No changes given.",
                         "Run gantry cluster backup configure --help to see the options."
                     );
-                await context.Api.SendAsync(BackupApi.Configure.For(request), ct);
+                await context.Api.SendAsync(BackupApi.Configure.Bind(request), ct);
                 ClusterStatusCommand.Print(context, await ClusterStatusCommand.ReadAsync(context, ct));
                 return ExitCode.Ok;
             });

@@ -79,7 +79,10 @@ internal static class DeploymentCommands
             .With(deployment, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var changed = await context.ChangeAsync(DeploymentApi.Control(action).For(context.Get(deployment)), ct);
+                var changed = await context.ChangeAsync(
+                    DeploymentApi.Control(action).Bind(context.Get(deployment)),
+                    ct
+                );
                 context.Printer.WriteLine(
                     context.IsDryRun
                         ? $"Would {verb} deployment {changed.Id.Value.Shown} of {changed.Stack}."
@@ -99,7 +102,7 @@ internal static class DeploymentCommands
             .With(deployment, shared.Common.Timeout.Option, shared.Common.Progress, shared.Common.Quiet)
             .WithAction(shared, async (context, ct) =>
             {
-                var request = DeploymentApi.Get.For(context.Get(deployment));
+                var request = DeploymentApi.Get.Bind(context.Get(deployment));
                 var found = await context.Api.CallAsync(request, ct);
                 return await new ChangeSubmitter(context).FollowAsync(found.Id, found.Stack, ct);
             });

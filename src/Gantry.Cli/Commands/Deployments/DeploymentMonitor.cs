@@ -21,7 +21,7 @@ internal sealed class DeploymentMonitor(ApiClient api, TimeProvider time)
     )
     {
         Deployment? last = null;
-        var request = DeploymentApi.Get.For(id.ToString());
+        var request = DeploymentApi.Get.Bind(id.ToString());
         using var reading = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var events = new ServerSentEventReader(api, time)
             .ReadAsync<Deployment>(request, reading.Token)

@@ -66,7 +66,7 @@ internal static class ImageCommands
                     context.Get(images),
                     async name =>
                     {
-                        var removal = await context.ChangeAsync(ImageApi.Remove.For(new ImageSelection(name)), ct);
+                        var removal = await context.ChangeAsync(ImageApi.Remove.Bind(new ImageSelection(name)), ct);
                         context.Printer.WriteLine(context.IsDryRun ? $"Would remove {name}." : name);
                         if (!removal.IsDeleted)
                             context.Printer.WriteNote(

@@ -62,7 +62,7 @@ internal static class ImportCommands
         CancellationToken ct
     )
     {
-        var plan = await context.Api.CallAsync(ImportApi.Start.For(request).AsDryRun(), ct);
+        var plan = await context.Api.CallAsync(ImportApi.Start.Bind(request).AsDryRun(), ct);
         var stacks = plan.Groups.SelectMany(group => group.Stacks).ToList();
         ImportedFileWriter.Write(folder, stacks);
         foreach (var group in plan.Groups)
@@ -78,7 +78,7 @@ internal static class ImportCommands
         return await ConfirmAndRunAsync(
             context,
             $"Import {names}? The services are down while they move.",
-            () => context.Api.CallAsync(ImportApi.Start.For(request with { Fingerprint = plan.Fingerprint }), ct),
+            () => context.Api.CallAsync(ImportApi.Start.Bind(request with { Fingerprint = plan.Fingerprint }), ct),
             $"Gantry runs {names}. To hand back: gantry import {$"{request.Source}".ToLowerInvariant()} --undo --node {request.Node} {string.Join(' ', stacks.Select(stack => stack.Name))}",
             ct
         );
@@ -86,12 +86,12 @@ internal static class ImportCommands
 
     private static async Task<int> UndoAsync(CommandContext context, ImportRequest request, CancellationToken ct)
     {
-        foreach (var group in (await context.Api.CallAsync(ImportApi.Undo.For(request).AsDryRun(), ct)).Groups)
+        foreach (var group in (await context.Api.CallAsync(ImportApi.Undo.Bind(request).AsDryRun(), ct)).Groups)
             Print(context.Printer, "Hand back:", group);
         return await ConfirmAndRunAsync(
             context,
             $"Hand back to {request.Source}? The services are down while they move.",
-            () => context.Api.CallAsync(ImportApi.Undo.For(request), ct),
+            () => context.Api.CallAsync(ImportApi.Undo.Bind(request), ct),
             $"{request.Source} runs the services again.",
             ct
         );

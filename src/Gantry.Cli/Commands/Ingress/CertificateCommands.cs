@@ -61,7 +61,7 @@ internal static class CertificateCommands
                     Labels = LabelOption.Parse(context.GetAll(labels)),
                 };
                 var item = await context.ChangeAsync(
-                    IngressApi.PutCertificate.For(context.Get(name), request).Expect(isNew),
+                    IngressApi.PutCertificate.Bind(context.Get(name), request).Expect(isNew),
                     ct
                 );
                 context.Printer.WriteLine(
@@ -98,7 +98,7 @@ internal static class CertificateCommands
                         async name =>
                         {
                             context.Printer.WriteLine(
-                                (await context.Api.CallAsync(IngressApi.GetCertificate.For(name), ct)).Chain.TrimEnd()
+                                (await context.Api.CallAsync(IngressApi.GetCertificate.Bind(name), ct)).Chain.TrimEnd()
                             );
                             return ExitCode.Ok;
                         },

@@ -102,7 +102,7 @@ internal static class IngressCommands
                     context.Get(services),
                     async name =>
                     {
-                        var service = await context.ChangeAsync(route.For(name), ct);
+                        var service = await context.ChangeAsync(route.Bind(name), ct);
                         context.Printer.WriteLine(
                             context.IsDryRun ? $"Would {verb} {service.FullName}." : service.FullName
                         );

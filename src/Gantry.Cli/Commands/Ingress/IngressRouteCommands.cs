@@ -98,5 +98,5 @@ internal static class IngressRouteCommands
         ApiRoute<IngressRouteRequest, StackChangeResponse> edit,
         IngressRouteRequest request,
         CancellationToken ct
-    ) => new ChangeSubmitter(context).RunAsync(edit.For(service, request), ct);
+    ) => new ChangeSubmitter(context).RunAsync(edit.Bind(service, request), ct);
 }

@@ -102,7 +102,7 @@ internal static class CronCommands
                     context.Get(services),
                     async service =>
                     {
-                        var job = await context.ChangeAsync(route.For(service), ct);
+                        var job = await context.ChangeAsync(route.Bind(service), ct);
                         context.Printer.WriteLine(context.IsDryRun ? $"Would {verb} {job.FullName}." : job.FullName);
                         return ExitCode.Ok;
                     },

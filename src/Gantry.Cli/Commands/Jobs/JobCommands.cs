@@ -26,7 +26,7 @@ internal static class JobCommands
             .With(service, shared.Common.Detach, shared.Common.Timeout.Option, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var run = await context.ChangeAsync(JobApi.Run.For(context.Get(service)), ct);
+                var run = await context.ChangeAsync(JobApi.Run.Bind(context.Get(service)), ct);
                 if (context.IsDryRun)
                 {
                     context.Printer.WriteLine($"Would start {run.Name}.");
@@ -47,7 +47,7 @@ internal static class JobCommands
             .With(service)
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, (context, ct) =>
-                context.ListAsync(JobApi.ListRuns.For(context.Get(service)), JobRunTableDefinition.Create, ct)
+                context.ListAsync(JobApi.ListRuns.Bind(context.Get(service)), JobRunTableDefinition.Create, ct)
             );
     }
 
@@ -75,7 +75,7 @@ internal static class JobCommands
                     async service =>
                     {
                         var request = new CancelJobRunsRequest(context.Get(run));
-                        var job = await context.ChangeAsync(JobApi.Cancel.For(service, request), ct);
+                        var job = await context.ChangeAsync(JobApi.Cancel.Bind(service, request), ct);
                         context.Printer.WriteLine(
                             context.IsDryRun ? $"Would cancel runs of {job.FullName}." : job.FullName
                         );

@@ -39,7 +39,7 @@ internal sealed class JobRunMonitor(CommandContext context)
     private async Task<JobRun> WaitForCompletionAsync(JobRun run, CancellationToken ct)
     {
         var message = run.Reason;
-        await foreach (var update in context.Api.WatchAsync(JobApi.ListRuns.For(run.ServiceId.ToString()), ct))
+        await foreach (var update in context.Api.WatchAsync(JobApi.ListRuns.Bind(run.ServiceId.ToString()), ct))
         {
             if (update.Items.FirstOrDefault(r => r.Number == run.Number) is not { } now)
                 continue;

@@ -87,7 +87,7 @@ internal sealed class OneOffCommandMonitor(CommandContext context, JobRun run)
         try
         {
             await context.Api.CallAsync(
-                JobApi.Cancel.For(run.ServiceId.ToString(), new CancelJobRunsRequest()),
+                JobApi.Cancel.Bind(run.ServiceId.ToString(), new CancelJobRunsRequest()),
                 CancellationToken.None
             );
         }

@@ -69,7 +69,7 @@ internal static class RunCommand
     {
         try
         {
-            return await context.Api.CallAsync(JobApi.RunOnce.For(name, request), ct);
+            return await context.Api.CallAsync(JobApi.RunOnce.Bind(name, request), ct);
         }
         catch (CliException ex)
             when (ex.ExitCode == ExitCode.NotFound

@@ -202,7 +202,7 @@ internal sealed class ManifestPlanner(CommandContext context, InfrastructureMani
                     PlannedChangeType.Remove,
                     $"stack/{stack.Name}",
                     "remove, and keep its volumes",
-                    token => new ChangeSubmitter(context).RunAsync(StackApi.Remove.For(stack.Name), token)
+                    token => new ChangeSubmitter(context).RunAsync(StackApi.Remove.Bind(stack.Name), token)
                 )),
         ];
         foreach (var names in ResourceKindNames.All.Reverse())
@@ -240,7 +240,7 @@ internal sealed class ManifestPlanner(CommandContext context, InfrastructureMani
             context,
             await NodeCommands.UpdateAsync(context, $"{node.Id}", new NodeUpdateRequest(NodeAvailability.Drain), ct)
         ).RunAsync(ct);
-        await context.Api.SendAsync(NodeApi.Remove.For($"{node.Id}"), ct);
+        await context.Api.SendAsync(NodeApi.Remove.Bind($"{node.Id}"), ct);
         context.Printer.WriteLine(
             $"node/{node.Name} is removed. To clean up its machine, stop the worker and run 'gantry worker uninstall' there."
         );

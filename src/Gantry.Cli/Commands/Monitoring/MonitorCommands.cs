@@ -142,7 +142,7 @@ internal static class MonitorCommands
         new Command("stop", "Stop the monitor stack. Its data and configuration are kept")
             .WithChangeOptions(shared)
             .WithAction(shared, (context, ct) =>
-                new ChangeSubmitter(context).RunAsync(StackApi.Stop.For(MonitorStatus.Stack), ct)
+                new ChangeSubmitter(context).RunAsync(StackApi.Stop.Bind(MonitorStatus.Stack), ct)
             );
 
     private static Task<MonitorStatus> GetStatusAsync(CommandContext context, CancellationToken ct) =>

@@ -67,7 +67,7 @@ internal sealed class MonitorCredentials(CommandContext context)
     private async Task CreateTokenAsync(CancellationToken ct)
     {
         RoleGrant[] roles = [new(Role.Viewer)];
-        await context.Api.SendAsync(UserApi.Put.For(MonitorStatus.User, new PutUserRequest(roles)), ct);
+        await context.Api.SendAsync(UserApi.Put.Bind(MonitorStatus.User, new PutUserRequest(roles)), ct);
         var request = new CreateCredentialRequest(
             CredentialKind.Token,
             "prometheus",
@@ -75,7 +75,7 @@ internal sealed class MonitorCredentials(CommandContext context)
             roles,
             (int)TokenLifetime.TotalSeconds
         );
-        var token = await context.Api.CallAsync(UserApi.CreateCredential.For(request), ct);
+        var token = await context.Api.CallAsync(UserApi.CreateCredential.Bind(request), ct);
         await StoreAsync(
             SecretKind.Secret,
             TokenSecret,
@@ -93,7 +93,7 @@ internal sealed class MonitorCredentials(CommandContext context)
         CancellationToken ct
     ) =>
         context.Api.SendAsync(
-            SecretApi.Put(kind).For(name, new PutSecretRequest(Encoding.UTF8.GetBytes(value), labels)),
+            SecretApi.Put(kind).Bind(name, new PutSecretRequest(Encoding.UTF8.GetBytes(value), labels)),
             ct
         );
 }

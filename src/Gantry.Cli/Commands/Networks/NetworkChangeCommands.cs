@@ -42,7 +42,7 @@ internal static class NetworkChangeCommands
                     context.Get(attachable),
                     LabelOption.Parse(context.GetAll(labels))
                 );
-                await context.Api.SendAsync(NetworkApi.Create.For(request).AsDryRun(context.IsDryRun), ct);
+                await context.Api.SendAsync(NetworkApi.Create.Bind(request).AsDryRun(context.IsDryRun), ct);
                 context.Printer.WriteLine(context.IsDryRun ? $"Would create network {request.Name}." : request.Name);
                 return ExitCode.Ok;
             });

@@ -40,7 +40,7 @@ internal static class NetworkStatusCommands
             {
                 var format = context.GetDocumentFormat();
                 var name = context.Get(service) is { } specified
-                    ? (await context.Api.CallAsync(ServiceApi.Get.For(specified), ct)).FullName
+                    ? (await context.Api.CallAsync(ServiceApi.Get.Bind(specified), ct)).FullName
                     : null;
                 var status = await FetchStatusAsync(context, name, ct);
                 context.PrintDocument(

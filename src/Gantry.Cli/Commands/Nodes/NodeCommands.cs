@@ -41,7 +41,7 @@ internal static class NodeCommands
     )
     {
         var named = await NodeNameResolver.ResolveAsync(context, node, ct);
-        return await context.ChangeAsync(NodeApi.Update.For(named, request), ct);
+        return await context.ChangeAsync(NodeApi.Update.Bind(named, request), ct);
     }
 
     /// <param name="state">What the node is now; null for its settings.</param>

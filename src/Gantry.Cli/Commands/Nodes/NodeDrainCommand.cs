@@ -163,7 +163,7 @@ internal static class NodeDrainCommand
     }
 
     private static Task<DrainPlan> GetPlanAsync(CommandContext context, string node, CancellationToken ct) =>
-        context.Api.CallAsync(NodeApi.GetDrainPlan.For(node), ct);
+        context.Api.CallAsync(NodeApi.GetDrainPlan.Bind(node), ct);
 
     private static async Task<int> WaitAsync(
         CommandContext context,

@@ -10,7 +10,7 @@ namespace Gantry.Cli.Commands.Nodes;
 /// </summary>
 internal sealed class NodeDrainMonitor(CommandContext context, NodeItem node)
 {
-    private readonly ApiRequest<ListResponse<DrainBlockingTask>> _blockers = NodeApi.ListDrainBlockers.For(
+    private readonly ApiRequest<ListResponse<DrainBlockingTask>> _blockers = NodeApi.ListDrainBlockers.Bind(
         node.Id.ToString()
     );
     private readonly SortedDictionary<string, DrainBlockingTask> _remaining = [];

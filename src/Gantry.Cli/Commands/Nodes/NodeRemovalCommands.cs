@@ -27,7 +27,7 @@ internal static class NodeRemovalCommands
                 {
                     var node = await NodeNameResolver.ResolveAsync(context, name, ct);
                     var removed = await context.ChangeAsync(
-                        NodeApi.Remove.For(node).WithQuery("force", context.Get(force)),
+                        NodeApi.Remove.Bind(node).WithQuery("force", context.Get(force)),
                         ct
                     );
                     NodeCommands.Print(context, removed, "removed");
@@ -51,7 +51,7 @@ internal static class NodeRemovalCommands
                     async name =>
                     {
                         var node = await NodeNameResolver.ResolveAsync(context, name, ct);
-                        var lost = await context.ChangeAsync(NodeApi.DeclareLost.For(node), ct);
+                        var lost = await context.ChangeAsync(NodeApi.DeclareLost.Bind(node), ct);
                         NodeCommands.Print(context, lost, "down");
                         return ExitCode.Ok;
                     },

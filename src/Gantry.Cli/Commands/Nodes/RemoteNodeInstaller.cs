@@ -197,7 +197,7 @@ internal sealed class RemoteNodeInstaller(CommandContext context, RemoteShell sh
     private async Task<NodeId> JoinAsync(RemoteMachine machine, CancellationToken ct)
     {
         var created = await context.Api.CallAsync(
-            NodeApi.CreateJoinToken.For(new CreateJoinTokenRequest(NodeRole.Worker, TokenSeconds)),
+            NodeApi.CreateJoinToken.Bind(new CreateJoinTokenRequest(NodeRole.Worker, TokenSeconds)),
             ct
         );
         var manager = request.Join ?? created.Managers[0];
@@ -249,7 +249,7 @@ internal sealed class RemoteNodeInstaller(CommandContext context, RemoteShell sh
         using var timeoutCts = new CancellationTokenSource(TimeSpan.FromSeconds(5), context.Time);
         try
         {
-            await context.Api.SendAsync(NodeApi.RevokeJoinToken.For(token.ToString()), timeoutCts.Token);
+            await context.Api.SendAsync(NodeApi.RevokeJoinToken.Bind(token.ToString()), timeoutCts.Token);
         }
         catch (Exception ex) when (ex is CliException or OperationCanceledException)
         {

@@ -69,7 +69,10 @@ internal static class NotificationCommands
                     context.GetAll(to),
                     LabelOption.Parse(context.GetAll(labels))
                 );
-                var channel = await context.ChangeAsync(NotificationApi.PutChannel.For(context.Get(name), request), ct);
+                var channel = await context.ChangeAsync(
+                    NotificationApi.PutChannel.Bind(context.Get(name), request),
+                    ct
+                );
                 context.Printer.WriteNote(
                     context.IsDryRun
                         ? $"Would add channel {channel.Name}."
@@ -88,8 +91,8 @@ internal static class NotificationCommands
             .With(name)
             .WithAction(shared, async (context, ct) =>
             {
-                var read = NotificationApi.GetChannel.For(context.Get(name));
-                var channel = await context.Api.CallAsync(NotificationApi.TestChannel.For(context.Get(name)), ct);
+                var read = NotificationApi.GetChannel.Bind(context.Get(name));
+                var channel = await context.Api.CallAsync(NotificationApi.TestChannel.Bind(context.Get(name)), ct);
                 for (; channel is { Queued: > 0, Problem: null }; channel = await context.Api.CallAsync(read, ct))
                     await Task.Delay(PollInterval, context.Time, ct);
                 if (channel.Problem is { } problem)

@@ -31,7 +31,7 @@ internal static class SilenceCommands
             .WithAction(shared, async (context, ct) =>
             {
                 var silence = await context.ChangeAsync(
-                    NotificationApi.PutSilence.For(
+                    NotificationApi.PutSilence.Bind(
                         context.Get(subject),
                         new SilenceRequest(TimeOptionParser.Parse("--for", context.Get(duration) ?? "1h"))
                     ),

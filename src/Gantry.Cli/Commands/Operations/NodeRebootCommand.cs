@@ -20,7 +20,7 @@ internal static class NodeRebootCommand
             .WithAction(shared, async (context, ct) =>
             {
                 var operation = await context.ChangeAsync(
-                    NodeApi.Reboot.For(
+                    NodeApi.Reboot.Bind(
                         await NodeNameResolver.ResolveAsync(context, context.Get(node), ct),
                         new RebootRequest(context.Get(force))
                     ),

@@ -47,7 +47,7 @@ internal static class OperationCommands
             .With(id, follow)
             .WithAction(shared, async (context, ct) =>
             {
-                var operation = await context.Api.CallAsync(OperationApi.Get.For(context.Get(id)), ct);
+                var operation = await context.Api.CallAsync(OperationApi.Get.Bind(context.Get(id)), ct);
                 if (context.Get(follow))
                     await new OperationMonitor(context, operation.Batch) { Only = operation.Id }.FollowAsync(ct);
                 foreach (
@@ -71,7 +71,7 @@ internal static class OperationCommands
             .With(id, shared.Common.Detach, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var operation = await context.ChangeAsync(OperationApi.Retry.For(context.Get(id)), ct);
+                var operation = await context.ChangeAsync(OperationApi.Retry.Bind(context.Get(id)), ct);
                 if (context.IsDryRun)
                     context.Printer.WriteLine($"Would retry operation {operation.Id}.");
                 else
@@ -96,7 +96,7 @@ internal static class OperationCommands
                     context.Get(ids),
                     async id =>
                     {
-                        var operation = await context.ChangeAsync(OperationApi.Cancel.For(id), ct);
+                        var operation = await context.ChangeAsync(OperationApi.Cancel.Bind(id), ct);
                         context.Printer.WriteLine(
                             $"{(context.IsDryRun ? "Would cancel" : "Cancelled")} operation {operation.Id}."
                         );

@@ -87,7 +87,7 @@ internal static class K3sCommands
             .With(name)
             .WithAction(shared, async (context, ct) =>
             {
-                var item = await context.Api.CallAsync(ResourceApi.GetKubeconfig.For(context.Get(name)), ct);
+                var item = await context.Api.CallAsync(ResourceApi.GetKubeconfig.Bind(context.Get(name)), ct);
                 context.Printer.WriteLine(item.Kubeconfig.TrimEnd());
                 return ExitCode.Ok;
             });

@@ -22,9 +22,9 @@ internal sealed class ResourceClient(CommandContext context, ResourceKind kind)
     /// <summary>Changes the spec as it is stored now. With the same spec, it repairs the resource.</summary>
     public async Task<int> UpdateAsync(string name, Func<ResourceSpec, ResourceSpec> change, CancellationToken ct)
     {
-        var current = await context.Api.CallAsync(ResourceApi.Get(kind).For(name), ct);
+        var current = await context.Api.CallAsync(ResourceApi.Get(kind).Bind(name), ct);
         return await SendAsync(
-            CreatePut(name, change(current.Spec), context.IsDryRun).IfMatch($"{current.Version}"),
+            CreatePut(name, change(current.Spec), context.IsDryRun).ExpectETag($"{current.Version}"),
             ct
         );
     }
@@ -56,10 +56,10 @@ internal sealed class ResourceClient(CommandContext context, ResourceKind kind)
     }
 
     private ApiRequest<ResourceItem> CreatePut(string name, ResourceSpec spec, bool isDryRun) =>
-        ResourceApi.Put(kind).For(name, spec).AsDryRun(isDryRun);
+        ResourceApi.Put(kind).Bind(name, spec).AsDryRun(isDryRun);
 
     private ApiRequest<ResourceItem> CreateDelete(string name, bool deletesData, bool isDryRun) =>
-        ResourceApi.Remove(kind).For(name).WithQuery("deleteData", deletesData).AsDryRun(isDryRun);
+        ResourceApi.Remove(kind).Bind(name).WithQuery("deleteData", deletesData).AsDryRun(isDryRun);
 
     private async Task<int> SendAsync(ApiRequest<ResourceItem> request, CancellationToken ct)
     {

@@ -78,7 +78,7 @@ internal static class S3Commands
             .WithAction(shared, async (context, ct) =>
             {
                 var format = context.GetDocumentFormat();
-                var access = await context.Api.CallAsync(ResourceApi.GetS3Credentials.For(context.Get(name)), ct);
+                var access = await context.Api.CallAsync(ResourceApi.GetS3Credentials.Bind(context.Get(name)), ct);
                 context.PrintDocument(
                     format,
                     access,

@@ -40,7 +40,7 @@ internal static class RegistryCommands
                 if (string.IsNullOrEmpty(password))
                     throw CliException.CreateUsageError("The password is empty.");
                 var item = await context.ChangeAsync(
-                    RegistryLoginApi.Put.For(
+                    RegistryLoginApi.Put.Bind(
                         context.Get(host),
                         new RegistryLoginRequest(name, password) { Labels = LabelOption.Parse(context.GetAll(labels)) }
                     ),

@@ -84,7 +84,7 @@ internal static class SecretCommands
                 : await InputFile.ReadAsync(context, context.Get(file), ct);
             var request = SecretApi
                 .Put(kind)
-                .For(context.Get(name), new PutSecretRequest(value, LabelOption.Parse(context.GetAll(labels))))
+                .Bind(context.Get(name), new PutSecretRequest(value, LabelOption.Parse(context.GetAll(labels))))
                 .AsDryRun(context.IsDryRun);
             var item = await context.Api.CallAsync(isNew ? request.Expect(isNew) : request, ct);
             context.Printer.WriteLine(

@@ -49,7 +49,7 @@ internal static class SecretHistoryCommands
             .With(name)
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, (context, ct) =>
-                context.ListAsync(SecretApi.ListVersions(kind).For(context.Get(name)), DefineVersionTable, ct)
+                context.ListAsync(SecretApi.ListVersions(kind).Bind(context.Get(name)), DefineVersionTable, ct)
             );
     }
 
@@ -61,7 +61,7 @@ internal static class SecretHistoryCommands
             .With(name)
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, (context, ct) =>
-                context.ListAsync(SecretApi.ListConsumers(kind).For(context.Get(name)), DefineConsumerTable, ct)
+                context.ListAsync(SecretApi.ListConsumers(kind).Bind(context.Get(name)), DefineConsumerTable, ct)
             );
     }
 
@@ -82,7 +82,7 @@ internal static class SecretHistoryCommands
             .WithAction(shared, async (context, ct) =>
             {
                 var item = await context.ChangeAsync(
-                    SecretApi.RollBack(kind).For(context.Get(name), new SecretRollbackRequest(context.Get(version))),
+                    SecretApi.RollBack(kind).Bind(context.Get(name), new SecretRollbackRequest(context.Get(version))),
                     ct
                 );
                 context.Printer.WriteLine(
@@ -157,7 +157,7 @@ internal static class SecretHistoryCommands
         {
             pruned.Add(
                 await context.Api.CallAsync(
-                    SecretApi.Prune(kind).For(name, new SecretPruneRequest(all)).AsDryRun(dryRun),
+                    SecretApi.Prune(kind).Bind(name, new SecretPruneRequest(all)).AsDryRun(dryRun),
                     ct
                 )
             );

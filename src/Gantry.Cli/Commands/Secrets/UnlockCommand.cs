@@ -27,7 +27,7 @@ internal static class UnlockCommand
                     ct
                 );
                 var state = await context.ChangeAsync(
-                    SecretApi.Unlock.For(new UnlockSecretsRequest(passphrase, context.Get(remove))),
+                    SecretApi.Unlock.Bind(new UnlockSecretsRequest(passphrase, context.Get(remove))),
                     ct
                 );
                 context.Printer.WriteLine(

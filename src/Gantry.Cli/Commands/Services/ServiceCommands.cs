@@ -90,7 +90,7 @@ internal static class ServiceCommands
                     [.. replicas.Keys],
                     service =>
                         new ChangeSubmitter(context).RunAsync(
-                            ServiceApi.Scale.For(service, new ScaleRequest(replicas[service])),
+                            ServiceApi.Scale.Bind(service, new ScaleRequest(replicas[service])),
                             ct
                         ),
                     ct
@@ -124,7 +124,7 @@ internal static class ServiceCommands
                 PerObjectCommandRunner.RunAsync(
                     context,
                     context.Get(services),
-                    service => new ChangeSubmitter(context).RunAsync(route.For(service), ct),
+                    service => new ChangeSubmitter(context).RunAsync(route.Bind(service), ct),
                     ct
                 )
             );
@@ -157,7 +157,7 @@ internal static class ServiceCommands
             return await PerObjectCommandRunner.RunAsync(
                 context,
                 names,
-                service => new ChangeSubmitter(context).RunAsync(ServiceApi.Remove.For(service), ct),
+                service => new ChangeSubmitter(context).RunAsync(ServiceApi.Remove.Bind(service), ct),
                 ct
             );
         });

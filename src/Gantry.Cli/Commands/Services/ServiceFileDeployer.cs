@@ -69,7 +69,7 @@ internal sealed class ServiceFileDeployer
             Origin = current?.Origin ?? StackOrigin.Service,
         };
         return await submitter.RunAsync(
-            StackApi.Deploy.For(file.StackName, request) with
+            StackApi.Deploy.Bind(file.StackName, request) with
             {
                 Headers = [current is null ? ("If-None-Match", "*") : ("If-Match", $"\"{current.Tag}\"")],
             },

@@ -70,7 +70,7 @@ internal static class ServiceUpdateCommand
                         request == new ServiceUpdateRequest()
                         && deployer.Flags.FindGiven(context) is null
                         && !context.Get(withAuth)
-                        ? await new ChangeSubmitter(context).RunAsync(ServiceApi.RollBack.For(name), ct)
+                        ? await new ChangeSubmitter(context).RunAsync(ServiceApi.RollBack.Bind(name), ct)
                         : throw CliException.CreateUsageError("--rollback cannot be combined with other changes.");
                 if (deployer.Flags.FindGiven(context) is not { } flag)
                     return await OverrideAsync(context, name, request, context.Get(withAuth), ct);
@@ -99,7 +99,7 @@ internal static class ServiceUpdateCommand
         {
             RegistryLogins = await ReadLoginsAsync(context, service, request.Image, sendsLogin, ct),
         };
-        return await new ChangeSubmitter(context).RunAsync(ServiceApi.Update.For(service, request), ct);
+        return await new ChangeSubmitter(context).RunAsync(ServiceApi.Update.Bind(service, request), ct);
     }
 
     // The file describes the service as it runs, so a change that was rolled back does not return with the next one.
@@ -110,9 +110,9 @@ internal static class ServiceUpdateCommand
         CancellationToken ct
     )
     {
-        var service = await context.Api.CallAsync(ServiceApi.Get.For(name), ct);
+        var service = await context.Api.CallAsync(ServiceApi.Get.Bind(name), ct);
         var current = await context.Api.CallAsync(
-            StackApi.GetConfig.For(service.Stack).WithQuery("format", "json"),
+            StackApi.GetConfig.Bind(service.Stack).WithQuery("format", "json"),
             ct
         );
         return current.Origin.IsGenerated
@@ -150,7 +150,7 @@ internal static class ServiceUpdateCommand
     {
         if (image is null && !isRequested)
             return null;
-        image ??= (await context.Api.CallAsync(ServiceApi.Get.For(service), ct)).Image;
+        image ??= (await context.Api.CallAsync(ServiceApi.Get.Bind(service), ct)).Image;
         var host = ImageReferenceParser.GetRegistryHost(image);
         var logins = await new DockerLoginReader(context.Environment).ReadLoginsAsync([host], ct);
         if (logins.Count > 0)

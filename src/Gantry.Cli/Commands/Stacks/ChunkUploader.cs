@@ -25,7 +25,7 @@ internal static class ChunkUploader
             if (bytes - sentBytes < BatchBytes && index < missing.Count - 1)
                 continue;
 
-            await context.Api.CallAsync(StackApi.UploadChunks.For(plan.Stack, new ChunkUploadRequest(batch)), ct);
+            await context.Api.CallAsync(StackApi.UploadChunks.Bind(plan.Stack, new ChunkUploadRequest(batch)), ct);
             (batch, sentBytes) = ([], bytes);
             if (bytes >= BatchBytes && !context.IsQuiet)
                 context.Printer.WriteNote(

@@ -54,7 +54,7 @@ internal sealed class ComposeConfigPrinter(CommandContext context, ComposeConfig
         if (Array.Find(local, context.IsGiven) is { } other)
             throw CliException.CreateUsageError($"--deployed and {other.Name} cannot be used together.");
         var request = StackApi
-            .GetConfig.For(stack ?? throw CliException.CreateUsageError("--deployed needs the name of a stack."))
+            .GetConfig.Bind(stack ?? throw CliException.CreateUsageError("--deployed needs the name of a stack."))
             .WithQuery("format", GetOutputFormat() == ComposeOutputFormat.Json ? "json" : "yaml");
         return await PrintAsync((await context.Api.CallAsync(request, ct)).Text, ct);
     }

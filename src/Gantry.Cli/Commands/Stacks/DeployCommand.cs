@@ -142,7 +142,7 @@ internal static class DeployCommand
         if (request.Sources is not null)
             await ChunkUploader.RunAsync(context, (preview ?? await PreviewAsync()).Plan, readChunk, ct);
         return await new ChangeSubmitter(context).DeployAsync(
-            StackApi.Deploy.For(stack, request) with
+            StackApi.Deploy.Bind(stack, request) with
             {
                 Headers = headers,
             },
@@ -150,7 +150,7 @@ internal static class DeployCommand
         );
 
         Task<StackChangeResponse> PreviewAsync() =>
-            context.Api.CallAsync(StackApi.Deploy.For(stack, request).AsDryRun(), ct);
+            context.Api.CallAsync(StackApi.Deploy.Bind(stack, request).AsDryRun(), ct);
     }
 
     private static async Task<bool> ConfirmAsync(

@@ -96,6 +96,6 @@ internal static class PlanCommand
     )
     {
         var (stack, request) = await requestBuilder.GatherAsync(isDryRun: true, ct);
-        return await context.Api.CallAsync(StackApi.Deploy.For(stack, request).AsDryRun(), ct);
+        return await context.Api.CallAsync(StackApi.Deploy.Bind(stack, request).AsDryRun(), ct);
     }
 }

@@ -48,7 +48,7 @@ internal static class StackCommands
             .With(stack)
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, (context, ct) =>
-                context.ListAsync(StackApi.ListServices.For(context.Get(stack)), ServiceTableDefinition.Create, ct)
+                context.ListAsync(StackApi.ListServices.Bind(context.Get(stack)), ServiceTableDefinition.Create, ct)
             );
     }
 
@@ -84,7 +84,7 @@ internal static class StackCommands
         if (!context.IsDryRun && !context.Get(context.Common.Yes))
         {
             var preview = await context.Api.CallAsync(
-                StackApi.Remove.For(stack).WithQuery("volumes", withVolumes).AsDryRun(),
+                StackApi.Remove.Bind(stack).WithQuery("volumes", withVolumes).AsDryRun(),
                 ct
             );
             var question = withVolumes
@@ -95,7 +95,7 @@ internal static class StackCommands
         }
 
         return await new ChangeSubmitter(context).RunAsync(
-            StackApi.Remove.For(stack).WithQuery("volumes", withVolumes),
+            StackApi.Remove.Bind(stack).WithQuery("volumes", withVolumes),
             ct
         );
     }
@@ -115,7 +115,7 @@ internal static class StackCommands
                 PerObjectCommandRunner.RunAsync(
                     context,
                     context.Get(stacks),
-                    stack => new ChangeSubmitter(context).RunAsync(route.For(stack), ct),
+                    stack => new ChangeSubmitter(context).RunAsync(route.Bind(stack), ct),
                     ct
                 )
             );

@@ -16,7 +16,7 @@ internal static class StackHistoryCommands
             .With(stack)
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, (context, ct) =>
-                context.ListAsync(StackApi.ListRevisions.For(context.Get(stack)), DefineTable, ct)
+                context.ListAsync(StackApi.ListRevisions.Bind(context.Get(stack)), DefineTable, ct)
             );
     }
 
@@ -38,7 +38,7 @@ internal static class StackHistoryCommands
             .WithAction(shared, async (context, ct) =>
             {
                 var request = StackApi
-                    .Diff.For(context.Get(stack))
+                    .Diff.Bind(context.Get(stack))
                     .WithQuery("from", context.Get(from))
                     .WithQuery("to", context.Get(to));
                 var difference = await context.Api.CallAsync(request, ct);
@@ -71,7 +71,7 @@ internal static class StackHistoryCommands
             .WithAction(shared, (context, ct) =>
                 new ChangeSubmitter(context).RunAsync(
                     StackApi
-                        .RollBack.For(context.Get(stack))
+                        .RollBack.Bind(context.Get(stack))
                         .WithQuery("revision", context.Get(revision))
                         .WithQuery("runJobs", context.Get(runJobs)),
                     ct

@@ -75,7 +75,7 @@ internal static class SwarmCommands
                 );
                 var gathered = await new ComposeBundleGatherer(context.Environment).GatherWholeAsync(source, ct);
                 var operation = await context.ChangeAsync(
-                    ResourceApi.DeployToSwarm.For(
+                    ResourceApi.DeployToSwarm.Bind(
                         context.Get(name),
                         new SwarmDeployRequest(context.Get(stack), gathered.Bundle with { RegistryLogins = [] })
                     ),

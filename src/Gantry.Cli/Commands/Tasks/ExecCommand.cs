@@ -50,7 +50,7 @@ internal static class ExecCommand
         ListResponse<TaskItem> tasks;
         try
         {
-            var service = await context.Api.CallAsync(ServiceApi.Get.For(subject), ct);
+            var service = await context.Api.CallAsync(ServiceApi.Get.Bind(subject), ct);
             tasks = await context.Api.CallAsync(TaskApi.List.WithQuery("service", service.Id.ToString()), ct);
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)

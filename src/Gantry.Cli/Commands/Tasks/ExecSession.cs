@@ -30,7 +30,7 @@ internal sealed class ExecSession(ApiClient api, CliEnvironment environment, Exe
     {
         try
         {
-            return await api.ConnectWebSocketAsync(TaskApi.Exec.For(task), TaskApi.ExecProtocol, ct);
+            return await api.ConnectWebSocketAsync(TaskApi.Exec.Bind(task), TaskApi.ExecProtocol, ct);
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.Error)
         {

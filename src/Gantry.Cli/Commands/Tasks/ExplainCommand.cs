@@ -35,11 +35,11 @@ internal static class ExplainCommand
     {
         try
         {
-            return await context.Api.CallAsync(ServiceApi.Explain.For(subject), ct);
+            return await context.Api.CallAsync(ServiceApi.Explain.Bind(subject), ct);
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
         {
-            return await context.Api.CallAsync(TaskApi.Explain.For(subject), ct);
+            return await context.Api.CallAsync(TaskApi.Explain.Bind(subject), ct);
         }
     }
 }

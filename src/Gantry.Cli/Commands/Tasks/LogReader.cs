@@ -57,12 +57,12 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
         // Names of stacks have no dot; those of services and tasks may. Tasks are tried last.
         if (
             !subject.Contains('.')
-            && await FindAsync(StackApi.ListServices.For(subject), ct) is { Items.Count: > 0 } services
+            && await FindAsync(StackApi.ListServices.Bind(subject), ct) is { Items.Count: > 0 } services
         )
             return [.. services.Items.Select(s => LogSource.FromService(s))];
         try
         {
-            var service = await context.Api.CallAsync(ServiceApi.Get.For(subject), ct);
+            var service = await context.Api.CallAsync(ServiceApi.Get.Bind(subject), ct);
             return [LogSource.FromService(service)];
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
@@ -232,8 +232,8 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
     private sealed record LogSource(string Name, ApiRequest<LogLine> Request, bool IsOneTask)
     {
         public static LogSource FromService(ServiceItem service) =>
-            new(service.FullName, ServiceApi.ReadLogs.For(service.Id.ToString()), IsOneTask: false);
+            new(service.FullName, ServiceApi.ReadLogs.Bind(service.Id.ToString()), IsOneTask: false);
 
-        public static LogSource FromTask(string id) => new(id, TaskApi.ReadLogs.For(id), IsOneTask: true);
+        public static LogSource FromTask(string id) => new(id, TaskApi.ReadLogs.Bind(id), IsOneTask: true);
     }
 }

@@ -120,7 +120,7 @@ internal static class LogsCommand
 
     private static async Task<int?> FindLastRunAsync(CommandContext context, string service, CancellationToken ct)
     {
-        var runs = await context.Api.CallAsync(JobApi.ListRuns.For(service), ct);
+        var runs = await context.Api.CallAsync(JobApi.ListRuns.Bind(service), ct);
         return runs.Items.LastOrDefault(r => r.StartedAt is not null)?.Number
             ?? throw new CliException(
                 ExitCode.NotFound,

@@ -59,7 +59,7 @@ internal static class TaskChangeCommands
                     context.Get(tasks),
                     async name =>
                     {
-                        var task = await context.ChangeAsync(route.For(name), ct);
+                        var task = await context.ChangeAsync(route.Bind(name), ct);
                         context.Printer.WriteLine(context.IsDryRun ? $"Would stop {task.Name}." : $"{task.Id}");
                         return ExitCode.Ok;
                     },

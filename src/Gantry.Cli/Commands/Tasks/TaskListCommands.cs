@@ -140,7 +140,7 @@ internal static class TaskListCommands
         CancellationToken ct
     )
     {
-        var owner = choice.Query is (Stack, { } stack) ? StackApi.Get.For(stack) : null;
+        var owner = choice.Query is (Stack, { } stack) ? StackApi.Get.Bind(stack) : null;
         var isAsSent = owner is null && choice.Scope is null && nodeIds is null;
         return isAsSent || context.Get(context.Common.Watch)
             ? context.ListAsync(request, DefineSelectedTable, ct)
@@ -172,7 +172,7 @@ internal static class TaskListCommands
             names,
             async name =>
             {
-                var service = await context.Api.CallAsync(ServiceApi.Get.For(name), ct);
+                var service = await context.Api.CallAsync(ServiceApi.Get.Bind(name), ct);
                 found.Add(service.Id.ToString());
                 return ExitCode.Ok;
             },
@@ -202,7 +202,7 @@ internal static class TaskListCommands
             async name =>
             {
                 var id = await NodeNameResolver.ResolveAsync(context, name, ct);
-                found.Add((await context.Api.CallAsync(NodeApi.Get.For(id), ct)).Name);
+                found.Add((await context.Api.CallAsync(NodeApi.Get.Bind(id), ct)).Name);
                 return ExitCode.Ok;
             },
             ct

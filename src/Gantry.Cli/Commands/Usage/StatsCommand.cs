@@ -32,7 +32,7 @@ internal static class StatsCommand
                     names,
                     async name =>
                     {
-                        named.Add((await context.Api.CallAsync(ServiceApi.Get.For(name), ct)).Id.ToString());
+                        named.Add((await context.Api.CallAsync(ServiceApi.Get.Bind(name), ct)).Id.ToString());
                         return ExitCode.Ok;
                     },
                     ct

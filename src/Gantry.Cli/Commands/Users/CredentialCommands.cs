@@ -67,7 +67,7 @@ internal static class CredentialCommands
                 {
                     Labels = LabelOption.Parse(context.GetAll(labels)),
                 };
-                var created = await context.ChangeAsync(UserApi.CreateCredential.For(request), ct);
+                var created = await context.ChangeAsync(UserApi.CreateCredential.Bind(request), ct);
                 context.Printer.WriteLine(
                     context.IsDryRun
                         ? $"Would create {created.Credential.Name} for {created.Credential.User}, valid until {created.Credential.ExpiresAt:u}."

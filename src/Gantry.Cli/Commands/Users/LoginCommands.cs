@@ -133,7 +133,7 @@ internal static class LoginCommands
             verifier,
             Environment.MachineName
         );
-        return await api.CallAsync(LoginApi.RedeemSsoCode.For(request), ct);
+        return await api.CallAsync(LoginApi.RedeemSsoCode.Bind(request), ct);
     }
 
     private static async Task<LoginResponse> LogInWithPasswordAsync(
@@ -162,7 +162,7 @@ internal static class LoginCommands
             return await SendAsync(request with { Otp = await TotpCommands.ReadOtpAsync(context, fromInput, ct) });
         }
 
-        Task<LoginResponse> SendAsync(LoginRequest body) => api.CallAsync(LoginApi.LogIn.For(body), ct);
+        Task<LoginResponse> SendAsync(LoginRequest body) => api.CallAsync(LoginApi.LogIn.Bind(body), ct);
     }
 
     private static async Task<string> EstablishTrustAsync(

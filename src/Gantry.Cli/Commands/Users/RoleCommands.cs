@@ -35,7 +35,7 @@ internal static class RoleCommands
             .WithAction(shared, async (context, ct) =>
             {
                 var format = context.GetDocumentFormat();
-                var role = await context.Api.CallAsync(UserApi.GetRole.For(context.Get(name)), ct);
+                var role = await context.Api.CallAsync(UserApi.GetRole.Bind(context.Get(name)), ct);
                 context.PrintDocument(
                     format,
                     role,

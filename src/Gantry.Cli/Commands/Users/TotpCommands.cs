@@ -43,7 +43,7 @@ internal static class TotpCommands
                     context.Printer.WriteLine($"Add this key to your authenticator app: {secret}");
                 context.Printer.Flush();
                 var request = new TotpRequest(password, await ReadOtpAsync(context, fromInput, ct), secret);
-                await context.Api.SendAsync(LoginApi.ChangeTotp.For(request), ct);
+                await context.Api.SendAsync(LoginApi.ChangeTotp.Bind(request), ct);
                 context.Printer.WriteLine($"One-time passwords are {(isOn ? "on" : "off")}.");
                 return ExitCode.Ok;
             });

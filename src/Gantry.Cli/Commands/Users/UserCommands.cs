@@ -195,7 +195,7 @@ internal static class UserCommands
                     ct
                 );
                 var request = new ChangePasswordRequest(current, await ReadPasswordAsync(context, fromInput, ct));
-                await context.Api.SendAsync(LoginApi.ChangePassword.For(request), ct);
+                await context.Api.SendAsync(LoginApi.ChangePassword.Bind(request), ct);
                 context.Printer.WriteLine("Password changed.");
                 return ExitCode.Ok;
             });
@@ -226,7 +226,7 @@ internal static class UserCommands
             .With(name, issuer, audience, claims, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var user = await context.Api.CallAsync(UserApi.Get.For(context.Get(name)), ct);
+                var user = await context.Api.CallAsync(UserApi.Get.Bind(context.Get(name)), ct);
                 var rule = new TrustRule(
                     context.Get(issuer) ?? "",
                     context.Get(audience) ?? "",
@@ -340,7 +340,7 @@ internal static class UserCommands
             {
                 var item = await context.ChangeAsync(
                     UserApi
-                        .PutGroup.For(
+                        .PutGroup.Bind(
                             context.Get(name),
                             new PutUserGroupRequest(ParseRoles(context.GetAll(roles)), context.GetAll(allow))
                             {
@@ -368,7 +368,7 @@ internal static class UserCommands
         PutUserRequest request,
         bool isNew,
         CancellationToken ct
-    ) => context.ChangeAsync(UserApi.Put.For(name, request).Expect(isNew), ct);
+    ) => context.ChangeAsync(UserApi.Put.Bind(name, request).Expect(isNew), ct);
 
     private static async Task<string> ReadPasswordAsync(CommandContext context, bool fromInput, CancellationToken ct)
     {

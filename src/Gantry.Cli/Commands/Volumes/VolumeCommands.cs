@@ -106,7 +106,7 @@ internal static class VolumeCommands
             names,
             async name =>
             {
-                listPrinter.PrintOne(withSize(await context.Api.CallAsync(VolumeApi.Get.For(name), ct)));
+                listPrinter.PrintOne(withSize(await context.Api.CallAsync(VolumeApi.Get.Bind(name), ct)));
                 return ExitCode.Ok;
             },
             ct

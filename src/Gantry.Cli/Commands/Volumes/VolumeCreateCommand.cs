@@ -60,7 +60,7 @@ internal static class VolumeCreateCommand
                     LabelOption.Parse(context.GetAll(options)),
                     LabelOption.Parse(context.GetAll(labels))
                 );
-                await context.Api.SendAsync(VolumeApi.Create.For(request).AsDryRun(context.IsDryRun), ct);
+                await context.Api.SendAsync(VolumeApi.Create.Bind(request).AsDryRun(context.IsDryRun), ct);
                 context.Printer.WriteLine(context.IsDryRun ? $"Would create volume {request.Name}." : request.Name);
                 return ExitCode.Ok;
             });

@@ -33,7 +33,7 @@ internal static class VolumeHomeCommands
                 );
                 return ChangeAsync(
                     context,
-                    VolumeApi.Use.For(name, request),
+                    VolumeApi.Use.Bind(name, request),
                     $"Use the copy of volume {name} on {request.Node}? Services will not see changes that only other copies have.",
                     $"Volume {name} {(context.IsDryRun ? "would use" : "now uses")} the copy on {request.Node}.",
                     new VolumeServiceMonitor(context, name, request.Node),
@@ -59,7 +59,7 @@ internal static class VolumeHomeCommands
                 var name = context.Get(volume);
                 return ChangeAsync(
                     context,
-                    VolumeApi.Reset.For(name, new VolumeResetRequest(context.Get(node))),
+                    VolumeApi.Reset.Bind(name, new VolumeResetRequest(context.Get(node))),
                     $"Start the services of volume {name} without its data?",
                     $"Volume {name} {(context.IsDryRun ? "would be" : "was")} reset: the replicas that lost their data start with an empty volume.",
                     monitor: null,
@@ -70,7 +70,7 @@ internal static class VolumeHomeCommands
 
     /// <summary>Makes a node's copy the current one, without asking.</summary>
     public static Task UseAsync(CommandContext context, string volume, string node, CancellationToken ct) =>
-        context.Api.SendAsync(VolumeApi.Use.For(volume, new VolumeUseRequest(node)), ct);
+        context.Api.SendAsync(VolumeApi.Use.Bind(volume, new VolumeUseRequest(node)), ct);
 
     /// <summary>Asks on the terminal which copy to use, for each volume of a plan that has several.</summary>
     /// <returns>False if the user has not chosen.</returns>

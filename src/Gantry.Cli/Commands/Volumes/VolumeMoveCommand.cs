@@ -56,7 +56,7 @@ internal static class VolumeMoveCommand
         CancellationToken ct
     )
     {
-        var item = await context.ChangeAsync(VolumeApi.Move.For(volume, request), ct);
+        var item = await context.ChangeAsync(VolumeApi.Move.Bind(volume, request), ct);
         if (item.Move is not { Message: null } move)
         {
             context.Printer.WriteLine($"Volume {volume} is already on {string.Join(", ", item.Nodes)}.");
@@ -111,7 +111,7 @@ internal static class VolumeMoveCommand
     {
         await foreach (var _ in context.Api.WatchAsync(VolumeApi.List, ct))
         {
-            var move = (await context.Api.CallAsync(VolumeApi.Get.For(volume), ct)).Move;
+            var move = (await context.Api.CallAsync(VolumeApi.Get.Bind(volume), ct)).Move;
             if (move?.Id != id)
                 break;
             if (move.Message is not null)
@@ -126,7 +126,7 @@ internal static class VolumeMoveCommand
 
     private static async Task<int> CancelAsync(CommandContext context, string volume, CancellationToken ct)
     {
-        var item = await context.ChangeAsync(VolumeApi.CancelMove.For(volume), ct);
+        var item = await context.ChangeAsync(VolumeApi.CancelMove.Bind(volume), ct);
         context.Printer.WriteLine(
             context.IsDryRun ? $"Would cancel the move of volume {volume}." : item.Move?.Message ?? ""
         );

@@ -142,5 +142,5 @@ internal static class VolumeRemovalCommands
         string? node,
         bool isDryRun,
         CancellationToken ct
-    ) => context.Api.CallAsync(VolumeApi.Remove.For(volume).WithQuery("node", node).AsDryRun(isDryRun), ct);
+    ) => context.Api.CallAsync(VolumeApi.Remove.Bind(volume).WithQuery("node", node).AsDryRun(isDryRun), ct);
 }

@@ -34,11 +34,11 @@ public sealed class ControlApiTests
             ["shop_web.1", "shop_web.2"],
             (await rig.CallAsync(TaskApi.List.WithQuery("service", "web"))).Items.Select(t => t.Name)
         );
-        Assert.Equal("running", (await rig.CallAsync(StackApi.Get.For("shop"))).State);
+        Assert.Equal("running", (await rig.CallAsync(StackApi.Get.Bind("shop"))).State);
         Assert.Equal(2, Assert.Single((await rig.CallAsync(NodeApi.List)).Items).Tasks);
         Assert.Equal(
             DeploymentState.Succeeded,
-            (await rig.CallAsync(DeploymentApi.Get.For($"{change.DeploymentId}"))).State
+            (await rig.CallAsync(DeploymentApi.Get.Bind($"{change.DeploymentId}"))).State
         );
         Assert.Equal(2, Assert.Single((await rig.CallAsync(DeploymentApi.List)).Items).Tasks.Count);
         Assert.Empty(Assert.Single((await rig.CallAsync(DeploymentApi.List.WithQuery("brief", true))).Items).Tasks);
@@ -280,7 +280,7 @@ public sealed class ControlApiTests
             (
                 await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", $$"""{"replicas":{{replicas}}}""")
             ).Dispose();
-            Assert.Equal(replicas, (await rig.CallAsync(ServiceApi.Get.For("web"))).Wanted);
+            Assert.Equal(replicas, (await rig.CallAsync(ServiceApi.Get.Bind("web"))).Wanted);
         }
     }
 
@@ -351,7 +351,7 @@ public sealed class ControlApiTests
         (await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/start")).Dispose();
         await rig.WhenInServiceAsync("shop", 4);
 
-        var service = await rig.CallAsync(ServiceApi.Get.For("web"));
+        var service = await rig.CallAsync(ServiceApi.Get.Bind("web"));
         Assert.Equal(["replicas 4 (file: 2)", "image web:2 (file: web:1)"], service.Overrides);
     }
 

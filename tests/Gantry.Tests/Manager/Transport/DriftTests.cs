@@ -63,7 +63,7 @@ public sealed class DriftTests
         (await rig.DeployAsync("shop", Web)).Dispose();
         await rig.WaitUntilFinishedAsync();
 
-        var network = await rig.CallAsync(NetworkApi.Get.For("shop_back"));
+        var network = await rig.CallAsync(NetworkApi.Get.Bind("shop_back"));
         var volume = Assert.Single((await rig.CallAsync(VolumeApi.List)).Items);
 
         Assert.Equal("internal: false → true; options: +com.docker.network.driver.mtu", network.Drift["n1"]);
@@ -78,8 +78,8 @@ public sealed class DriftTests
             rig.Store.Current.FindVolume("shop_data")!.Spec
         );
 
-        Assert.Empty((await rig.CallAsync(NetworkApi.Get.For("shop_back"))).Drift);
-        Assert.Empty((await rig.CallAsync(VolumeApi.Get.For("shop_data"))).Drift);
+        Assert.Empty((await rig.CallAsync(NetworkApi.Get.Bind("shop_back"))).Drift);
+        Assert.Empty((await rig.CallAsync(VolumeApi.Get.Bind("shop_data"))).Drift);
         Assert.Empty((await StrictAsync(rig)).Warnings);
     }
 

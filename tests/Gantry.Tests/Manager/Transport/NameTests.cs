@@ -32,10 +32,10 @@ public sealed class NameTests
                     "shop_Web.1",
                 ]
         )
-            Assert.EndsWith(name, (await rig.CallAsync(TaskApi.Get.For($"{name}"))).Name, StringComparison.Ordinal);
+            Assert.EndsWith(name, (await rig.CallAsync(TaskApi.Get.Bind($"{name}"))).Name, StringComparison.Ordinal);
         Assert.Equal(
             "peer0.org1.example.com",
-            (await rig.CallAsync(ServiceApi.Get.For("shop_peer0.org1.example.com"))).Name
+            (await rig.CallAsync(ServiceApi.Get.Bind("shop_peer0.org1.example.com"))).Name
         );
     }
 

@@ -21,9 +21,9 @@ public sealed class SingleItemTests
         (await rig.SendAsync(HttpMethod.Put, "/v1/registries/localhost:5000", Login)).Dispose();
         await rig.WhenInServiceAsync("shop", 1);
 
-        Assert.Equal("shop", (await rig.CallAsync(VolumeApi.Get.For("shop_data"))).Stack);
-        Assert.Equal("shop", (await rig.CallAsync(NetworkApi.Get.For("shop_default"))).Stack);
-        Assert.Equal("ann", (await rig.CallAsync(RegistryLoginApi.Get.For("localhost:5000"))).Username);
+        Assert.Equal("shop", (await rig.CallAsync(VolumeApi.Get.Bind("shop_data"))).Stack);
+        Assert.Equal("shop", (await rig.CallAsync(NetworkApi.Get.Bind("shop_default"))).Stack);
+        Assert.Equal("ann", (await rig.CallAsync(RegistryLoginApi.Get.Bind("localhost:5000"))).Username);
     }
 
     [Theory]

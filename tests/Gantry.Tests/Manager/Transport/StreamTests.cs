@@ -297,10 +297,10 @@ public sealed class StreamTests
         await using var rig = await CreateDeployedRigAsync();
         rig.Worker = _ => Lines([("last words", 1)]);
 
-        var explanation = await rig.CallAsync(TaskApi.Explain.For("shop_web.1"));
+        var explanation = await rig.CallAsync(TaskApi.Explain.Bind("shop_web.1"));
 
         Assert.Equal(["last words"], explanation.LastLogLines);
-        Assert.Equal("running", (await rig.CallAsync(ServiceApi.Explain.For("web"))).State);
+        Assert.Equal("running", (await rig.CallAsync(ServiceApi.Explain.Bind("web"))).State);
     }
 
     [Fact]

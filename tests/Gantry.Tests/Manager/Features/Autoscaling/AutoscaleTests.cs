@@ -149,7 +149,7 @@ public sealed class AutoscaleTests : IAsyncLifetime
         await _rig.WhenAsync(_ => Service.ImageVolumePaths.Count > 0);
 
         Assert.Equal(1, await MeasureAsync(cores: 2));
-        var item = await _rig.CallAsync(ServiceApi.Get.For("shop_web"));
+        var item = await _rig.CallAsync(ServiceApi.Get.Bind("shop_web"));
         Assert.Contains("/db", item.Blocked, StringComparison.Ordinal);
     }
 

@@ -202,7 +202,7 @@ public sealed class ResolveImageTests
             (change.Kind, Assert.Single(change.Reasons))
         );
         Assert.Empty(change.Tasks);
-        Assert.True((await rig.CallAsync(ServiceApi.Get.For("web"))).Spec.ImageByName);
+        Assert.True((await rig.CallAsync(ServiceApi.Get.Bind("web"))).Spec.ImageByName);
         Assert.Equal([null], await IdentitiesAsync(rig));
     }
 

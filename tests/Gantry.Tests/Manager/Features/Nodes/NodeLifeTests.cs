@@ -97,7 +97,7 @@ public sealed class NodeLifeTests
         Assert.Equal((HttpStatusCode.UnprocessableEntity, HttpStatusCode.OK), (response.StatusCode, forced.StatusCode));
         Assert.Contains(
             "gantry volume reset shop_data",
-            (await rig.CallAsync(VolumeApi.Get.For("shop_data"))).Problem,
+            (await rig.CallAsync(VolumeApi.Get.Bind("shop_data"))).Problem,
             StringComparison.Ordinal
         );
     }

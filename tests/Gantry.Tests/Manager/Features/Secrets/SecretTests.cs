@@ -105,14 +105,14 @@ public sealed class SecretTests
         );
 
         await rig.WaitUntilFinishedAsync();
-        var use = Assert.Single((await rig.CallAsync(SecretApi.ListConsumers(SecretKind.Secret).For("key"))).Items);
+        var use = Assert.Single((await rig.CallAsync(SecretApi.ListConsumers(SecretKind.Secret).Bind("key"))).Items);
         Assert.Equal(
             ("shop_web", 3, "shop_web.1", "n1", "running"),
             (use.Service, use.Version, use.Task, use.Node, use.State)
         );
         Assert.Equal(
             [(3, true, "shop_web"), (2, false, ""), (1, false, "")],
-            (await rig.CallAsync(SecretApi.ListVersions(SecretKind.Secret).For("key"))).Items.Select(v =>
+            (await rig.CallAsync(SecretApi.ListVersions(SecretKind.Secret).Bind("key"))).Items.Select(v =>
                 (v.Version, v.IsCurrent, string.Join(' ', v.UsedBy))
             )
         );

@@ -31,7 +31,7 @@ public sealed class StackFilesTests
         );
         await rig.WhenInServiceAsync("shop", 1);
 
-        var file = Assert.Single((await rig.CallAsync(StackApi.GetFiles.For("shop"))).Files);
+        var file = Assert.Single((await rig.CallAsync(StackApi.GetFiles.Bind("shop"))).Files);
         Assert.Equal(Compose, file.Content);
         var changed = file with { Content = Compose.Replace("web:1", "web:2", StringComparison.Ordinal) };
         using var again = await PutAsync(
@@ -66,7 +66,7 @@ public sealed class StackFilesTests
         await rig.WhenInServiceAsync("shop", 1);
         Assert.Equal("web:1", rig.Store.Current.GetServices("shop").Single().Spec.Container.Image);
 
-        var shown = await rig.CallAsync(StackApi.GetFiles.For("shop"));
+        var shown = await rig.CallAsync(StackApi.GetFiles.Bind("shop"));
         Assert.Equal(["./site.conf", ".env"], shown.Named.Select(f => f.Path));
         using var again = await PutAsync(
             rig,

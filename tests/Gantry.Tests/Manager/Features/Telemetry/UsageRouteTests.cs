@@ -24,8 +24,8 @@ public sealed class UsageRouteTests
         rig.Usages.History.Record(rig.Store.Current, rig.Usages, TimeProvider.System.GetUtcNow());
 
         var cluster = await rig.CallAsync(MonitorApi.GetClusterUsage);
-        var day = await rig.CallAsync(MonitorApi.GetNodeUsage.For("n1").WithQuery("last", "24h"));
-        var web = await rig.CallAsync(MonitorApi.GetServiceUsage.For("shop_web").WithQuery("last", "90m"));
+        var day = await rig.CallAsync(MonitorApi.GetNodeUsage.Bind("n1").WithQuery("last", "24h"));
+        var web = await rig.CallAsync(MonitorApi.GetServiceUsage.Bind("shop_web").WithQuery("last", "90m"));
 
         var service = Assert.Single((await rig.CallAsync(MonitorApi.ListServiceUsage)).Items);
         Assert.Equal(
@@ -33,7 +33,7 @@ public sealed class UsageRouteTests
             (service.Service, service.Tasks, Math.Round(service.Latest?.CpuCores ?? 0, 2))
         );
         Assert.Equal([.. Enumerable.Repeat<double?>(null, 11), service.Latest?.CpuCores], service.CpuLastHour);
-        Assert.Equal(2, (await rig.CallAsync(NodeApi.Get.For("n1"))).CpuLastHour[^1] ?? 0, tolerance: 0.002);
+        Assert.Equal(2, (await rig.CallAsync(NodeApi.Get.Bind("n1"))).CpuLastHour[^1] ?? 0, tolerance: 0.002);
 
         Assert.Equal((10, 2), (cluster.StepSeconds, Math.Round(Assert.Single(cluster.Points).CpuCores, 2)));
         Assert.Equal((300, 2), (day.StepSeconds, Math.Round(Assert.Single(day.Points).CpuCores, 2)));

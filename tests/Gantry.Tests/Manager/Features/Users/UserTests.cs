@@ -144,7 +144,7 @@ public sealed class UserTests
         );
         Assert.Equal(Role.Deployer, roles[Role.Admin].Actions.Single(a => a.Route == "PUT /v1/stacks/{name}").Since);
         Assert.DoesNotContain(roles[Role.Viewer].Actions, a => a.Route == "PUT /v1/stacks/{name}");
-        Assert.Equal(Role.Operator, (await rig.CallAsync(UserApi.GetRole.For("operator"))).Name);
+        Assert.Equal(Role.Operator, (await rig.CallAsync(UserApi.GetRole.Bind("operator"))).Name);
         using var unknown = await rig.SendAsync(HttpMethod.Get, "/v1/roles/king");
         Assert.Equal(HttpStatusCode.NotFound, unknown.StatusCode);
     }

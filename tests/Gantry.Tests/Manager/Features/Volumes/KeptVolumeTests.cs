@@ -23,7 +23,7 @@ public sealed class KeptVolumeTests
         var retained = Assert.Single((await rig.CallAsync(VolumeApi.List)).Items);
         Assert.Equal(("shop_data", null, true), (retained.Name, retained.Stack, retained.Kept));
         Assert.Equal(["n1"], retained.Nodes);
-        Assert.True((await rig.CallAsync(VolumeApi.Get.For("shop_data"))).Kept);
+        Assert.True((await rig.CallAsync(VolumeApi.Get.Bind("shop_data"))).Kept);
 
         (await rig.DeployAsync("shop", Web)).Dispose();
         await rig.WhenInServiceAsync("shop", 1);
