@@ -5,7 +5,6 @@ using Gantry.Manager.Features.RegistryLogins;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Orchestration.Planning;
-using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Manager.Transport.OpenApi;
@@ -59,11 +58,10 @@ internal static class ManagerServices
         MonotonicClock clock
     )
     {
-        var placer = new TaskPlacerCache();
         return new ReconcileLoop(
             options.Store,
             (tx, scope, now) =>
-                ReconcileRound.Advance(tx, scope, now, options.Ids, clock.RunsSince, placer, clockLead: clock.Lead),
+                ReconcileRound.Advance(tx, scope, now, options.Ids, clock.RunsSince, clockLead: clock.Lead),
             clock,
             provider.GetRequiredService<ILogger<ReconcileLoop>>()
         );

@@ -1,6 +1,5 @@
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Reconcile;
-using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Settings;
@@ -14,7 +13,6 @@ internal sealed class ScenarioRounds(StateStore store, IdGenerator ids, Monotoni
 {
     private static readonly TimeSpan FullPass = TimeSpan.FromSeconds(30);
 
-    private readonly TaskPlacerCache _placer = new();
     private readonly ReconcileSchedule _schedule = new();
     private ReconcileScope _rest = ReconcileScope.Everything;
     private ClusterRevision _seenRevision = store.Current.Revision;
@@ -37,7 +35,7 @@ internal sealed class ScenarioRounds(StateStore store, IdGenerator ids, Monotoni
             await store.UpdateAsync(
                 tx =>
                 {
-                    var schedule = ReconcileRound.Advance(tx, scope, now, ids, time.RunsSince, _placer);
+                    var schedule = ReconcileRound.Advance(tx, scope, now, ids, time.RunsSince);
                     isFull = tx.IsFull;
                     return schedule;
                 },

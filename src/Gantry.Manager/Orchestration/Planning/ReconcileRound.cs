@@ -22,7 +22,6 @@ internal static class ReconcileRound
     /// <param name="watchedSince">
     /// See <see cref="ReconcileContext.WatchedSince"/>; not used in a plan, where no time passes.
     /// </param>
-    /// <param name="placer">Reused by a leader from round to round.</param>
     /// <param name="slotsAtATime">See <see cref="ReconcileContext.SlotsAtATime"/>.</param>
     /// <returns>
     /// What must be checked again even if nothing changes. If the transaction became full, this covers only the part
@@ -34,7 +33,6 @@ internal static class ReconcileRound
         DateTimeOffset now,
         IdGenerator ids,
         DateTimeOffset watchedSince = default,
-        TaskPlacerCache? placer = null,
         Func<int, int>? slotsAtATime = null,
         TimeSpan clockLead = default
     )
@@ -73,7 +71,7 @@ internal static class ReconcileRound
             scope.HasPlaceChanged || services.Contains(s.Id) || HasAffinityTo(tx.State, s, services)
         );
         if (!tx.IsFull)
-            PendingTaskScheduler.Apply(tx, waiting, now, context.Schedule.Schedule, placer);
+            PendingTaskScheduler.Apply(tx, waiting, now, context.Schedule.Schedule);
         VolumeReconciler.Apply(context, services.Union(waiting.Select(s => s.Id)), scope.IsEverything);
         PortAndSubnetAllocator.Apply(tx, services);
         foreach (var stack in scope.GetStacks(tx.State).TakeWhile(_ => !tx.IsFull))

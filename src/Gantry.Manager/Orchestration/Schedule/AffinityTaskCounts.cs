@@ -13,11 +13,7 @@ internal sealed class AffinityTaskCounts
         foreach (var affinity in affinities)
         {
             var tasks = new Dictionary<int, int>();
-            foreach (
-                var (node, live, _) in cycle
-                    .GetTaskCounts(affinity.Service, affinity.Present, affinity.Present.Count)
-                    .Entries
-            )
+            foreach (var (node, live) in cycle.GetTaskCounts(affinity.Service, affinity.Present).Tasks.Index())
             {
                 if (live > 0)
                     tasks[node] = live;

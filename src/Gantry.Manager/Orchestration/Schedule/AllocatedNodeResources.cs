@@ -13,8 +13,6 @@ internal sealed class AllocatedNodeResources(NodeId node, ResourceAmount reserve
 
     public ResourceAmount Held { get; private set; } = reserved;
 
-    public void Reset(ResourceAmount current) => (Held, _given) = (current, null);
-
     /// <summary>
     /// The resources released when <paramref name="replaced"/> end. Tasks on other nodes are ignored.
     /// </summary>

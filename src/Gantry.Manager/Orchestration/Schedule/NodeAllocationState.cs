@@ -31,16 +31,6 @@ internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
     /// <summary>CPU reserved by tasks placed in this cycle, which measured usage cannot include yet.</summary>
     public long CpuNanosPlaced { get; private set; }
 
-    /// <summary>Discards the placements of the last cycle and sets the resources currently held.</summary>
-    /// <returns>Whether the load differs from before.</returns>
-    public bool Reset(ResourceAmount reserved, int tasks)
-    {
-        var isOther = reserved != Held || tasks != Tasks;
-        _allocated.Reset(reserved);
-        (_ports, _counted, Tasks, CpuNanosPlaced) = (null, null, tasks, 0);
-        return isOther;
-    }
-
     /// <summary>The resources that the node regains from the tasks that the slot's new task replaces.</summary>
     public FreedResources GetFreedResources(PreparedPlacementRequest query, PendingTask? slot)
     {

@@ -21,17 +21,10 @@ internal sealed class PendingTaskScheduler
     private readonly ObservedTaskStatus _assigned;
     private readonly AffinityIndex _affinities;
     private readonly HashSet<ServiceId> _seen = [];
-    private readonly TaskPlacerCache _placerCache;
     private TaskPlacer? _placer;
 
-    private PendingTaskScheduler(
-        Transaction tx,
-        DateTimeOffset now,
-        Action<ServiceId, DateTimeOffset> schedule,
-        TaskPlacerCache placerCache
-    )
+    private PendingTaskScheduler(Transaction tx, DateTimeOffset now, Action<ServiceId, DateTimeOffset> schedule)
     {
-        _placerCache = placerCache;
         _tx = tx;
         _now = now;
         _schedule = schedule;
@@ -45,17 +38,14 @@ internal sealed class PendingTaskScheduler
     /// Called for each task that waits for a time, with its service and that time. Not called for tasks that did not
     /// fit into the transaction.
     /// </param>
-    /// <param name="placerCache">A cached placer: makes it faster without changing the result.</param>
     public static void Apply(
         Transaction tx,
         IEnumerable<Service> services,
         DateTimeOffset now,
-        Action<ServiceId, DateTimeOffset> schedule,
-        TaskPlacerCache? placerCache = null
+        Action<ServiceId, DateTimeOffset> schedule
     )
     {
-        placerCache ??= new TaskPlacerCache();
-        var step = new PendingTaskScheduler(tx, now, schedule, placerCache);
+        var step = new PendingTaskScheduler(tx, now, schedule);
         foreach (var service in services)
         {
             if (tx.IsFull)
@@ -65,9 +55,6 @@ internal sealed class PendingTaskScheduler
             else
                 step.Place(service);
         }
-
-        if (step._placer is not null)
-            placerCache.EndCycle();
     }
 
     /// <summary>Where a waiting task would be placed now, or why every node rejects it. Changes nothing.</summary>
@@ -308,7 +295,7 @@ internal sealed class PendingTaskScheduler
         List<ServiceTask> waiting
     )
     {
-        _placer ??= _placerCache.BeginCycle(_state);
+        _placer ??= new TaskPlacer(SchedulerNodeBuilder.Build(_state));
         var request = CreateRequest(_state, service, container, tasks, waiting, _affinities, _now);
         var result = _placer.Place(VolumePlacementRules.Apply(request, _state, service, container, waiting[0].Slot));
         for (var i = 0; i < waiting.Count; i++)

@@ -45,7 +45,7 @@ internal sealed class PlacementFailureReport(SchedulingCycle cycle, PreparedPlac
         var candidate = query.GetCandidate(node, slot);
         foreach (
             var (filter, reason, change) in query
-                .Class.Wants.GetRejections(candidate.Load.Node)
+                .Requirements.GetRejections(candidate.Load.Node)
                 .Concat(GetDynamicRejections(candidate))
         )
             yield return new PlacementRejection(

@@ -8,18 +8,14 @@ internal sealed class PlacementRun
 {
     private readonly SchedulingCycle _cycle;
     private readonly PreparedPlacementRequest _query;
-    private LeastLoadedNodeSearch? _byLoad;
-    private BestNodeSearch? _group;
     private string? _cursor;
     private ulong _turn;
     private PlacementDecision.Unschedulable? _lastUnplaced;
-    private int _unplacedAt = -1;
 
     public PlacementRun(SchedulingCycle cycle, PreparedPlacementRequest query)
     {
         _cycle = cycle;
         _query = query;
-        _byLoad = LeastLoadedNodeSearch.CanHandle(query) ? new LeastLoadedNodeSearch(cycle, query) : null;
         _cursor = query.Request.RoundRobinCursor;
         _turn = query.Strategy == SchedulingStrategy.RoundRobin ? (ulong)CountNamesUpTo(cycle, _cursor) : 0;
     }
@@ -34,61 +30,37 @@ internal sealed class PlacementRun
     {
         var slots = _query.Request.Slots;
         var decisions = new PlacementDecision[slots.Count];
-        if (CanPlaceInOrder(slots))
-        {
-            for (var i = 0; i < decisions.Length; i++)
-                decisions[i] = Decide(slots[i]);
-        }
-        else
-        {
-            foreach (
-                var i in Enumerable
-                    .Range(0, decisions.Length)
-                    .OrderBy(i => IsFixed(slots[i]) ? 0 : 1)
-                    .ThenBy(i => slots[i].Slot)
-            )
-                decisions[i] = Decide(slots[i]);
-        }
-
-        _byLoad?.Restore();
+        foreach (
+            var (index, slot) in slots.Index().OrderBy(entry => !IsFixed(entry.Item)).ThenBy(entry => entry.Item.Slot)
+        )
+            decisions[index] = Decide(slot);
         return new PlacementResult(decisions, _cursor);
     }
 
     // Slots that need a certain node go first: no other task may take the resources that their predecessor left.
     private static bool IsFixed(PendingTask slot) => slot.Only is not null || slot.Preferred is not null;
 
-    private static bool CanPlaceInOrder(IReadOnlyList<PendingTask> slots)
-    {
-        for (var i = 0; i < slots.Count; i++)
-        {
-            if (IsFixed(slots[i]) || (i > 0 && slots[i].Slot < slots[i - 1].Slot))
-                return false;
-        }
-
-        return true;
-    }
-
     private PlacementDecision Decide(PendingTask slot)
     {
         var isRoundRobin = _query.Strategy == SchedulingStrategy.RoundRobin;
         var start = isRoundRobin ? _turn : TieBreaker.GetStartPosition(_query.Service, slot.Slot);
+        var ranker = new NodeRanker(_cycle, _query, slot, start);
         var node = FindFixed(slot);
         var isSearched = node < 0 && slot.Only is null;
         if (isSearched)
-            node = Search(slot, start);
+            node = ranker.FindBest();
         if (node < 0)
             return Reject(slot);
 
-        var scores = _query.Request.RunnersUp is { } runnersUp
-            ? new NodeRanker(_cycle, _query, slot, start).RankWithWinner(node, runnersUp)
-            : [];
+        var scores = _query.Request.RunnersUp is { } runnersUp ? ranker.RankWithWinner(node, runnersUp) : [];
         if (isRoundRobin && isSearched)
         {
             _cursor = _cycle.Nodes[node].Node.Name;
             _turn = (ulong)_cycle.GetNameRank(node) + 1;
         }
 
-        Assign(slot, node);
+        _cycle.Assign(_query, slot, node);
+        _lastUnplaced = null;
         return new PlacementDecision.Scheduled(slot, _cycle.Nodes[node].Node.Id, scores);
     }
 
@@ -99,31 +71,7 @@ internal sealed class PlacementRun
 
         var candidate = _query.GetCandidate(node, slot);
         var isAvoided = candidate.Failures >= NodeSortKey.FailureThreshold;
-        return _query.Class.Has(node) && _query.Accepts(candidate) && (slot.Only is not null || !isAvoided) ? node : -1;
-    }
-
-    private int Search(PendingTask slot, ulong start)
-    {
-        if (_byLoad is not null)
-        {
-            var node = _byLoad.Find(slot, start);
-            if (node >= 0)
-                return node;
-            _byLoad.Restore();
-            _byLoad = null;
-        }
-
-        _group ??= new BestNodeSearch(_cycle, _query);
-        return _group.Find(slot, start);
-    }
-
-    private void Assign(PendingTask slot, int node)
-    {
-        var settlesVolume = false;
-        for (var i = 0; i < _query.Volumes.Count; i++)
-            settlesVolume |= _cycle.Volumes.GetNodes(_query.Volumes[i]).Count == 0;
-        _cycle.Assign(_query, slot, node);
-        _group?.RecordPlacement(node, settlesVolume);
+        return _query.Accepts(candidate) && (slot.Only is not null || !isAvoided) ? node : -1;
     }
 
     private PlacementDecision.Unschedulable Reject(PendingTask slot)
@@ -131,12 +79,12 @@ internal sealed class PlacementRun
         // If a hundred slots find no node, the reason is the same: it is computed once, unless a slot has different
         // options than the rest.
         var isAsOthers = slot.Only is null && slot.Replaces.Count == 0;
-        if (isAsOthers && _lastUnplaced is not null && _unplacedAt == _cycle.Changes.Count)
+        if (isAsOthers && _lastUnplaced is not null)
             return _lastUnplaced with { Slot = slot };
 
         var unplaced = new PlacementFailureReport(_cycle, _query, slot).ToDecision();
         if (isAsOthers)
-            (_lastUnplaced, _unplacedAt) = (unplaced, _cycle.Changes.Count);
+            _lastUnplaced = unplaced;
         return unplaced;
     }
 

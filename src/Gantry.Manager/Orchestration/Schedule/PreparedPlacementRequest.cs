@@ -7,9 +7,6 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// <summary>A placement request, prepared for checking nodes against it.</summary>
 internal sealed class PreparedPlacementRequest(SchedulingCycle cycle, PlacementRequest request)
 {
-    // Most requests have none of these, and skip their filters.
-    private readonly bool _isPlain = request.Neighbours.Count == 0 && request.Counted.Count == 0;
-
     public PlacementRequest Request => request;
 
     public string Service => request.Service;
@@ -26,13 +23,12 @@ internal sealed class PreparedPlacementRequest(SchedulingCycle cycle, PlacementR
 
     public IReadOnlyList<string> Volumes => request.Volumes;
 
-    public ComputedNodeClass Class { get; } =
-        cycle.Classes.GetOrCreate(request.Placement, admitsFlapping: request.IsTiedToData);
+    public LoadIndependentNodeRequirements Requirements { get; } =
+        new(request.Placement, admitsFlapping: request.IsTiedToData);
 
-    public SpreadTree SpreadMap { get; } = cycle.SpreadMaps.GetOrCreate(request.Placement.SpreadOver);
+    public SpreadTree SpreadTree { get; } = new(cycle, request.Placement.SpreadOver);
 
-    public ServiceTaskCounts Tally { get; } =
-        cycle.GetTaskCounts(request.Service, request.Present, request.Present.Count + request.Slots.Count);
+    public ServiceTaskCounts Counts { get; } = cycle.GetTaskCounts(request.Service, request.Present);
 
     /// <summary>Null when no other service affects the placement.</summary>
     public AffinityTaskCounts? Neighbourhood { get; } =
@@ -47,31 +43,29 @@ internal sealed class PreparedPlacementRequest(SchedulingCycle cycle, PlacementR
     /// <summary>Ring positions, ascending, of the nodes known to have the image; empty when there are none.</summary>
     public int[] NodesWithImage { get; } = GetHomeIndexes(cycle, request.NodesWithImage);
 
+    private int[] FailedRequirements =>
+        field ??= [.. cycle.Nodes.Select(node => Requirements.GetFailedFilters(node.Node))];
+
     /// <summary>Whether the service's task counts include the task.</summary>
     public bool IsCounted(PlacedTask task) => task.IsLive && task.Service == Service;
 
-    /// <summary>Evaluates a node for a slot. The task counts must be open.</summary>
+    /// <summary>Evaluates a node for a slot.</summary>
     public CandidateNode GetCandidate(int node, PendingTask? slot)
     {
         var load = cycle.Nodes[node];
-        var (tasks, failures) = cycle.GetCountsOnNode(Tally, node);
         var freed = load.GetFreedResources(this, slot);
-        return new CandidateNode(this, slot, load, node, freed, tasks - freed.LiveTasks, failures);
+        return new CandidateNode(
+            this,
+            slot,
+            load,
+            node,
+            freed,
+            Counts.Tasks[node] - freed.LiveTasks,
+            Counts.Failures[node]
+        );
     }
 
-    /// <summary>
-    /// Whether the node passes the filters that depend on other placements; <see cref="Class"/> covers the rest.
-    /// </summary>
-    public bool Accepts(in CandidateNode candidate) =>
-        candidate.Load.CanFit(Need, candidate.Vacated.Amount)
-        && ReplicaLimitFilter.Accepts(candidate)
-        && HostPortFilter.Accepts(candidate)
-        && VolumeFilter.Accepts(candidate, cycle.Volumes)
-        && DiskFullFilter.Accepts(candidate)
-        && (
-            _isPlain
-            || (DiscreteResourceFilter.Accepts(candidate) && Neighbourhood?.Allows(candidate.Index) is not false)
-        );
+    public bool Accepts(in CandidateNode candidate) => GetFailedFilters(candidate) == 0;
 
     public bool IsImageMissing(int node) => NodesWithImage.Length > 0 && !HasImage(node);
 
@@ -80,17 +74,15 @@ internal sealed class PreparedPlacementRequest(SchedulingCycle cycle, PlacementR
     /// <summary>The filters that reject the node, as bits <c>1 &lt;&lt; filter</c>.</summary>
     public int GetFailedFilters(in CandidateNode candidate)
     {
-        var failedFilters = Class.Has(candidate.Index) ? 0 : Class.Wants.GetFailedFilters(candidate.Load.Node);
+        var failedFilters = FailedRequirements[candidate.Index];
         failedFilters |= ResourceFilter.GetFailedFilters(candidate);
         failedFilters |= ReplicaLimitFilter.Accepts(candidate) ? 0 : 1 << (int)NodeFilterKind.Replicas;
         failedFilters |= HostPortFilter.Accepts(candidate) ? 0 : 1 << (int)NodeFilterKind.Port;
         failedFilters |= VolumeFilter.Accepts(candidate, cycle.Volumes) ? 0 : 1 << (int)NodeFilterKind.Volume;
         failedFilters |= DiskFullFilter.Accepts(candidate) ? 0 : 1 << (int)NodeFilterKind.DiskFull;
-        return _isPlain
-            ? failedFilters
-            : failedFilters
-                | DiscreteResourceFilter.GetFailedFilters(candidate)
-                | AffinityFilter.GetFailedFilters(candidate);
+        return failedFilters
+            | DiscreteResourceFilter.GetFailedFilters(candidate)
+            | AffinityFilter.GetFailedFilters(candidate);
     }
 
     private static int[] GetHomeIndexes(SchedulingCycle cycle, IReadOnlyList<NodeId> homes) =>

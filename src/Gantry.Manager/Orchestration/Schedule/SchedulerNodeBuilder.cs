@@ -8,12 +8,8 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// </summary>
 internal static class SchedulerNodeBuilder
 {
-    public static IReadOnlyList<SchedulerNode> Build(Snapshot state) => Build(() => state);
-
-    /// <param name="current">Called again whenever ports or devices in use are read.</param>
-    public static IReadOnlyList<SchedulerNode> Build(Func<Snapshot> current)
+    public static IReadOnlyList<SchedulerNode> Build(Snapshot state)
     {
-        var state = current();
         var volumes = (from volume in state.Volumes from home in volume.Homes select (home.Node, volume.Name)).ToLookup(
             home => home.Node,
             home => home.Name
@@ -25,29 +21,25 @@ internal static class SchedulerNodeBuilder
                 Held = state.GetReservedResources(node.Id),
                 Tasks = state.CountReservingTasks(node.Id),
                 Volumes = volumes.Contains(node.Id) ? [.. volumes[node.Id]] : [],
-                HostPorts = GetHostPorts(current, node),
+                HostPorts = GetHostPorts(state, node),
                 Counted = node.Facts is { GenericResources.Count: 0, Gpus: null or 0 }
                     ? []
-                    : GetDiscreteResources(current, node),
+                    : GetDiscreteResources(state, node),
             }),
         ];
     }
 
-    private static IEnumerable<DiscreteResource> GetDiscreteResources(Func<Snapshot> current, Node node)
-    {
-        var state = current();
-        return from task in state.GetTasksOnNode(node.Id)
-            where task.HoldsResources
-            let service = state.Find(task.ServiceId)
-            let revision = state.FindRevision(task.ServiceId, task.Revision)
-            where service is not null && revision is not null
-            from need in DiscreteResource.FromSpec(service.Spec, revision.Container)
-            select need;
-    }
+    private static IEnumerable<DiscreteResource> GetDiscreteResources(Snapshot state, Node node) =>
+        from task in state.GetTasksOnNode(node.Id)
+        where task.HoldsResources
+        let service = state.Find(task.ServiceId)
+        let revision = state.FindRevision(task.ServiceId, task.Revision)
+        where service is not null && revision is not null
+        from need in DiscreteResource.FromSpec(service.Spec, revision.Container)
+        select need;
 
-    private static IEnumerable<PortInUse> GetHostPorts(Func<Snapshot> current, Node node)
+    private static IEnumerable<PortInUse> GetHostPorts(Snapshot state, Node node)
     {
-        var state = current();
         foreach (var task in state.GetTasksOnNode(node.Id).Where(t => t.HoldsResources))
         {
             foreach (var port in state.FindRevision(task.ServiceId, task.Revision)?.Container.HostPorts ?? [])

@@ -1,4 +1,3 @@
-using Gantry.Manager.Orchestration.Schedule.Scoring;
 using Gantry.Model.Ids;
 
 namespace Gantry.Manager.Orchestration.Schedule;
@@ -9,16 +8,9 @@ namespace Gantry.Manager.Orchestration.Schedule;
 /// </summary>
 internal sealed class SchedulingCycle
 {
-    /// <summary>
-    /// Maximum length of <see cref="Changes"/> per node: that takes no more memory than the rest of a node does.
-    /// </summary>
-    private const int MaxChanges = 64;
-
     private readonly Dictionary<NodeId, int> _indexes;
     private readonly Dictionary<string, ServiceTaskCounts> _counts = new(StringComparer.Ordinal);
     private readonly Lazy<NodeNameOrder> _byName;
-    private readonly int[] _entryByNode;
-    private bool _hasPlacedVolumes;
 
     public SchedulingCycle(IReadOnlyList<SchedulerNode> views)
     {
@@ -29,11 +21,7 @@ internal sealed class SchedulingCycle
                 : string.CompareOrdinal(a.Node.Name, b.Node.Name)
         );
         _byName = new Lazy<NodeNameOrder>(() => NodeNameOrder.Create(Nodes));
-        Scratch = new NodeSearchBuffers(Nodes.Length);
-        Classes = new ComputedNodeClassCache(this);
-        SpreadMaps = new NodesBySpreadLabelCache(this);
-        _entryByNode = new int[Nodes.Length];
-        Array.Fill(_entryByNode, -1);
+
         _indexes = new Dictionary<NodeId, int>(Nodes.Length);
         for (var i = 0; i < Nodes.Length; i++)
             _indexes.Add(Nodes[i].Node.Id, i);
@@ -49,35 +37,7 @@ internal sealed class SchedulingCycle
     /// <summary>Ring positions sorted by node name.</summary>
     public int[] ByName => _byName.Value.Nodes;
 
-    public NodeSearchBuffers Scratch { get; }
-
-    public ComputedNodeClassCache Classes { get; }
-
-    public NodesBySpreadLabelCache SpreadMaps { get; }
-
     public VolumeLocations Volumes { get; } = new();
-
-    /// <summary>
-    /// Every node whose load changed, in order: anything that keeps nodes sorted by load catches up from here.
-    /// </summary>
-    public List<int> Changes { get; } = [];
-
-    /// <summary>See <see cref="TaskPlacer.TryReset"/>.</summary>
-    public bool TryReset(Func<NodeId, (ResourceAmount Held, int Tasks)> heldOn)
-    {
-        if (_hasPlacedVolumes || Changes.Count > MaxChanges * Nodes.Length)
-            return false;
-
-        _counts.Clear();
-        for (var i = 0; i < Nodes.Length; i++)
-        {
-            var (reserved, tasks) = heldOn(Nodes[i].Node.Id);
-            if (Nodes[i].Reset(reserved, tasks))
-                Changes.Add(i);
-        }
-
-        return true;
-    }
 
     /// <returns>-1 for a node that is not in the set.</returns>
     public int IndexOf(NodeId node) => _indexes.TryGetValue(node, out var index) ? index : -1;
@@ -88,56 +48,27 @@ internal sealed class SchedulingCycle
     /// <param name="before">
     /// Where the service's tasks were before this cycle: ignored once a task of it was placed.
     /// </param>
-    public ServiceTaskCounts GetTaskCounts(string service, IReadOnlyList<TaskCountOnNode> before, int capacity)
+    public ServiceTaskCounts GetTaskCounts(string service, IReadOnlyList<TaskCountOnNode> before)
     {
         if (_counts.TryGetValue(service, out var counts))
             return counts;
 
-        _counts[service] = counts = new ServiceTaskCounts(capacity);
+        _counts[service] = counts = new ServiceTaskCounts(new int[Nodes.Length], new int[Nodes.Length]);
         foreach (var present in before)
         {
             if (IndexOf(present.Node) is >= 0 and var node)
-                counts.Add(node, present.Tasks, present.RecentFailures);
+                (counts.Tasks[node], counts.Failures[node]) = (present.Tasks, present.RecentFailures);
         }
 
         return counts;
     }
 
-    /// <summary>
-    /// Makes <see cref="GetCountsOnNode"/> return the counts of this service. Pair with <see cref="Close"/>.
-    /// </summary>
-    public void Open(ServiceTaskCounts counts)
-    {
-        for (var i = 0; i < counts.Count; i++)
-            _entryByNode[counts[i].Node] = i;
-    }
-
-    public void Close(ServiceTaskCounts counts)
-    {
-        for (var i = 0; i < counts.Count; i++)
-            _entryByNode[counts[i].Node] = -1;
-    }
-
-    public (int Tasks, int Failures) GetCountsOnNode(ServiceTaskCounts open, int node)
-    {
-        var entry = _entryByNode[node];
-        return entry < 0 ? (0, 0) : (open[entry].Tasks, open[entry].Failures);
-    }
-
-    /// <summary>The spread key of the node for a service without tasks there.</summary>
-    public ulong GetLoadKey(int node) =>
-        SpreadSortKey.Compute(0, 0, Nodes[node].GetReservedShare(default), Nodes[node].Tasks, lacksImage: false);
-
     public void Assign(PreparedPlacementRequest query, PendingTask slot, int node)
     {
         Nodes[node].Assign(query, slot);
-        for (var i = 0; i < query.Volumes.Count; i++)
-            Volumes.Add(query.Volumes[i], node);
-        _hasPlacedVolumes |= query.Volumes.Count > 0;
-        if (_entryByNode[node] < 0)
-            _entryByNode[node] = query.Tally.Add(node, 0, 0);
-        query.Tally.AddTasks(_entryByNode[node], 1);
-        Changes.Add(node);
+        foreach (var volume in query.Volumes)
+            Volumes.Add(volume, node);
+        query.Counts.Tasks[node]++;
     }
 }
 

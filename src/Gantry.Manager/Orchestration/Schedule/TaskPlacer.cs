@@ -15,27 +15,15 @@ internal sealed class TaskPlacer(IReadOnlyList<SchedulerNode> nodes)
 {
     private readonly SchedulingCycle _cycle = new(nodes);
 
-    /// <summary>Starts another cycle on the same nodes with the same volumes, discarding earlier placements.</summary>
-    /// <param name="heldOn">Returns the resources held by tasks on a node, and the number of these tasks.</param>
-    /// <returns>False when too much state has accumulated: create a new placer instead.</returns>
-    public bool TryReset(Func<NodeId, (ResourceAmount Held, int Tasks)> heldOn) => _cycle.TryReset(heldOn);
-
     /// <summary>Assigns a node to every slot of <paramref name="request"/>.</summary>
-    public PlacementResult Place(PlacementRequest request)
-    {
-        var query = new PreparedPlacementRequest(_cycle, request);
-        _cycle.Open(query.Tally);
-        var result = new PlacementRun(_cycle, query).Place();
-        _cycle.Close(query.Tally);
-        return result;
-    }
+    public PlacementResult Place(PlacementRequest request) =>
+        new PlacementRun(_cycle, new PreparedPlacementRequest(_cycle, request)).Place();
 
     /// <summary>Rates every node for <paramref name="slot"/>. Places nothing.</summary>
     public NodeRanking RankNodes(PlacementRequest request, PendingTask slot)
     {
         var query = new PreparedPlacementRequest(_cycle, request);
         var report = new PlacementFailureReport(_cycle, query, slot);
-        _cycle.Open(query.Tally);
         List<NodeScore> scores =
         [
             .. new NodeRanker(_cycle, query, slot, PlacementRun.GetStartPosition(_cycle, query, slot)).Rank(
@@ -44,7 +32,6 @@ internal sealed class TaskPlacer(IReadOnlyList<SchedulerNode> nodes)
             ),
         ];
         List<PlacementRejection> rejections = [.. _cycle.ByName.SelectMany(report.GetRejections)];
-        _cycle.Close(query.Tally);
         return new NodeRanking(scores, rejections, request.Strategy);
     }
 
@@ -59,7 +46,6 @@ internal sealed class TaskPlacer(IReadOnlyList<SchedulerNode> nodes)
         var report = new PlacementFailureReport(_cycle, query, new PendingTask(default, 0));
         var eligible = new List<NodeId>();
         var rejections = new List<PlacementRejection>();
-        _cycle.Open(query.Tally);
         foreach (var index in _cycle.ByName)
         {
             var candidate = query.GetCandidate(index, null);
@@ -75,7 +61,6 @@ internal sealed class TaskPlacer(IReadOnlyList<SchedulerNode> nodes)
                 );
         }
 
-        _cycle.Close(query.Tally);
         return new EligibleNodes(eligible, rejections);
     }
 

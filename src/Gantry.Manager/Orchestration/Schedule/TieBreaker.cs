@@ -4,9 +4,7 @@ namespace Gantry.Manager.Orchestration.Schedule;
 
 /// <summary>
 /// Decides which of several equally good nodes gets a slot. Nodes are on a ring at the hash of their name, a slot
-/// starts at the hash of (service, slot), and the first node clockwise wins. This is a stable hash of service, slot and
-/// node that a tree can search; a single hash of all three would be as stable, but every tie would have to hash every
-/// node.
+/// starts at the hash of (service, slot), and the first node clockwise wins.
 /// </summary>
 internal static class TieBreaker
 {

@@ -3,37 +3,41 @@ using Gantry.Model.Services;
 
 namespace Gantry.Manager.Orchestration.Schedule.Scoring;
 
-/// <summary>
-/// Ranks all fitting nodes for one slot, as they are before the slot is placed. Looks at every node: meant for
-/// explaining, not for placing.
-/// </summary>
+/// <summary>Ranks the nodes that fit one slot. Placing and explaining share this order.</summary>
 internal sealed class NodeRanker(SchedulingCycle cycle, PreparedPlacementRequest query, PendingTask slot, ulong start)
 {
     private readonly int[] _branchTasks = CountBranches(cycle, query, slot);
+
+    private Comparer<RatedNode> Order =>
+        Comparer<RatedNode>.Create((left, right) => Compare(left.Candidate, left.Key, right.Candidate, right.Key));
+
+    /// <returns>The ring position of the best node, or -1 if none fits.</returns>
+    public int FindBest() => RateNodes().Min(Order)?.Candidate.Index ?? -1;
 
     /// <returns>The winner, then the best <paramref name="runnersUp"/> of the others.</returns>
     public IReadOnlyList<NodeScore> RankWithWinner(int winner, int runnersUp) =>
         [ComputeScore(query.GetCandidate(winner, slot)), .. Rank(node => node != winner, runnersUp)];
 
     /// <returns>The best <paramref name="max"/> of the nodes that fit, best first.</returns>
-    public IEnumerable<NodeScore> Rank(Func<int, bool> isRequested, int max)
-    {
-        var ranked = query
-            .Class.ByRing.Nodes.Where(isRequested)
+    public IEnumerable<NodeScore> Rank(Func<int, bool> isRequested, int max) =>
+        RateNodes()
+            .Where(node => isRequested(node.Candidate.Index))
+            .Order(Order)
+            .Take(max)
+            .Select(node => ComputeScore(node.Candidate));
+
+    private IEnumerable<RatedNode> RateNodes() =>
+        Enumerable
+            .Range(0, cycle.Nodes.Length)
             .Select(node => query.GetCandidate(node, slot))
             .Where(candidate => query.Accepts(candidate))
-            .Select(candidate => (Candidate: candidate, Key: NodeSortKey.Compute(candidate)))
-            .ToList();
-        ranked.Sort((left, right) => Compare(left.Candidate, left.Key, right.Candidate, right.Key));
-        return ranked.Take(max).Select(node => ComputeScore(node.Candidate));
-    }
+            .Select(candidate => new RatedNode(candidate, NodeSortKey.Compute(candidate)));
 
     private static int[] CountBranches(SchedulingCycle cycle, PreparedPlacementRequest query, PendingTask slot)
     {
-        var map = query.SpreadMap;
-        var tasks = new int[map.BranchCount];
-        foreach (var entry in query.Tally.Entries)
-            Add(entry.Node, entry.Tasks);
+        var tasks = new int[query.SpreadTree.BranchCount];
+        foreach (var (node, count) in query.Counts.Tasks.Index())
+            Add(node, count);
         foreach (var task in slot.Replaces)
         {
             if (query.IsCounted(task) && cycle.IndexOf(task.Node) is >= 0 and var node)
@@ -44,7 +48,7 @@ internal sealed class NodeRanker(SchedulingCycle cycle, PreparedPlacementRequest
 
         void Add(int node, int count)
         {
-            foreach (var branch in map.GetPath(map.GetLeaf(node)))
+            foreach (var branch in query.SpreadTree.GetPath(node))
                 tasks[branch] += count;
         }
     }
@@ -73,8 +77,7 @@ internal sealed class NodeRanker(SchedulingCycle cycle, PreparedPlacementRequest
             : leftKey.CompareTo(rightKey);
     }
 
-    private int[] GetPath(in CandidateNode candidate) =>
-        query.SpreadMap.GetPath(query.SpreadMap.GetLeaf(candidate.Index));
+    private int[] GetPath(in CandidateNode candidate) => query.SpreadTree.GetPath(candidate.Index);
 
     private ulong GetTieBreakPosition(in CandidateNode candidate) =>
         query.Strategy == SchedulingStrategy.RoundRobin
@@ -116,11 +119,13 @@ internal sealed class NodeRanker(SchedulingCycle cycle, PreparedPlacementRequest
         var branches = new List<SpreadGroupTaskCount>(path.Length);
         for (var level = 0; level < path.Length; level++)
         {
-            var property = query.SpreadMap.Properties[level];
+            var property = query.SpreadTree.Properties[level];
             var value = NodeProperty.TryParse(property)?.GetValue(candidate.Load.Node) ?? "";
             branches.Add(new SpreadGroupTaskCount(property, value, _branchTasks[path[level]]));
         }
 
         return branches;
     }
+
+    private sealed record RatedNode(CandidateNode Candidate, ulong Key);
 }
