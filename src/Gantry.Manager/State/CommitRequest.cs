@@ -84,9 +84,9 @@ internal sealed class CommitRequest
     private static Snapshot Rebase(Transaction tx, Snapshot pendingState)
     {
         var revision = pendingState.Revision.Next;
-        var builder = new StateTablesBuilder(pendingState.Tables);
+        var tables = pendingState.Tables;
         foreach (var write in tx.Writes)
-            builder.Set(write.Key, builder.Read(write.Key).Value, write.Value, revision.Number);
-        return new Snapshot(revision, builder.Freeze());
+            tables = tables.With(write.Key, write.Value, revision.Number);
+        return new Snapshot(revision, tables);
     }
 }

@@ -95,7 +95,8 @@ internal sealed class Snapshot
     public Service? FindService(string stack, string name) => Tables.ServicesByStack.Find(stack, name);
 
     /// <summary>Services with a task that needs a node, by stack and name.</summary>
-    public IEnumerable<Service> WaitingServices => Tables.TaskIndex.Waiting.Select(Find).OfType<Service>();
+    public IEnumerable<Service> WaitingServices =>
+        Tables.TaskIndex.Waiting.Select(key => Find(key.Id)).OfType<Service>();
 
     public IEnumerable<Service> GetServices(string stack) => Tables.ServicesByStack.GetGroup(stack);
 
@@ -105,23 +106,23 @@ internal sealed class Snapshot
 
     public ServiceTask? Find(TaskId id) => Tables.Tasks.Find(id.Value);
 
-    public IEnumerable<ServiceTask> GetTasks(ServiceId id) => Tables.TaskIndex.GetByService(id);
+    public IEnumerable<ServiceTask> GetTasks(ServiceId id) => Tables.TaskIndex.GetGroup(id).Tasks;
 
-    public IEnumerable<ServiceTask> GetTasksOnNode(NodeId id) => Tables.TaskIndex.GetByNode(id);
+    public IEnumerable<ServiceTask> GetTasksOnNode(NodeId id) => Tables.TaskIndex.GetGroup(id).Tasks;
 
     /// <summary>
     /// Returns a different object whenever any task of the service has changed: compare by reference.
     /// </summary>
-    public object? GetTasksChangeToken(ServiceId id) => Tables.TaskIndex.GetChangeToken(id);
+    public object? GetTasksChangeToken(ServiceId id) => Tables.TaskIndex.ByService.GetValueOrDefault(id);
 
     /// <summary>Like <see cref="GetTasksChangeToken"/>, for the tasks on a node.</summary>
-    public object? GetNodeChangeToken(NodeId id) => Tables.TaskIndex.GetNodeChangeToken(id);
+    public object? GetNodeChangeToken(NodeId id) => Tables.TaskIndex.ByNode.GetValueOrDefault(id);
 
     /// <summary>The sum of the reservations of tasks that hold resources on the node.</summary>
-    public ComputeResources GetReservedResources(NodeId id) => Tables.TaskIndex.GetReservedResources(id);
+    public ComputeResources GetReservedResources(NodeId id) => Tables.TaskIndex.GetGroup(id).Reserved;
 
     /// <summary>The number of tasks that hold resources on the node, including those that reserve nothing.</summary>
-    public int CountReservingTasks(NodeId id) => Tables.TaskIndex.CountReservingTasks(id);
+    public int CountReservingTasks(NodeId id) => Tables.TaskIndex.GetGroup(id).Reserving;
 
     /// <summary>The runs of a job, oldest first.</summary>
     public IEnumerable<JobRun> GetRuns(ServiceId id) => Tables.JobRuns.GetByOwner(id.Value);

@@ -19,13 +19,13 @@ internal sealed record StoredState(ClusterRevision Revision, IReadOnlyList<Store
     /// <exception cref="StoreOpenException">An object is damaged, or of a kind that this version does not know.</exception>
     public Snapshot ToSnapshot()
     {
-        var builder = new StateTablesBuilder(StateTables.Empty);
+        var tables = StateTables.Empty;
         foreach (var row in Objects)
         {
             try
             {
                 var entity = ObjectTypeRegistry.GetDescriptor(row.Kind).Read(row.Bytes);
-                builder.Set(StoredObjectKey.FromObject(entity), null, entity, row.ModifiedAt);
+                tables = tables.With(StoredObjectKey.FromObject(entity), entity, row.ModifiedAt);
             }
             catch (JsonException ex)
             {
@@ -36,7 +36,7 @@ internal sealed record StoredState(ClusterRevision Revision, IReadOnlyList<Store
             }
         }
 
-        return new Snapshot(Revision, builder.Freeze());
+        return new Snapshot(Revision, tables);
     }
 }
 

@@ -14,10 +14,10 @@ internal sealed class Transaction
 {
     private readonly CommitSizeLimits _limits;
     private readonly Action _countIllegalMove;
-    private readonly StateTablesBuilder _builder;
     private readonly WriteSet _writes = new();
     private readonly List<StoredObjectKey> _expectations = [];
     private readonly List<ClusterEvent> _events = [];
+    private StateTables _tables;
     private Snapshot? _state;
     private long _bytes;
     private bool _isSealed;
@@ -27,24 +27,23 @@ internal sealed class Transaction
         Base = @base;
         _limits = limits;
         _countIllegalMove = countIllegalMove;
-        _builder = new StateTablesBuilder(@base.Tables);
+        _tables = @base.Tables;
         _state = @base;
     }
 
     public Snapshot Base { get; }
 
     /// <summary>The base including all changes so far, with indexes.</summary>
-    public Snapshot State => _state ??= new Snapshot(Base.Revision.Next, _builder.Freeze());
+    public Snapshot State => _state ??= new Snapshot(Base.Revision.Next, _tables);
 
     /// <summary>
     /// The task including changes so far. Unlike <see cref="State"/>, which creates an immutable snapshot, it does not
     /// make the next Put more expensive.
     /// </summary>
-    public ServiceTask? Find(TaskId id) => _builder.Current.Tasks.Find(id.Value);
+    public ServiceTask? Find(TaskId id) => _tables.Tasks.Find(id.Value);
 
     /// <summary>Like <see cref="Find(TaskId)"/>, for a revision.</summary>
-    public ServiceRevision? FindRevision(ServiceId id, int number) =>
-        _builder.Current.ServiceRevisions.Find(id.Value, number);
+    public ServiceRevision? FindRevision(ServiceId id, int number) => _tables.ServiceRevisions.Find(id.Value, number);
 
     /// <summary>
     /// The number of operations that count towards the backend's limit: writes, expectations, and one for the events.
@@ -82,7 +81,7 @@ internal sealed class Transaction
     {
         var declared = ObjectTypeRegistry.GetDescriptor(entity);
         var key = declared.GetKey(entity);
-        if (_builder.Current.Claims.FindOther(key, declared.GetClaims(entity)) is { } taken)
+        if (_tables.Claims.FindOther(key, declared.GetClaims(entity)) is { } taken)
             throw new InvalidOperationException(
                 $"Conflict: the {taken.Key} already uses {taken.Claim}, which the {key} needs too."
             );
@@ -95,7 +94,7 @@ internal sealed class Transaction
     public void Put(ServiceTask task)
     {
         var key = StoredObjectKey.FromId(task.Id);
-        var current = _builder.Read(key);
+        var current = _tables.Read(key);
         if ((ServiceTask?)(current.Value ?? Base.Read(key).Value) is { } previous)
             CheckMove(previous, task);
         Write(key, current, task);
@@ -175,7 +174,7 @@ internal sealed class Transaction
         );
     }
 
-    private void Write(in StoredObjectKey key, object? value) => Write(key, _builder.Read(key), value);
+    private void Write(in StoredObjectKey key, object? value) => Write(key, _tables.Read(key), value);
 
     private void Write(in StoredObjectKey key, VersionedValue<object> current, object? value)
     {
@@ -199,7 +198,7 @@ internal sealed class Transaction
                     Bytes = bytes,
                 }
         );
-        _builder.Set(key, current.Value, value, Base.Revision.Number + 1);
+        _tables = _tables.With(key, value, Base.Revision.Number + 1);
         _state = null;
     }
 

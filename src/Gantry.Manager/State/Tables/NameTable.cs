@@ -4,10 +4,7 @@ using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.State.Tables;
 
-/// <summary>
-/// Objects that are identified by name, in ordinal order. Few change at a time, so it does not need the speed of
-/// <see cref="IdTable{T}"/>.
-/// </summary>
+/// <summary>Objects that are identified by name, in ordinal order.</summary>
 internal sealed class NameTable<T>(ImmutableSortedDictionary<string, VersionedValue<T>> rows) : ObjectTable
     where T : class
 {
@@ -25,7 +22,7 @@ internal sealed class NameTable<T>(ImmutableSortedDictionary<string, VersionedVa
     public override VersionedValue<object> Read(in StoredObjectKey key) =>
         rows.TryGetValue(key.Name, out var row) ? new VersionedValue<object>(row.Value, row.ModifiedAt) : default;
 
-    public override ObjectTable With(in StoredObjectKey key, object? value, long modifiedAt, InPlaceEditToken edit) =>
+    public override ObjectTable With(in StoredObjectKey key, object? value, long modifiedAt) =>
         new NameTable<T>(
             value is null ? rows.Remove(key.Name) : rows.SetItem(key.Name, new VersionedValue<T>((T)value, modifiedAt))
         );

@@ -25,7 +25,7 @@ internal sealed class NumberedRevisionTable<TOwner, T>(
         return new VersionedValue<object>(row.Value, row.ModifiedAt);
     }
 
-    public override ObjectTable With(in StoredObjectKey key, object? value, long modifiedAt, InPlaceEditToken edit)
+    public override ObjectTable With(in StoredObjectKey key, object? value, long modifiedAt)
     {
         var owner = getOwner(key);
         var rows = owners.GetValueOrDefault(owner) ?? ImmutableSortedDictionary<int, VersionedValue<T>>.Empty;

@@ -1,8 +1,6 @@
 namespace Gantry.Manager.State.Tables;
 
-/// <summary>
-/// All objects of one kind. Immutable, except through the edit that created it: see <see cref="InPlaceEditToken"/>.
-/// </summary>
+/// <summary>All objects of one kind. Immutable.</summary>
 internal abstract class ObjectTable
 {
     public abstract IEnumerable<VersionedValue<object>> Rows { get; }
@@ -11,5 +9,5 @@ internal abstract class ObjectTable
     public abstract VersionedValue<object> Read(in StoredObjectKey key);
 
     /// <param name="value">The new value, or null to remove the object.</param>
-    public abstract ObjectTable With(in StoredObjectKey key, object? value, long modifiedAt, InPlaceEditToken edit);
+    public abstract ObjectTable With(in StoredObjectKey key, object? value, long modifiedAt);
 }

@@ -23,13 +23,7 @@ internal abstract class ObjectTypeDescriptor(StoredObjectKind kind, string name)
     public abstract ObjectTable GetTable(StateTables tables);
 
     /// <summary>Returns the tables with this table replaced and all its indexes updated.</summary>
-    public abstract StateTables Replace(
-        StateTables tables,
-        ObjectTable table,
-        object? old,
-        object? value,
-        InPlaceEditToken edit
-    );
+    public abstract StateTables Replace(StateTables tables, ObjectTable table, object? old, object? value);
 
     /// <summary>What this object claims exclusively in its current state.</summary>
     public abstract IReadOnlyList<ExclusiveResourceClaim> GetClaims(object? value);
@@ -67,13 +61,8 @@ internal sealed class ObjectTypeDescriptor<T>(
 
     public override ObjectTable GetTable(StateTables tables) => table(tables);
 
-    public override StateTables Replace(
-        StateTables tables,
-        ObjectTable table,
-        object? old,
-        object? value,
-        InPlaceEditToken edit
-    ) => replace(tables, new RowChange<T>(table, (T?)old, (T?)value, edit));
+    public override StateTables Replace(StateTables tables, ObjectTable table, object? old, object? value) =>
+        replace(tables, new RowChange<T>(table, (T?)old, (T?)value));
 
     public override IReadOnlyList<ExclusiveResourceClaim> GetClaims(object? value) =>
         value is null || Unique is null ? [] : Unique((T)value);
@@ -91,7 +80,7 @@ internal sealed class ObjectTypeDescriptor<T>(
 /// <param name="Table">The table, including the change.</param>
 /// <param name="Old">The previous value, or null if there was none.</param>
 /// <param name="New">The new value, or null if the object was removed.</param>
-internal readonly record struct RowChange<T>(ObjectTable Table, T? Old, T? New, InPlaceEditToken Edit)
+internal readonly record struct RowChange<T>(ObjectTable Table, T? Old, T? New)
     where T : class
 {
     public TTable GetTable<TTable>()

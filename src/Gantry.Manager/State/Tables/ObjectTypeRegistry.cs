@@ -90,20 +90,11 @@ internal static class ObjectTypeRegistry
             task => StoredObjectKey.FromId(task.Id),
             t => t.Tasks,
             (t, change) =>
-            {
-                // Nearly every change is of a task: objects created by this edit are not copied.
-                var (tasks, index) = (
-                    change.GetTable<TaskTable>(),
-                    t.TaskIndex.With(change.Old, change.New, change.Edit)
-                );
-                return ReferenceEquals(tasks, t.Tasks) && ReferenceEquals(index, t.TaskIndex)
-                    ? t
-                    : t with
-                    {
-                        Tasks = tasks,
-                        TaskIndex = index,
-                    };
-            }
+                t with
+                {
+                    Tasks = change.GetTable<IdTable<ServiceTask>>(),
+                    TaskIndex = t.TaskIndex.With(change.Old, change.New),
+                }
         ),
         new ObjectTypeDescriptor<Node>(
             StoredObjectKind.Node,

@@ -9,6 +9,7 @@ using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
 using Gantry.Model.Stacks;
+using Gantry.Model.Tasks;
 using Gantry.Model.Users;
 using Gantry.Model.Volumes;
 
@@ -41,7 +42,7 @@ internal sealed record StateTables
             ImmutableSortedDictionary<RandomId, ImmutableSortedDictionary<int, VersionedValue<ServiceRevision>>>.Empty
         );
 
-    public TaskTable Tasks { get; init; } = TaskTable.Empty;
+    public IdTable<ServiceTask> Tasks { get; init; } = IdTable<ServiceTask>.Empty;
 
     public TaskIndex TaskIndex { get; init; } = TaskIndex.Empty;
 
@@ -95,4 +96,19 @@ internal sealed record StateTables
         where T : class => (NameTable<T>?)NameTables.GetValueOrDefault(typeof(T)) ?? NameTable<T>.Empty;
 
     public ObjectTable GetTable(StoredObjectKind kind) => ObjectTypeRegistry.GetDescriptor(kind).GetTable(this);
+
+    public VersionedValue<object> Read(in StoredObjectKey key) => GetTable(key.Kind).Read(key);
+
+    /// <summary>Returns the tables with one object changed, and all indexes updated.</summary>
+    /// <param name="value">The new value, or null to remove the object.</param>
+    public StateTables With(in StoredObjectKey key, object? value, long modifiedAt)
+    {
+        var old = Read(key).Value;
+        if (old is null && value is null)
+            return this;
+
+        var type = ObjectTypeRegistry.GetDescriptor(key.Kind);
+        var tables = type.Replace(this, type.GetTable(this).With(key, value, modifiedAt), old, value);
+        return tables with { Claims = Claims.With(key, type.GetClaims(old), type.GetClaims(value)) };
+    }
 }
