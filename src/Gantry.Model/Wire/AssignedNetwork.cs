@@ -1,4 +1,3 @@
-using System.Text.Json.Serialization;
 using Gantry.Model.Networks;
 
 namespace Gantry.Model.Wire;
@@ -10,7 +9,7 @@ public sealed record AssignedNetwork(
     NetworkSpec Spec,
     string? Stack,
     string? Subnet,
-    [property: JsonConverter(typeof(CachedServiceListConverter))] IReadOnlyList<ServiceNetworkEndpoints>? Services
+    IReadOnlyList<ServiceNetworkEndpoints>? Services
 )
 {
     /// <summary>

@@ -1,6 +1,5 @@
 using System.Net.ServerSentEvents;
 using System.Runtime.CompilerServices;
-using System.Text;
 using System.Text.Json;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
@@ -24,22 +23,13 @@ internal sealed class ControlServiceAdapter(RequestDelegate rest)
     private static readonly JsonParser Parser = new(JsonParser.Settings.Default.WithIgnoreUnknownFields(true));
     private static readonly string[] CopiedHeaders = ["ETag", FailoverProtocol.StaleHeader];
 
-    private readonly EncodedResponseCache _responses = new();
-
     /// <returns>The encoded response.</returns>
     public Task<byte[]> CallAsync(MethodDescriptor method, IMessage request, ServerCallContext call) =>
         SendAsync(method, request, call, async (body, _) =>
         {
-            using var buffer = new MemoryStream();
-            await body.CopyToAsync(buffer, call.CancellationToken);
-            var json = buffer.ToArray();
-
-            // The response to a change does not repeat, and may contain a token.
-            return GrpcRouteTable.Routes[method.Name].Method == HttpMethod.Get
-                ? _responses.GetOrAdd(method.OutputType, json, EncodeBody)
-                : EncodeBody();
-
-            byte[] EncodeBody() => Encode(json.Length == 0 ? "{}" : Encoding.UTF8.GetString(json), method);
+            using var reader = new StreamReader(body);
+            var json = await reader.ReadToEndAsync(call.CancellationToken);
+            return Encode(json.Length == 0 ? "{}" : json, method);
         });
 
     public Task StreamAsync(
