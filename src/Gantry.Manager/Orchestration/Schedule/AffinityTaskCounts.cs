@@ -23,9 +23,6 @@ internal sealed class AffinityTaskCounts
         }
     }
 
-    public bool Allows(int node) =>
-        _counted.TrueForAll(affinity => IsMet(affinity.Of.Rule, affinity.Tasks.ContainsKey(node)));
-
     /// <summary>The sum of the weights of the affinities that apply to the node.</summary>
     public int GetWeight(int node) =>
         _counted.Sum(affinity => affinity.Tasks.ContainsKey(node) ? affinity.Of.Weight : 0);

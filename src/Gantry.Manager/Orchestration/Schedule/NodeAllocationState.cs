@@ -50,14 +50,6 @@ internal sealed class NodeAllocationState(SchedulerNode view, ulong ringPlace)
         return tasks == 0 ? default : new FreedResources(_allocated.GetReleased(slot.Replaces), tasks, live);
     }
 
-    public bool CanFit(ResourceAmount required, ResourceAmount released)
-    {
-        var free = Capacity - Held + released;
-        return (required.CpuNanos <= free.CpuNanos || required.CpuNanos == 0)
-            && (required.MemoryBytes <= free.MemoryBytes || required.MemoryBytes == 0)
-            && (required.DiskBytes <= free.DiskBytes || required.DiskBytes == 0 || Capacity.DiskBytes == 0);
-    }
-
     /// <returns>
     /// What holds the port that <paramref name="desired"/> needs; null when the port is free, or its holder is being
     /// replaced.

@@ -3,17 +3,6 @@ namespace Gantry.Manager.Orchestration.Schedule.Filters;
 /// <summary>Requires the GPUs and generic resources that a task reserves to be free.</summary>
 internal static class DiscreteResourceFilter
 {
-    public static bool Accepts(in CandidateNode candidate)
-    {
-        foreach (var required in candidate.Query.Request.Counted)
-        {
-            if (IsMissing(candidate, required))
-                return false;
-        }
-
-        return true;
-    }
-
     public static int GetFailedFilters(in CandidateNode candidate)
     {
         var failedFilters = 0;

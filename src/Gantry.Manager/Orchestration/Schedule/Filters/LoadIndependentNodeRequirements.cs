@@ -15,8 +15,6 @@ internal sealed class LoadIndependentNodeRequirements(Placement placement, bool 
         .. placement.Constraints.Select(text => (Constraint.TryParse(text, out var problem), problem)),
     ];
 
-    public bool AreMetBy(Node node) => GetFailedFilters(node) == 0;
-
     public bool MeetsConstraints(Node node) => _constraints.All(desired => desired.Constraint?.IsMetBy(node) == true);
 
     /// <summary>The filters that reject the node, as bits <c>1 &lt;&lt; filter</c>.</summary>
