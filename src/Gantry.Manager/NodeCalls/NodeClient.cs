@@ -119,6 +119,10 @@ internal sealed class NodeClient(
             ct
         );
 
+    /// <summary>Starts a command that sends or receives content.</summary>
+    public async Task<NodeTransfer> OpenTransferAsync(NodeId node, StreamCommand command, CancellationToken ct) =>
+        new(await OpenAsync(node, command, ct), store.Current.GetNodeName(node), time);
+
     private async Task<NodeCommandResponse> SendAsync(
         NodeId node,
         Stream stream,

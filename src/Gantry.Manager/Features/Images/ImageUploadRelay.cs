@@ -61,13 +61,11 @@ internal sealed class ImageUploadRelay(
         var node = http.GetQueryText("node") is { } wanted
             ? store.Current.ResolveNode(wanted)
             : Choose(store.Current, http.GetQueryText("id"));
-        await using var worker = await nodeClient.OpenAsync(node.Id, new NodeCommand.ReceiveImage(name), ct);
+        await using var worker = await nodeClient.OpenTransferAsync(node.Id, new NodeCommand.ReceiveImage(name), ct);
         using var socket = await http.WebSockets.AcceptWebSocketAsync(ImageOffer.Protocol);
-        await using var client = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
-        await ClientUploadRelay.RelayAsync(
-            client,
-            worker,
-            async clientLeft =>
+        await worker.ForwardAsync(
+            socket,
+            async (client, clientLeft) =>
             {
                 await client.WriteMessageAsync(await worker.ReadMessageAsync<ImageOfferResponse>(clientLeft), ct);
                 var result = await worker.ReadMessageAsync<ImageTransferResult>(clientLeft);
@@ -75,10 +73,8 @@ internal sealed class ImageUploadRelay(
                     await WaitUntilListedAsync(node.Id, name ?? result.Id, result.Id, ct);
                 await client.WriteMessageAsync(result with { Node = node.Name, Warning = unnamed }, ct);
             },
-            time,
             ct
         );
-        await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
     }
 
     /// <returns>A node that has the image already, or else the one with the most free disk space.</returns>

@@ -41,11 +41,8 @@ internal sealed class NodeUpgradeClient(NodeClient nodeClient)
     {
         try
         {
-            await using var worker = await nodeClient.OpenAsync(node.Id, new NodeCommand.ReceiveBinary(), ct);
-            var writer = new ChunkedStreamWriter(worker);
-            await binary.CopyToAsync(writer, ct);
-            await writer.EndAsync(ct);
-            return await worker.ReadMessageAsync<NodeUpgradeResult>(ct);
+            await using var worker = await nodeClient.OpenTransferAsync(node.Id, new NodeCommand.ReceiveBinary(), ct);
+            return await worker.SendAsync<NodeUpgradeResult>(binary.CopyToAsync, ct);
         }
         catch (NodeOperationException ex) when (!ex.IsTransient)
         {

@@ -1,4 +1,6 @@
+using Gantry.Manager.NodeCalls;
 using Gantry.Model.NodeOperations;
+using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.VolumeMoves;
@@ -7,23 +9,29 @@ namespace Gantry.Manager.Features.VolumeMoves;
 internal sealed class VolumeCopyRelay : IAsyncDisposable
 {
     private readonly byte[] _buffer = new byte[1 << 18];
-    private VolumeMoveStream? _source;
-    private VolumeMoveStream? _target;
+    private NodeTransfer? _source;
+    private NodeTransfer? _target;
 
     /// <summary>The warning in the target's last result; null if there is none.</summary>
     public string? Warning { get; private set; }
 
     /// <exception cref="NodeOperationException">A worker cannot be reached, or refuses.</exception>
     public async Task ConnectAsync(
-        Func<Task<VolumeMoveStream>> openSource,
-        Func<Task<VolumeMoveStream>> openTarget,
+        NodeClient nodeClient,
+        VolumeMove move,
+        VolumeSpec volume,
+        long requiredBytes,
         CancellationToken ct
     )
     {
-        _source = await openSource();
-        await _source.ReadResultAsync(ct);
-        _target = await openTarget();
-        await _target.ReadResultAsync(ct);
+        _source = await nodeClient.OpenTransferAsync(move.From, new NodeCommand.SendVolumeCopy(volume.Name), ct);
+        await ExpectSuccessAsync(_source, ct);
+        _target = await nodeClient.OpenTransferAsync(
+            move.To,
+            new NodeCommand.ReceiveVolumeCopy(volume, requiredBytes),
+            ct
+        );
+        await ExpectSuccessAsync(_target, ct);
     }
 
     /// <summary>Returns when the target has the pass on its disk.</summary>
@@ -35,21 +43,26 @@ internal sealed class VolumeCopyRelay : IAsyncDisposable
             _source is not null && _target is not null
                 ? (_source, _target)
                 : throw new InvalidOperationException("Not connected.");
-        using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        await source.WriteMessageAsync(new VolumeCopyPass(isFinal), ct);
+        var result = await target.SendAsync<VolumeOperationResult>(CopyAsync, ct);
+        ThrowIfFailed(target, result);
+        Warning = result.Warning;
 
-        // The target may report a full disk while the source is still sending.
-        var receiving = target.ReadResultAsync(stop.Token);
-        var sending = SendAsync(source, target, isFinal, progress, stop.Token);
-        try
+        async Task CopyAsync(Stream to, CancellationToken token)
         {
-            await await Task.WhenAny(sending, receiving);
-            await sending;
-            Warning = (await receiving).Warning;
-        }
-        finally
-        {
-            await stop.CancelAsync();
-            await Task.WhenAll(sending, receiving).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            var from = new ChunkedStreamReader(source);
+            while (
+                await from.ReadAtLeastAsync(_buffer, _buffer.Length, throwOnEndOfStream: false, token)
+                    is > 0
+                        and var count
+            )
+            {
+                await to.WriteAsync(_buffer.AsMemory(0, count), token);
+                await progress(count, token);
+            }
+
+            // The target treats the pass as complete only after the source has confirmed it.
+            await ExpectSuccessAsync(source, token);
         }
     }
 
@@ -61,30 +74,12 @@ internal sealed class VolumeCopyRelay : IAsyncDisposable
             await _target.DisposeAsync();
     }
 
-    private async Task SendAsync(
-        VolumeMoveStream source,
-        VolumeMoveStream target,
-        bool isFinal,
-        Func<int, CancellationToken, Task> progress,
-        CancellationToken ct
-    )
-    {
-        var (from, to) = (new ChunkedStreamReader(source.Stream), new ChunkedStreamWriter(target.Stream));
-        await source.GuardAsync(() => source.Stream.WriteMessageAsync(new VolumeCopyPass(isFinal), ct));
-        while (
-            await source.GuardAsync(() =>
-                from.ReadAtLeastAsync(_buffer, _buffer.Length, throwOnEndOfStream: false, ct).AsTask()
-            )
-                is > 0
-                    and var count
-        )
-        {
-            await target.GuardAsync(() => to.WriteAsync(_buffer, 0, count, ct));
-            await progress(count, ct);
-        }
+    private static async Task ExpectSuccessAsync(NodeTransfer worker, CancellationToken ct) =>
+        ThrowIfFailed(worker, await worker.ReadMessageAsync<VolumeOperationResult>(ct));
 
-        // The target treats the pass as complete only after the source has confirmed it.
-        await source.ReadResultAsync(ct);
-        await target.GuardAsync(() => to.EndAsync(ct));
+    private static void ThrowIfFailed(NodeTransfer worker, VolumeOperationResult result)
+    {
+        if (result.Problem is { } problem)
+            throw new NodeOperationException($"Node {worker.NodeName} reports: {problem}");
     }
 }

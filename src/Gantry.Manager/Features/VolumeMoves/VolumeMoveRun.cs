@@ -3,7 +3,6 @@ using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Faults;
-using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
@@ -109,16 +108,7 @@ internal sealed class VolumeMoveRun(
         {
             var relay = new VolumeCopyRelay();
             _relays.Add(relay);
-            await relay.ConnectAsync(
-                () => OpenAsync(move.From, new NodeCommand.SendVolumeCopy(volume.Name), ct),
-                () =>
-                    OpenAsync(
-                        move.To,
-                        new NodeCommand.ReceiveVolumeCopy(volume.Spec with { Stack = volume.Stack }, _totalBytes),
-                        ct
-                    ),
-                ct
-            );
+            await relay.ConnectAsync(nodeClient, move, volume.Spec with { Stack = volume.Stack }, _totalBytes, ct);
         }
     }
 
@@ -200,7 +190,4 @@ internal sealed class VolumeMoveRun(
                 : null;
         tx.Put(tx.State.FindOperation(move.Operation)! with { Progress = progress });
     }
-
-    private async Task<VolumeMoveStream> OpenAsync(NodeId node, StreamCommand command, CancellationToken ct) =>
-        new(await nodeClient.OpenAsync(node, command, ct), attempt.State.GetNodeName(node));
 }

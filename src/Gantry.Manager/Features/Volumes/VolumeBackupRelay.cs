@@ -1,4 +1,3 @@
-using System.Net.WebSockets;
 using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
@@ -35,7 +34,7 @@ internal sealed class VolumeBackupRelay(
         {
             await new ChunkedStreamReader(worker).CopyToAsync(http.Response.Body, ct);
         }
-        catch (WorkerConnectionException)
+        catch (NodeOperationException)
         {
             // Aborted, not ended: the client sees that its copy is incomplete.
             http.Abort();
@@ -54,7 +53,11 @@ internal sealed class VolumeBackupRelay(
         CancellationToken ct
     )
     {
-        var worker = await nodeClient.OpenAsync(node.Id, new NodeCommand.SendVolume(volume, isPaused, mustBePlain), ct);
+        var worker = await nodeClient.OpenTransferAsync(
+            node.Id,
+            new NodeCommand.SendVolume(volume, isPaused, mustBePlain),
+            ct
+        );
         try
         {
             var result = await worker.ReadMessageAsync<VolumeOperationResult>(ct);
@@ -92,17 +95,15 @@ internal sealed class VolumeBackupRelay(
         if (VolumeLocator.FindRestoreObstacle(store.Current, volume, node, isForced) is { } used)
             throw ApiProblemFactory.CreateRefused(used);
         var spec = VolumeLocator.GetSpecToRestore(store.Current, volume, node);
-        await using var worker = await nodeClient.OpenAsync(
+        await using var worker = await nodeClient.OpenTransferAsync(
             node.Id,
             new NodeCommand.ReceiveVolume(spec, isForced, MustBePlain(http, volume)),
             ct
         );
         using var socket = await http.WebSockets.AcceptWebSocketAsync(VolumeOperationResult.Protocol);
-        await using var client = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
-        await ClientUploadRelay.RelayAsync(
-            client,
-            worker,
-            async clientLeft =>
+        await worker.ForwardAsync(
+            socket,
+            async (client, clientLeft) =>
             {
                 var result = await worker.ReadMessageAsync<VolumeOperationResult>(clientLeft);
                 if (result.Problem is null)
@@ -116,10 +117,8 @@ internal sealed class VolumeBackupRelay(
                     ct
                 );
             },
-            time,
             ct
         );
-        await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
     }
 
     // The node may have a volume of this name that it has not reported yet.
