@@ -249,7 +249,6 @@ internal sealed class WorkerComponents : IDisposable
             Routes,
             Ingress,
             host,
-            usage,
             imageCollector,
             imageWatch,
             provisioned,

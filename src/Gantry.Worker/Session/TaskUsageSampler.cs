@@ -5,32 +5,33 @@ using Gantry.Model.Wire;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Usage;
 using Gantry.Worker.Tasks;
-using Microsoft.Extensions.Hosting;
 
 namespace Gantry.Worker.Session;
 
-/// <summary>
-/// Samples the usage of every running task in advance, so that a request does not have to wait for a second sample.
-/// </summary>
+/// <summary>Samples the usage of running tasks for reports and requests, at most every five seconds.</summary>
 internal sealed class TaskUsageSampler(
     Func<IReadOnlyList<TaskRunner>> getRunners,
     ContainerUsageReader reader,
     TimeProvider time
-) : BackgroundService
+)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan MinInterval = TimeSpan.FromSeconds(5);
 
-    // Reports are sent every two intervals, so rates cover both and include any spike.
+    /// <summary>Rates cover the time between two reports, and so any spike, even if a request took a sample between them.</summary>
+    private static readonly TimeSpan MaxWindow = TimeSpan.FromSeconds(12);
+
+    private readonly Lock _lock = new();
     private volatile ImmutableDictionary<string, TaskUsageReading> _samples = [];
     private volatile ImmutableDictionary<string, TaskUsageReading> _previousSamples = [];
+    private long? _sampledAt;
 
     /// <summary>
-    /// Returns one entry per running task. CPU share and traffic are averaged over the last two intervals; the other
+    /// Returns one entry per running task. CPU share and traffic are averaged over about ten seconds; the other
     /// values are current.
     /// </summary>
     public IReadOnlyList<TaskResourceUsage> Read(string node)
     {
-        var samples = _samples;
+        var samples = SampleIfDue();
         return
         [
             .. from runner in getRunners()
@@ -57,7 +58,7 @@ internal sealed class TaskUsageSampler(
     /// <summary>Returns each task's latest usage sample, for heartbeats.</summary>
     public IReadOnlyList<TaskCgroupUsage> GetLoads()
     {
-        var samples = _samples;
+        var samples = SampleIfDue();
         return
         [
             .. from runner in getRunners()
@@ -68,24 +69,23 @@ internal sealed class TaskUsageSampler(
         ];
     }
 
-    /// <summary>Takes one sample of each task. Called only by the loop and by tests.</summary>
-    public void Sample()
+    private ImmutableDictionary<string, TaskUsageReading> SampleIfDue()
     {
-        var next = ImmutableDictionary.CreateBuilder<string, TaskUsageReading>();
-        foreach (var container in getRunners().Select(r => r.Container))
+        lock (_lock)
         {
-            if (container is { Phase: ContainerPhase.Running } && ReadUsage(container) is { } reading)
-                next[container.Id] = reading;
+            if (_sampledAt is { } at && time.GetElapsedTime(at) < MinInterval)
+                return _samples;
+
+            var next = ImmutableDictionary.CreateBuilder<string, TaskUsageReading>();
+            foreach (var container in getRunners().Select(runner => runner.Container))
+            {
+                if (container is { Phase: ContainerPhase.Running } && ReadUsage(container) is { } reading)
+                    next[container.Id] = reading;
+            }
+
+            (_previousSamples, _sampledAt) = (_samples, time.GetTimestamp());
+            return _samples = next.ToImmutable();
         }
-
-        (_previousSamples, _samples) = (_samples, next.ToImmutable());
-    }
-
-    protected override async Task ExecuteAsync(CancellationToken stoppingToken)
-    {
-        using var timer = new PeriodicTimer(Interval, time);
-        do Sample();
-        while (await timer.WaitForNextTickAsync(stoppingToken));
     }
 
     /// <returns>Null if the container has ended.</returns>
@@ -94,7 +94,11 @@ internal sealed class TaskUsageSampler(
         if (reader.ReadCounters(container.Pid, container.Id, !container.SharesNetwork) is not { } counters)
             return null;
         var at = time.GetTimestamp();
-        var earlier = _previousSamples.GetValueOrDefault(container.Id) ?? _samples.GetValueOrDefault(container.Id);
+        var earlier =
+            _previousSamples.TryGetValue(container.Id, out var previous)
+            && time.GetElapsedTime(previous.At, at) <= MaxWindow
+                ? previous
+                : _samples.GetValueOrDefault(container.Id);
 
         // The first sample reports the average since the container started.
         var (baseline, elapsed) = earlier is not null

@@ -11,7 +11,10 @@ internal sealed class HostIoReader(string procFolder, string sysFolder)
     /// </returns>
     public IReadOnlyDictionary<string, IoCounters> Read()
     {
-        var found = ReadInterfaces(name => IsDevice("class/net", name));
+        // Each container adds a veth, which is never a device.
+        var found = ReadInterfaces(name =>
+            !name.StartsWith("veth", StringComparison.Ordinal) && IsDevice("class/net", name)
+        );
         if (found.Count == 0)
         {
             // A machine that is itself a container has no physical interface.

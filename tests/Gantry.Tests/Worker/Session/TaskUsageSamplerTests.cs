@@ -16,12 +16,12 @@ public sealed class TaskUsageSamplerTests : IAsyncDisposable
     public async Task A_heartbeat_has_the_means_of_the_last_two_intervals()
     {
         var runner = await RunAsync();
-        using var sampler = Sampler(runner);
-        foreach (var (seconds, received) in new[] { (0, 1_000_000), (4, 1_030_000), (5, 1_030_000), (5, 1_050_000) })
+        var sampler = Sampler(runner);
+        foreach (var (seconds, received) in new[] { (0, 1_000_000), (5, 1_030_000), (5, 1_030_000), (5, 1_050_000) })
         {
             Use(runner, cpuMicros: received, memory: 1000, received);
             _worker.Time.Advance(TimeSpan.FromSeconds(seconds));
-            sampler.Sample();
+            sampler.GetLoads();
         }
 
         var load = Assert.Single(sampler.GetLoads());
@@ -33,12 +33,12 @@ public sealed class TaskUsageSamplerTests : IAsyncDisposable
     public async Task Reset_counters_yield_no_rate()
     {
         var runner = await RunAsync();
-        using var sampler = Sampler(runner);
+        var sampler = Sampler(runner);
         Use(runner, cpuMicros: 10_000_000, memory: 1000, received: 1 << 30);
-        sampler.Sample();
+        sampler.GetLoads();
         _worker.Time.Advance(TimeSpan.FromSeconds(5));
         Use(runner, cpuMicros: 1_000, memory: 1000, received: 5_000);
-        sampler.Sample();
+        sampler.GetLoads();
 
         var load = Assert.Single(sampler.GetLoads());
 
@@ -49,12 +49,12 @@ public sealed class TaskUsageSamplerTests : IAsyncDisposable
     public async Task A_running_task_reports_recent_average_CPU_and_current_memory()
     {
         var runner = await RunAsync();
-        using var sampler = Sampler(runner);
+        var sampler = Sampler(runner);
         Use(runner, cpuMicros: 10_000_000, memory: 1000);
-        sampler.Sample();
+        sampler.GetLoads();
         _worker.Time.Advance(TimeSpan.FromSeconds(5));
         Use(runner, cpuMicros: 12_500_000, memory: 2000);
-        sampler.Sample();
+        sampler.GetLoads();
         Use(runner, cpuMicros: 99_000_000, memory: 3000);
 
         var usage = Assert.Single(sampler.Read("n1"));
@@ -79,12 +79,12 @@ public sealed class TaskUsageSamplerTests : IAsyncDisposable
     public async Task Before_a_second_sample_CPU_usage_is_the_lifetime_average()
     {
         var runner = await RunAsync();
-        using var sampler = Sampler(runner);
+        var sampler = Sampler(runner);
         _worker.Time.Advance(TimeSpan.FromSeconds(10));
         Use(runner, cpuMicros: 20_000_000, memory: 1000);
 
         Assert.Equal(2, Assert.Single(sampler.Read("n1")).CpuShare);
-        sampler.Sample();
+        sampler.GetLoads();
         Assert.Equal(2, Assert.Single(sampler.Read("n1")).CpuShare);
     }
 
@@ -92,7 +92,7 @@ public sealed class TaskUsageSamplerTests : IAsyncDisposable
     public async Task Only_running_tasks_have_a_usage()
     {
         var (runner, gone) = (await RunAsync(), await RunAsync());
-        using var sampler = Sampler(runner, gone);
+        var sampler = Sampler(runner, gone);
         Use(runner, cpuMicros: 1, memory: 1000);
 
         Assert.Equal(runner.Id.ToString(), Assert.Single(sampler.Read("n1")).Task);
