@@ -18,7 +18,7 @@ internal static class ConntrackMessageCodec
 
     private const ushort Get = (1 << 8) | 1;
     private const ushort Delete = (1 << 8) | 2;
-    private const ushort Request = 1;
+    public const ushort Request = 1;
     private const ushort Acknowledge = 4;
     private const ushort Dump = 0x300;
 
@@ -119,7 +119,7 @@ internal static class ConntrackMessageCodec
         return [];
     }
 
-    private static byte[] BuildMessage(ushort type, ushort flags, byte family, ReadOnlySpan<byte> attributes)
+    public static byte[] BuildMessage(ushort type, ushort flags, byte family, ReadOnlySpan<byte> attributes)
     {
         var message = new byte[HeaderBytes + FamilyBytes + attributes.Length];
         MemoryMarshal.Write(message, (uint)message.Length);

@@ -25,7 +25,7 @@ internal static class ConntrackTable
     {
         try
         {
-            using var socket = Open();
+            using var socket = OpenNetfilterSocket();
             var stale = List(socket, family, isStale);
             var buffer = new byte[PartBytes];
             foreach (var flow in stale)
@@ -88,7 +88,7 @@ internal static class ConntrackTable
     {
         try
         {
-            using var socket = Open();
+            using var socket = OpenNetfilterSocket();
             return List(socket, AddressFamily.Unspecified, flow =>
                     flow is { IsRouted: true, IsUnanswered: true } && containers.Contains(flow.Answering.Address)
                 ).Count > 0;
@@ -124,7 +124,7 @@ internal static class ConntrackTable
         }
     }
 
-    private static Socket Open()
+    public static Socket OpenNetfilterSocket()
     {
         // .NET has no name for this address family, but accepts a socket of any.
         var descriptor = OpenSocket(NetlinkFamily, RawCloseOnExec, Netfilter);

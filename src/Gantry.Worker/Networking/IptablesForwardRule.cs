@@ -29,6 +29,9 @@ internal sealed partial class IptablesForwardRule(string comment, string tool = 
         "ACCEPT",
     ];
 
+    /// <summary>Whether the last attempt to list a chain succeeded. If not, the rule may still be missing.</summary>
+    public bool WasListed { get; private set; }
+
     /// <summary>Adds the rule if it is missing. Idempotent.</summary>
     /// <returns>Whether the rule had to be added.</returns>
     public async Task<bool> EnsureAsync(CancellationToken ct)
@@ -140,6 +143,7 @@ internal sealed partial class IptablesForwardRule(string comment, string tool = 
     private async Task<(string Chain, IReadOnlyList<string> Rules)?> TryListAsync(string chain, CancellationToken ct)
     {
         var result = await SystemTool.TryRunAsync(tool, ["-w", "5", "-S", chain], "", ct);
+        WasListed = result is { IsOk: true };
         if (result is not { IsOk: true })
             return null;
         var rules = result.Output.Split('\n').Where(line => line.StartsWith("-A ", StringComparison.Ordinal));

@@ -24,6 +24,9 @@ internal sealed partial class PortRouteReconciler : IPortRules
     private string? _listing;
     private IReadOnlyList<string> _bridges = [];
 
+    // The generation in which the rules were last found to be right. Comparing them starts two programs.
+    private uint? _checkedGeneration;
+
     // Containers that reach themselves already, and the bridge ports in hairpin mode: each container that starts needs
     // one more.
     private HashSet<IPAddress> _reflected = [];
@@ -171,25 +174,13 @@ internal sealed partial class PortRouteReconciler : IPortRules
 
         _isRemoved = false;
         var script = NftablesScriptBuilder.Write(_table, desired, bridges);
-        var listing = await ListAsync(ct);
-
         // Without a listing, rules were changed by FollowAsync since the last comparison.
         var isSame = script == _script && _listing is not null;
-        var isChanged = !isSame || listing is null || listing != _listing;
-        if (isChanged)
-        {
-            await ReplaceAsync(script, bridges, ParseGuardedBridges(listing), ct);
-            _listing = await ListAsync(ct);
-            if (ConntrackTimeouts.TryKeepHalfClosed() is { } problem)
-                LogTimeoutKept(problem);
-            ForgetStaleFlows(desired);
-        }
+        var isChanged = await RepairRulesAsync(desired, bridges, script, isSame, ct);
 
-        // Check every part, even if the first one was wrong.
-        isChanged |= await _forward.EnsureAsync(ct);
         foreach (var bridge in bridges)
             isChanged |= await LocalBridges.SetRouteLocalnetAsync(bridge, on: true, ct);
-        (_reflected, _hairpins) = ([], []);
+        _reflected = [];
         await SetHairpinsAsync(desired, ct);
 
         if (!isChanged)
@@ -198,6 +189,36 @@ internal sealed partial class PortRouteReconciler : IPortRules
             return PortRouteApplyResult.Applied;
         LogRepaired(_table);
         return PortRouteApplyResult.Repaired;
+    }
+
+    /// <returns>Whether a rule had to be changed.</returns>
+    private async Task<bool> RepairRulesAsync(
+        DesiredNftablesRuleset desired,
+        IReadOnlyList<string> bridges,
+        string script,
+        bool isSame,
+        CancellationToken ct
+    )
+    {
+        var generation = FirewallGeneration.TryRead();
+        if (isSame && generation is not null && generation == _checkedGeneration)
+            return false;
+
+        var listing = await ListAsync(ct);
+        var differs = !isSame || listing != _listing;
+        if (differs)
+        {
+            await ReplaceAsync(script, bridges, ParseGuardedBridges(listing), ct);
+            _listing = await ListAsync(ct);
+            if (ConntrackTimeouts.TryKeepHalfClosed() is { } problem)
+                LogTimeoutKept(problem);
+            ForgetStaleFlows(desired);
+        }
+
+        differs |= await _forward.EnsureAsync(ct);
+        _checkedGeneration = _forward.WasListed ? generation : null;
+        _hairpins = [];
+        return differs;
     }
 
     // A node without networks and published ports keeps none of our rules, so that a stopped server leaves no trace.
