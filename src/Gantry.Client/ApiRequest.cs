@@ -79,6 +79,10 @@ public record ApiRequest<TResponse>(HttpMethod Method, string Path) : ApiRequest
     /// <summary>Makes a change fail if the object exists already or, for false, if it does not exist yet.</summary>
     public ApiRequest<TResponse> Expect(bool isNew) => WithHeader(isNew ? "If-None-Match" : "If-Match", "*");
 
+    /// <summary>Makes a change fail if the object was changed or created since it was read.</summary>
+    /// <param name="tag">Its ETag; null if it did not exist.</param>
+    public ApiRequest<TResponse> ExpectUnchanged(string? tag) => tag is null ? Expect(isNew: true) : ExpectETag(tag);
+
     /// <summary>Makes a change fail if the object has changed since it was read.</summary>
     /// <param name="tag">Its ETag; null for no condition.</param>
     public ApiRequest<TResponse> ExpectETag(string? tag) =>

@@ -219,7 +219,10 @@ public abstract record NodeCommand
     public sealed record RemoveK3sNode(string Cluster, string NodeName) : OperationCommand<NoResult>;
 
     /// <summary>Returns the engine's JSON of everything that an import reads.</summary>
-    public sealed record ReadInventory(ImportSource Source) : OperationCommand<byte[]>;
+    public sealed record ReadInventory(ImportSource Source) : OperationCommand<byte[]>
+    {
+        public override TimeSpan GetTimeout() => DiskTimeout;
+    }
 
     /// <summary>Returns the file. The container must be running.</summary>
     public sealed record ReadContainerFile(string Container, string Path) : OperationCommand<byte[]>;

@@ -69,10 +69,7 @@ internal sealed class ServiceFileDeployer
             Origin = current?.Origin ?? StackOrigin.Service,
         };
         return await submitter.RunAsync(
-            StackApi.Deploy.Bind(file.StackName, request) with
-            {
-                Headers = [current is null ? ("If-None-Match", "*") : ("If-Match", $"\"{current.Tag}\"")],
-            },
+            StackApi.Deploy.Bind(file.StackName, request).ExpectUnchanged(current?.Tag),
             ct
         );
     }

@@ -114,7 +114,7 @@ internal static class DeployCommand
         CancellationToken ct
     )
     {
-        List<(string, string)> headers = [];
+        var deploy = StackApi.Deploy.Bind(stack, request);
         StackChangeResponse? preview = null;
         if (!context.Get(context.Common.Yes))
         {
@@ -136,18 +136,12 @@ internal static class DeployCommand
                 return ExitCode.Error;
 
             // Apply exactly the plan that was confirmed: another deploy in between causes a conflict.
-            headers.Add(preview.Plan.FromTag is { } seen ? ("If-Match", $"\"{seen}\"") : ("If-None-Match", "*"));
+            deploy = deploy.ExpectUnchanged(preview.Plan.FromTag);
         }
 
         if (request.Sources is not null)
             await ChunkUploader.RunAsync(context, (preview ?? await PreviewAsync()).Plan, readChunk, ct);
-        return await new ChangeSubmitter(context).DeployAsync(
-            StackApi.Deploy.Bind(stack, request) with
-            {
-                Headers = headers,
-            },
-            ct
-        );
+        return await new ChangeSubmitter(context).DeployAsync(deploy, ct);
 
         Task<StackChangeResponse> PreviewAsync() =>
             context.Api.CallAsync(StackApi.Deploy.Bind(stack, request).AsDryRun(), ct);

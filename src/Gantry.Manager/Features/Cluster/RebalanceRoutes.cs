@@ -34,12 +34,11 @@ internal sealed class RebalanceRoutes(StateStore store, RebalanceTasksOperation 
             .. plan.UnderWay.Select(m => ToItem(m, isUnderWay: true)),
             .. plan.Moves.Select(m => ToItem(m, isUnderWay: false)),
         ];
-        var response = new RebalanceResponse(
+        return new RebalanceResponse(
             moves,
             $"{store.Current.Revision}",
             [.. QuorumGroup.FindPlacementWarnings(store.Current)]
         );
-        return response;
     }
 
     private static RebalanceMove ToItem(PlannedMove move, bool isUnderWay) =>

@@ -37,8 +37,7 @@ internal sealed class ImageRoutes(
             async request =>
             {
                 request.RejectPrecondition("An image");
-                var pruned = await pruner.PruneAsync(request.Context, request.Aborted);
-                return pruned;
+                return await pruner.PruneAsync(request.Context, request.Aborted);
             }
         );
 

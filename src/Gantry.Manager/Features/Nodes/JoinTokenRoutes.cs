@@ -47,12 +47,7 @@ internal sealed class JoinTokenRoutes(
             request.Context,
             request.Aborted
         );
-        var created = new NewJoinToken(
-            JoinTokenItemMapper.ToItem(token, time.GetUtcNow()),
-            text.ToString(),
-            managers()
-        );
-        return created;
+        return new NewJoinToken(JoinTokenItemMapper.ToItem(token, time.GetUtcNow()), text.ToString(), managers());
     }
 
     private async Task<JoinTokenItem> RevokeAsync(MutatingApiRequest request)

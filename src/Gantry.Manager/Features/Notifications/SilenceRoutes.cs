@@ -44,8 +44,7 @@ internal sealed class SilenceRoutes(StateStore store, TimeProvider time) : IApiR
     {
         request.RejectPrecondition("A silence");
         var subject = request.Http.GetRouteText("subject");
-        var silence = await store.UpdateAsync(tx => change(tx, subject), request.IsDryRun, request.Aborted);
-        return silence;
+        return await store.UpdateAsync(tx => change(tx, subject), request.IsDryRun, request.Aborted);
     }
 
     private Silence Put(Transaction tx, string subject, MutatingApiRequest<SilenceRequest> request)

@@ -172,11 +172,10 @@ internal sealed class SecretRoutes(
         var before = store.Current;
         var version = await change();
         var state = store.Current;
-        var item = SecretLists.ToItem(state, version) with
+        return SecretLists.ToItem(state, version) with
         {
             Restarts = [.. SecretItemMapper.FindRestarts(before, state, version)],
         };
-        return item;
     }
 
     private static SecretEtagPrecondition GetPrecondition(MutatingApiRequest request) =>

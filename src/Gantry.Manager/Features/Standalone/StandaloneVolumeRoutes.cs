@@ -27,12 +27,11 @@ internal sealed partial class StandaloneVolumeRoutes(StateStore store, TimeProvi
             {
                 request.RejectPrecondition("A new volume");
                 var spec = ToSpec(request.ReadBody());
-                var item = await store.UpdateAsync(
+                return await store.UpdateAsync(
                     tx => Create(new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids), spec),
                     request.IsDryRun,
                     request.Aborted
                 );
-                return item;
             }
         );
 
