@@ -26,7 +26,7 @@ system_tools=(
   caddy                   # reads the exported routes
   wrk                     # HTTP load
   iperf3                  # one stream between containers
-  nghttp2-client=h2load   # HTTP load on a unix socket
+  nghttp2-client=h2load   # HTTP load for the monitor stack
   openssh-server=sshd     # machines that are added over SSH
   openssh-client=ssh
   shellcheck              # what is run on them

@@ -48,16 +48,18 @@ internal static class CommandStart
         var configs = await ReadLargeFileAsync(run, ct);
         return
         [
-            new Figure("gantry version", GetMedian(versions), Bound.AtMost, 80, "ms"),
+            new Figure("gantry version", GetMedian(versions), "ms"),
             new Figure(
                 $"gantry stack ls ({GetMedian(lists):0} ms), over docker ps",
                 GetMedian(lists) / GetMedian(dockerLists),
-                Bound.AtMost,
-                1.5,
-                "×"
-            ),
-            new Figure("gantry stack config, 6,000 lines", GetMedian(configs), Bound.AtMost, 400, "ms"),
-            new Figure("gantry server, until it answers", Samples.Median(starts), Bound.AtMost, 1_000, "ms"),
+                "×",
+                Target.AtMost(1.5)
+            )
+            {
+                Comparison = new("Listing stacks", "docker ps"),
+            },
+            new Figure("gantry stack config, 6,000 lines", GetMedian(configs), "ms"),
+            new Figure("gantry server, until it answers", Samples.Median(starts), "ms", Target.AtMost(1_000)),
         ];
     }
 

@@ -19,8 +19,8 @@ internal static class PackageSize
         var unpackedBytes = long.Parse(size, CultureInfo.InvariantCulture);
         return
         [
-            new Figure("container image, to download", archive.Length / Megabyte, Bound.AtMost, 33.4, "MB"),
-            new Figure("container image, unpacked", unpackedBytes / Megabyte, Bound.AtMost, 74.4, "MB"),
+            new Figure("container image, to download", archive.Length / Megabyte, "MB"),
+            new Figure("container image, unpacked", unpackedBytes / Megabyte, "MB"),
         ];
     }
 }

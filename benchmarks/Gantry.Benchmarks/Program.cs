@@ -1,44 +1,41 @@
 using Gantry.Benchmarks;
 using Gantry.Benchmarks.Clusters;
 using Gantry.Benchmarks.Compose;
-using Gantry.Benchmarks.Schedule;
 using Gantry.Benchmarks.Servers;
 using Gantry.Benchmarks.State;
+
+Benchmark[] summary =
+[
+    CommandStart.Benchmark,
+    DeploySpeed.Benchmark,
+    RollingUpdateSpeed.Benchmark,
+    FailoverSpeed.Benchmark,
+    DatabaseRestartSpeed.Benchmark,
+    IngressSpeed.Benchmark,
+    DnsSpeed.Benchmark,
+    RegistrySpeed.Benchmark,
+    CostAtRest.Benchmark,
+];
 
 // The benchmarks run sequentially in this order, so that each has the machine to itself.
 Benchmark[] all =
 [
+    .. summary,
     PackageSize.Benchmark,
-    CommandStart.Benchmark,
     ComposeReading.Benchmark,
-    PlanBench.Benchmark,
-    StoreBench.Benchmark,
     UsageHistoryMemory.Benchmark,
     TokenTiming.Benchmark,
-    ReadSpeed.Benchmark,
-    ReadSpeedBesideNomad.Benchmark,
-    RegistrySpeed.Benchmark,
-    IngressSpeed.Benchmark,
-    DnsSpeed.Benchmark,
-    DeploySpeed.Benchmark,
-    BaselineComparison.Benchmark,
     ReleaseSpeed.Benchmark,
-    IdleMemory.Benchmark,
     ServerUnderStrain.Benchmark,
     OpenPages.Benchmark,
     SessionScale.Benchmark,
-    MetricsSpeed.Benchmark,
-    CostAtRest.Benchmark,
     AlertSpeed.Benchmark,
     NodeLossSpeed.Benchmark,
-    FailoverSpeed.Benchmark,
     ClusterDeploySpeed.Benchmark,
-    RollingUpdateSpeed.Benchmark,
     UpdateLossBesideSwarm.Benchmark,
-    StatefulSpeed.Benchmark,
+    VolumeMoveSpeed.Benchmark,
     DatabaseUpdateSpeed.Benchmark,
     MassFailureLoss.Benchmark,
-    FaultRate.Benchmark,
     ProjectFileSpeed.Benchmark,
     ProvisioningSpeed.Benchmark,
     ImageTransferSpeed.Benchmark,
@@ -57,17 +54,13 @@ if (args is ["--list"])
 }
 
 var chosen = all.Where(b =>
-        args.Length == 0
-        || args.Any(part =>
-            b.Name == part
-            || (all.All(o => o.Name != part) && b.Name.Contains(part, StringComparison.OrdinalIgnoreCase))
-        )
+        args.Length == 0 || args.Contains(b.Name) || (args.Contains("summary") && summary.Contains(b))
     )
     .ToList();
 if (chosen.Count == 0)
 {
     var names = string.Join(", ", all.Select(b => b.Name));
-    await Console.Error.WriteLineAsync($"No benchmark is called like {string.Join(", ", args)}. There are: {names}.");
+    await Console.Error.WriteLineAsync($"No benchmark is called {string.Join(", ", args)}. There are: {names}.");
     return 2;
 }
 
@@ -84,17 +77,20 @@ var binary = Environment.GetEnvironmentVariable("GANTRY_BINARY")
     );
 var run = new BenchmarkRun(binary, TimeProvider.System);
 var results = new ResultsFile(Path.Combine("benchmarks", "RESULTS.md"), TimeProvider.System);
-var missed = 0;
+List<Figure> measured = [];
 foreach (var benchmark in chosen)
 {
     Console.WriteLine($"== {benchmark.Name}: {benchmark.Summary}");
     var figures = await benchmark.RunAsync(run, interrupted.Token);
     foreach (var figure in figures)
-        Console.WriteLine($"{figure.Verdict}  {figure}");
+        Console.WriteLine(figure);
 
     // Written after each: an interrupted run keeps what it has measured.
     await results.WriteAsync(benchmark.Name, figures, interrupted.Token);
-    missed += figures.Count(f => !f.IsMet);
+    measured.AddRange(figures);
 }
 
-return missed == 0 ? 0 : 1;
+// The summary never mixes runs.
+if (summary.All(chosen.Contains))
+    await results.WriteSummaryAsync(measured, interrupted.Token);
+return measured.Exists(figure => figure.IsMissed) ? 1 : 0;

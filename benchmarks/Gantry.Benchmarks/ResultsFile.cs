@@ -1,45 +1,80 @@
 using System.Globalization;
-using System.Text;
 
 namespace Gantry.Benchmarks;
 
-/// <summary>
-/// benchmarks/RESULTS.md: one table row a figure. A run replaces the rows of its benchmark and keeps the others.
-/// </summary>
+/// <summary>Writes benchmarks/RESULTS.md: a summary of one run, and then the latest value of every figure.</summary>
 internal sealed class ResultsFile(string path, TimeProvider time)
 {
-    private const string Header = """
-        # Results
+    private const string FiguresHeading = "## All figures";
+    private const string ChartFile = "summary.svg";
 
-        Written by `./dev bench`. A ratio (×) compares with a baseline from the same run on the same machine. Targets are
-        goals, not gates: FAIL marks a missed target, and [PROFILES.md](PROFILES.md) shows where time and memory go.
+    private string Date => time.GetUtcNow().ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
 
-        | benchmark | figure | measured | target | verdict | date | machine |
-        |---|---|---|---|---|---|---|
-
-        """;
-
+    /// <summary>Replaces the rows of one benchmark.</summary>
     public async Task WriteAsync(string benchmark, IReadOnlyList<Figure> figures, CancellationToken ct)
     {
-        var retained = File.Exists(path) ? await File.ReadAllLinesAsync(path, ct) : [];
-        var rows = retained
-            .Where(IsRow)
-            .Where(row => !row.StartsWith($"| {benchmark} |", StringComparison.Ordinal))
-            .ToList();
-        var date = time.GetUtcNow().ToString("yyyy-MM-dd", CultureInfo.InvariantCulture);
-        var machine = Machine.Describe();
-        rows.AddRange(
-            figures.Select(f =>
-                $"| {benchmark} | {f.Name} | {f.MeasuredText} | {f.TargetText} | {f.Verdict} | {date} | {machine} |"
-            )
+        var kept = (await File.ReadAllLinesAsync(path, ct)).Where(line =>
+            !line.StartsWith($"| {benchmark} |", StringComparison.Ordinal)
         );
-
-        var text = new StringBuilder(Header);
-        foreach (var row in rows)
-            text.Append(row).Append('\n');
-        await File.WriteAllTextAsync(path, text.ToString(), ct);
+        var rows = figures.Select(f =>
+            $"| {benchmark} | {f.Name} | {f.MeasuredText} | {f.TargetText} | {f.Verdict} | {Date} | {Machine.Describe()} |"
+        );
+        await File.WriteAllLinesAsync(path, kept.Concat(rows), ct);
     }
 
-    private static bool IsRow(string line) =>
-        line.StartsWith("| ", StringComparison.Ordinal) && !line.StartsWith("| benchmark |", StringComparison.Ordinal);
+    /// <summary>Replaces the summary and its chart with the comparisons among the figures.</summary>
+    public async Task WriteSummaryAsync(IEnumerable<Figure> figures, CancellationToken ct)
+    {
+        List<(Comparison Comparison, double Cost)> costs =
+        [
+            .. from figure in figures
+            where figure.Comparison is not null
+            let cost = figure.Comparison!.IsRate ? 1 / figure.Measured : figure.Measured
+            orderby cost
+            select (figure.Comparison!, cost),
+        ];
+        var header = $"""
+            # Results
+
+            What Gantry needs in time, CPU or memory, divided by what its peer needs. Below 1, Gantry wins.
+            From one run of `./dev bench summary` on {Date}: {Machine.Describe()}.
+
+            ![The table below as a chart]({ChartFile})
+
+            | What | Peer | Gantry needs |
+            |---|---|---|
+            """;
+        var rows = costs.Select(row => $"| {row.Comparison.What} | {row.Comparison.Peer} | {row.Cost:0.00} × |");
+        var rest = (await File.ReadAllLinesAsync(path, ct)).SkipWhile(line => line != FiguresHeading);
+        await File.WriteAllLinesAsync(path, [header, .. rows, "", .. rest], ct);
+        await File.WriteAllTextAsync(Path.Combine(Path.GetDirectoryName(path)!, ChartFile), DrawChart(costs), ct);
+    }
+
+    private static string DrawChart(List<(Comparison Comparison, double Cost)> costs)
+    {
+        const int Left = 430;
+        const int RowHeight = 26;
+        var (unit, height) = (330 / Math.Max(1, costs.Max(row => row.Cost)), (costs.Count + 1) * RowHeight);
+        var bars = costs.Select(
+            (row, index) =>
+                $"""
+                    <g transform="translate({Left} {(index + 1) * RowHeight})">
+                      <text x="-8" y="14" text-anchor="end">{row.Comparison.What} ({row.Comparison.Peer})</text>
+                      <rect width="{Math.Max(1, row.Cost * unit):0}" height="18" fill="{(
+                        row.Cost <= 1 ? "#1f77b4" : "#d95f02"
+                    )}"/>
+                      <text x="{(row.Cost * unit) + 6:0}" y="14">{row.Cost:0.00} ×</text>
+                    </g>
+                    """
+        );
+        return $"""
+            <svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 820 {height}" font-family="sans-serif" font-size="13">
+            <rect width="100%" height="100%" fill="white"/>
+            <text x="{Left + unit:0}" y="15" text-anchor="middle">the peer</text>
+            <path d="M{Left + unit:0} 20V{height}" stroke="gray" stroke-dasharray="3"/>
+            {string.Join('\n', bars)}
+            </svg>
+
+            """;
+    }
 }

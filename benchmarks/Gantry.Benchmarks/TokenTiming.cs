@@ -36,7 +36,7 @@ internal static class TokenTiming
         var (_, token) = await credentials.CreateAsync("ann", request, new RequestContext(actor), ct);
 
         var percent = 100 * Math.Abs(MeasureCorrelation(credentials, token, run.Time));
-        return [new Figure("correlation of matched length and rejection time", percent, Bound.AtMost, 5, "%")];
+        return [new Figure("correlation of matched length and rejection time", percent, "%", Target.AtMost(5))];
     }
 
     private static double MeasureCorrelation(

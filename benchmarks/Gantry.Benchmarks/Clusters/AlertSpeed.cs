@@ -33,9 +33,8 @@ internal static class AlertSpeed
             new Figure(
                 "until the webhook arrives, over the shipped rule and Alertmanager",
                 ours / theirs,
-                Bound.AtMost,
-                0.25,
-                "×"
+                "×",
+                Target.AtMost(0.25)
             ),
         ];
     }

@@ -43,16 +43,14 @@ internal static class ClusterDeploySpeed
             new Figure(
                 "60 replicas on 3 engines",
                 Samples.Median(times.Select(t => t.Ours / t.Straight)),
-                Bound.AtMost,
-                1.05,
-                "×"
+                "×",
+                Target.AtMost(1.05)
             ),
             new Figure(
                 "Gantry over Docker Swarm",
                 Samples.Median(times.Select(t => t.Ours / t.Swarm)),
-                Bound.AtMost,
-                1,
-                "×"
+                "×",
+                Target.AtMost(1)
             ),
         ];
     }

@@ -46,11 +46,22 @@ internal static class CostAtRest
             new Figure(
                 "CPU of Gantry and its engine, over Swarm's engine",
                 SumTicks(ourEnd, ourStart) / SumTicks(theirEnd, theirStart),
-                Bound.AtMost,
-                2,
-                "×"
+                "×",
+                Target.AtMost(1.5)
+            )
+            {
+                Comparison = new("CPU with 100 idle containers", "Swarm"),
+            },
+            new Figure("resident memory of the same", SumMemory(ourEnd) / SumMemory(theirEnd), "×")
+            {
+                Comparison = new("Memory with 100 idle containers", "Swarm"),
+            },
+            new Figure(
+                "resident memory of Gantry, over the 136 MB of 41d162c7",
+                ourEnd.Where(usage => usage.Name == "gantry").Sum(usage => usage.Bytes >> 20) / 136.0,
+                "×",
+                Target.AtMost(0.65)
             ),
-            new Figure("resident memory of the same", SumMemory(ourEnd) / SumMemory(theirEnd), Bound.AtMost, 1.4, "×"),
         ];
     }
 

@@ -22,7 +22,12 @@ internal static class DatabaseRestartSpeed
 
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(3);
 
-    public static async Task<Figure> MeasureAsync(BenchmarkRun run, CancellationToken ct)
+    public static Benchmark Benchmark { get; } =
+        new("database-restart", "until clients reach a restarted PostgreSQL, over Swarm", async (run, ct) =>
+            [await MeasureAsync(run, ct)]
+        );
+
+    private static async Task<Figure> MeasureAsync(BenchmarkRun run, CancellationToken ct)
     {
         await using var cluster = await LabCluster.StartAsync(workers: 0, ct);
         var engine = cluster.ServerMachine.Engine;
@@ -41,7 +46,10 @@ internal static class DatabaseRestartSpeed
 
         var name =
             $"from a restarted database listening until clients reach it ({ours:0.00} s), over Docker Swarm ({theirs:0.0} s)";
-        return new Figure(name, ours / theirs, Bound.AtMost, 0.05, "×");
+        return new Figure(name, ours / theirs, "×", Target.AtMost(0.05))
+        {
+            Comparison = new("Until clients reach a restarted database", "Swarm"),
+        };
     }
 
     /// <returns>The median, in seconds.</returns>

@@ -46,9 +46,8 @@ internal static class DatabaseUpdateSpeed
             new Figure(
                 $"new clients are refused ({now:0.0} s), over an update that drains ({before:0.0} s)",
                 now / before,
-                Bound.AtMost,
-                0.35,
-                "×"
+                "×",
+                Target.AtMost(0.35)
             ),
         ];
     }

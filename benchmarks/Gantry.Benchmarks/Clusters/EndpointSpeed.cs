@@ -72,16 +72,14 @@ internal static class EndpointSpeed
                 new Figure(
                     "from a replica's start until it gets traffic, p99",
                     Percentile99(added),
-                    Bound.AtMost,
-                    300,
-                    "ms"
+                    "ms",
+                    Target.AtMost(300)
                 ),
                 new Figure(
                     "from a request to remove a replica until it gets none, p99",
                     Percentile99(removed),
-                    Bound.AtMost,
-                    300,
-                    "ms"
+                    "ms",
+                    Target.AtMost(300)
                 ),
             ];
         }

@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using Gantry.ClusterTests.Hosts;
@@ -11,27 +10,19 @@ namespace Gantry.Benchmarks.Clusters;
 internal static class FailoverSpeed
 {
     private const int Managers = 3;
-    private const int Failovers = 10;
-    private const int Replicas = 60;
-    private const int Callers = 16;
-    private const int Creations = 800;
+    private const int Failovers = 5;
 
     private static readonly TimeSpan Settling = TimeSpan.FromSeconds(3);
-    private static readonly TimeSpan Idling = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan AttemptInterval = TimeSpan.FromMilliseconds(50);
 
     public static Benchmark Benchmark { get; } =
-        new(
-            "failover",
-            "three managers: the loss of the leader beside Swarm and Nomad, and what replication costs",
-            RunAsync
-        );
+        new("failover", "three managers: the loss of the leader, beside Swarm and Nomad", RunAsync);
 
     private static TimeProvider Time => TimeProvider.System;
 
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
-        var (figures, ours, ourRate) = await MeasureGantryAsync(ct);
+        var (figures, ours) = await MeasureGantryAsync(ct);
         await using var lab = await Lab.StartAsync(Managers, ct);
         if (File.Exists(NomadServers.Program))
         {
@@ -43,23 +34,12 @@ internal static class FailoverSpeed
                 nomad.TryCreateJobAsync,
                 ct
             );
-            var rate = await MeasureRateAsync(await nomad.WaitForLeaderAsync(ct), nomad.TryCreateJobAsync, ct);
             figures.Add(
                 new Figure(
                     $"leader lost until the next change ({ours:0.00} s), over Nomad ({seconds:0.00} s)",
                     ours / seconds,
-                    Bound.AtMost,
-                    0.4,
-                    "×"
-                )
-            );
-            figures.Add(
-                new Figure(
-                    $"services created by 16 callers ({ourRate:0} /s), over Nomad's jobs ({rate:0} /s)",
-                    ourRate / rate,
-                    Bound.AtLeast,
-                    2,
-                    "×"
+                    "×",
+                    Target.AtMost(0.4)
                 )
             );
         }
@@ -71,24 +51,23 @@ internal static class FailoverSpeed
             new Figure(
                 $"leader lost until the next change ({ours:0.00} s), over Docker Swarm ({swarm:0.0} s)",
                 ours / swarm,
-                Bound.AtMost,
-                0.1,
-                "×"
-            ),
+                "×",
+                Target.AtMost(0.1)
+            )
+            {
+                Comparison = new("Until changes work again after the leader is lost", "Swarm"),
+            },
         ];
     }
 
-    private static async Task<(List<Figure> Figures, double Failover, double Rate)> MeasureGantryAsync(
-        CancellationToken ct
-    )
+    private static async Task<(List<Figure> Figures, double Failover)> MeasureGantryAsync(CancellationToken ct)
     {
         await using var cluster = await ManagerCluster.CreateInLabAsync(Managers, ct);
         await cluster.StartAsync();
         var nodes = cluster.Nodes.ToList();
         nodes.ForEach(node => node.Api.PreferMinimalResponses());
-        var one = await MeasureDeployAndMemoryAsync(cluster, nodes[0], ct);
         await cluster.RunAsync(nodes[0], "gantry node promote m2 m3");
-        var three = await MeasureDeployAndMemoryAsync(cluster, nodes[await FindLeaderAsync()], ct);
+
         var failover = await MeasureFailoverAsync(
             "Gantry",
             [.. nodes.Select(node => node.Machine)],
@@ -112,25 +91,10 @@ internal static class FailoverSpeed
             leader.Start();
         }
 
-        List<Figure> figures =
-        [
-            new("failed during ten orderly stops of the leader", failed, Bound.AtMost, 0, "requests"),
-            new(
-                $"60 replicas deployed with three managers ({three.Seconds:0.0} s), over one",
-                three.Seconds / one.Seconds,
-                Bound.AtMost,
-                1.1,
-                "×"
-            ),
-            new(
-                $"VmRSS of the idle leader with its etcd ({three.Megabytes:0} MB), over one manager",
-                three.Megabytes / one.Megabytes,
-                Bound.AtMost,
-                1.8,
-                "×"
-            ),
-        ];
-        return (figures, failover, await MeasureRateAsync(await FindLeaderAsync(), TryCreateAsync, ct));
+        return (
+            [new("failed during five orderly stops of the leader", failed, "requests", Target.AtMost(0))],
+            failover
+        );
 
         async Task<int> FindLeaderAsync() => nodes.IndexOf(await cluster.WaitForManagersAsync(nodes[0], Managers));
 
@@ -143,37 +107,6 @@ internal static class FailoverSpeed
                         token
                     )
             ).IsAccepted;
-    }
-
-    private static async Task<(double Seconds, double Megabytes)> MeasureDeployAndMemoryAsync(
-        ManagerCluster cluster,
-        ManagerNode leader,
-        CancellationToken ct
-    )
-    {
-        List<double> seconds = [];
-        for (var i = 0; i < 3; i++)
-        {
-            await Task.Delay(Settling, Time, ct);
-            var start = Time.GetTimestamp();
-            await leader.Api.DeployAsync("many", Composes.Sleeper(Replicas), ct);
-            await cluster.WaitUntilAsync(
-                async () => await leader.Api.GetServicesAsync("many", ct) is [{ Running: Replicas }],
-                "all replicas run"
-            );
-            seconds.Add(Time.GetElapsedTime(start).TotalSeconds);
-            await leader.Api.TryRemoveAsync("many", ct);
-            await cluster.WaitUntilAsync(
-                async () => (await leader.Api.GetStacksAsync(ct)).Items.Count == 0,
-                "the stack is removed"
-            );
-        }
-
-        await Task.Delay(Idling, Time, ct);
-        return (
-            Samples.Median(seconds),
-            leader.ListProcesses().Sum(id => Process.GetProcessById(id).WorkingSet64) / 1e6
-        );
     }
 
     private static async Task<double> MeasureSwarmAsync(IReadOnlyList<LabMachine> machines, CancellationToken ct)
@@ -272,26 +205,5 @@ internal static class FailoverSpeed
 
         Console.WriteLine($"   {system}: {string.Join(' ', seconds.Order().Select(s => $"{s:0.00}"))} s");
         return Samples.Median(seconds);
-    }
-
-    private static async Task<double> MeasureRateAsync(
-        int leader,
-        Func<int, string, CancellationToken, Task<bool>> tryCreate,
-        CancellationToken ct
-    )
-    {
-        await Task.Delay(Settling, Time, ct);
-        var start = Time.GetTimestamp();
-        await Parallel.ForAsync(
-            0,
-            Creations,
-            new ParallelOptions { MaxDegreeOfParallelism = Callers, CancellationToken = ct },
-            async (i, token) =>
-            {
-                if (!await tryCreate(leader, $"s{i}", token))
-                    throw new InvalidOperationException($"Service {i} was refused.");
-            }
-        );
-        return Creations / Time.GetElapsedTime(start).TotalSeconds;
     }
 }

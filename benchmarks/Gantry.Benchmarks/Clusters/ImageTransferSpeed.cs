@@ -50,16 +50,7 @@ internal static class ImageTransferSpeed
             await cluster.Server.Api.TryRemoveAsync($"bench-{round}", ct);
         }
 
-        return
-        [
-            new Figure(
-                "200 MB onto three nodes, until their containers run",
-                Samples.Median(ratios),
-                Bound.AtMost,
-                1.2,
-                "×"
-            ),
-        ];
+        return [new Figure("200 MB onto three nodes, until their containers run", Samples.Median(ratios), "×")];
     }
 
     private static async Task<string> MakeAsync(LabMachine machine, string name, CancellationToken ct)

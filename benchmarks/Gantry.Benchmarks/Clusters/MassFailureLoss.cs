@@ -29,9 +29,8 @@ internal static class MassFailureLoss
             new Figure(
                 $"requests lost of 600 ({now}), over those while the nodes count as ready ({before})",
                 (double)now / before,
-                Bound.AtMost,
-                0.1,
-                "×"
+                "×",
+                Target.AtMost(0.1)
             ),
         ];
     }

@@ -59,16 +59,14 @@ internal static class NodeLossSpeed
             new Figure(
                 "from the loss to the last replacement, slowest of ten",
                 measured.Max(m => m.Replaced.TotalSeconds),
-                Bound.AtMost,
-                10,
-                "s"
+                "s",
+                Target.AtMost(10)
             ),
             new Figure(
                 "from the suspicion until a worker gives its addresses out no more, slowest of ten",
                 measured.Max(m => m.Forgotten.TotalSeconds),
-                Bound.AtMost,
-                1,
-                "s"
+                "s",
+                Target.AtMost(1)
             ),
         ];
     }

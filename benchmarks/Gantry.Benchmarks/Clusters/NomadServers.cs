@@ -31,7 +31,7 @@ internal sealed class NomadServers : IAsyncDisposable
     }
 
     /// <summary>Returns the request body for a service without instances.</summary>
-    public static string BuildJob(string name) =>
+    private static string BuildJob(string name) =>
         $$$"""
             {"Job":{"ID":"{{{name}}}","Type":"service","TaskGroups":[{"Name":"main","Count":0,
               "Tasks":[{"Name":"main","Driver":"docker","Config":{"image":"busybox:1.36"}}]}]}}

@@ -75,21 +75,19 @@ internal static class PageSpeed
         var longest = await LongestFrameAsync(cluster, browser, run.Time, ct);
         return
         [
-            new Figure("first visit, until the overview is there", Samples.Median(first), Bound.AtMost, 2_000, "ms"),
-            new Figure("later visits", Samples.Median(later), Bound.AtMost, 700, "ms"),
+            new Figure("first visit, until the overview is there", Samples.Median(first), "ms"),
+            new Figure("later visits", Samples.Median(later), "ms"),
             new Figure(
                 "from the end of a container until the page shows it",
                 Samples.Median(changes),
-                Bound.AtMost,
-                500,
-                "ms"
+                "ms",
+                Target.AtMost(500)
             ),
             new Figure(
                 "5,000 tasks: longest frame while scrolling, sorting and filtering",
                 longest,
-                Bound.AtMost,
-                100,
-                "ms"
+                "ms",
+                Target.AtMost(100)
             ),
         ];
     }

@@ -46,16 +46,14 @@ internal static class ProjectFileSpeed
             new Figure(
                 $"bytes sent after one file has changed ({second / 1e6:0.00} MB), over the first deploy ({first / 1e6:0} MB)",
                 second / first,
-                Bound.AtMost,
-                0.02,
-                "×"
+                "×",
+                Target.AtMost(0.02)
             ),
             new Figure(
                 $"a deploy without a change ({files:0} ms), over one without mounts ({plain:0} ms)",
                 files / plain,
-                Bound.AtMost,
-                2,
-                "×"
+                "×",
+                Target.AtMost(2)
             ),
         ];
 

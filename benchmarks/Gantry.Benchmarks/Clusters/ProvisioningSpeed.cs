@@ -68,9 +68,8 @@ internal static class ProvisioningSpeed
         return new Figure(
             $"swarm create on three nodes ({own:0.00} s), over the docker commands ({script:0.00} s)",
             own / script,
-            Bound.AtMost,
-            1.5,
-            "×"
+            "×",
+            Target.AtMost(1.5)
         );
 
         async Task<double> MeasureAsync(string script)
@@ -97,9 +96,8 @@ internal static class ProvisioningSpeed
         return new Figure(
             "from queueing an operation until its node's answer is stored",
             median,
-            Bound.AtMost,
-            100,
-            "ms"
+            "ms",
+            Target.AtMost(100)
         );
     }
 
@@ -128,9 +126,8 @@ internal static class ProvisioningSpeed
         return new Figure(
             $"outage of PostgreSQL during an import ({own:0.00} s), over a forced update ({update:0.00} s)",
             own / update,
-            Bound.AtMost,
-            1,
-            "×"
+            "×",
+            Target.AtMost(1)
         );
 
         async Task<double> MeasureAsync(string script)

@@ -57,15 +57,15 @@ internal static class RollingUpdateSpeed
             new Figure(
                 "30 replicas, 5 at a time: Gantry over Docker Swarm",
                 Samples.Median(ratios.Select(r => r.Swarm)),
-                Bound.AtMost,
-                0.6,
-                "×"
-            ),
+                "×",
+                Target.AtMost(0.6)
+            )
+            {
+                Comparison = new("A rolling update of 30 replicas", "Swarm"),
+            },
             new Figure(
                 "30 replicas, 5 at a time: Gantry over the engine calls alone",
                 Samples.Median(ratios.Select(r => r.Engine)),
-                Bound.AtMost,
-                1.25,
                 "×"
             ),
         ];

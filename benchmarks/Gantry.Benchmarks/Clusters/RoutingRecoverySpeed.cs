@@ -39,8 +39,8 @@ internal static class RoutingRecoverySpeed
 
         return
         [
-            new Figure("lost later than 2 s after a partition", afterPartitions, Bound.AtMost, 0, "requests"),
-            new Figure("lost later than 1 s after a kill", afterKill, Bound.AtMost, 0, "requests"),
+            new Figure("lost later than 2 s after a partition", afterPartitions, "requests", Target.AtMost(0)),
+            new Figure("lost later than 1 s after a kill", afterKill, "requests", Target.AtMost(0)),
         ];
 
         async Task<int> CountLostAsync(IEnumerable<LabMachine> clients, TimeSpan after)

@@ -127,9 +127,8 @@ internal static class TrafficSpeed
             return new Figure(
                 $"{description} over {other} ({two:#,0} {unit})",
                 Samples.Median(pairs.Select(p => p.Ours / p.Theirs)),
-                Bound.AtLeast,
-                0.95,
-                "×"
+                "×",
+                Target.AtLeast(0.95)
             );
         }
     }

@@ -48,9 +48,8 @@ internal static class UpdateLossBesideSwarm
                 new Figure(
                     $"lost of {ours.Asked:#,0} requests by name; Docker Swarm lost {theirs.Lost:#,0} of {theirs.Asked:#,0}",
                     ours.Lost,
-                    Bound.AtMost,
-                    0,
-                    ""
+                    "",
+                    Target.AtMost(0)
                 ),
             ];
         }

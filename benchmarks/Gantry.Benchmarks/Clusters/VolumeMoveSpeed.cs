@@ -42,7 +42,10 @@ internal static class VolumeMoveSpeed
 
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(5);
 
-    public static async Task<Figure> MeasureAsync(CancellationToken ct)
+    public static Benchmark Benchmark { get; } =
+        new("volume-move", "the outage of PostgreSQL during a move", async (_, ct) => [await MeasureAsync(ct)]);
+
+    private static async Task<Figure> MeasureAsync(CancellationToken ct)
     {
         await using var cluster = await LabCluster.StartAsync(workers: 1, ct);
         await ShopImages.LoadAsync([ShopImages.Postgres], cluster.Lab.Machines, ct);
@@ -66,7 +69,7 @@ internal static class VolumeMoveSpeed
 
         var name =
             $"outage of PostgreSQL during volume move ({moved:0.0} s), over stop, backup, restore and start ({restored:0.0} s)";
-        return new Figure(name, moved / restored, Bound.AtMost, 0.25, "×");
+        return new Figure(name, moved / restored, "×", Target.AtMost(0.25));
 
         async Task<string> RunAsync(params string[] args) => (await cluster.RunGantryAsync(ct, args)).Expect(0).Output;
 

@@ -38,16 +38,15 @@ internal static class ComposeReading
             .NamedFiles.Select(b => Measure(ComposeBombs.CreateWithFile(b.Text, b.File), run.Time))
             .ToList();
         return Task.FromResult<IReadOnlyList<Figure>>([
-            new Figure("400 services, warm", Samples.Median(warm), Bound.AtMost, 150, "ms"),
-            new Figure("slowest hostile text", texts.Max(c => c.Milliseconds), Bound.AtMost, 500, "ms"),
-            new Figure("most allocated for a hostile text", texts.Max(c => c.Mebibytes), Bound.AtMost, 50, "MiB"),
-            new Figure("slowest hostile included file", files.Max(c => c.Milliseconds), Bound.AtMost, 1000, "ms"),
+            new Figure("400 services, warm", Samples.Median(warm), "ms", Target.AtMost(150)),
+            new Figure("slowest hostile text", texts.Max(c => c.Milliseconds), "ms", Target.AtMost(500)),
+            new Figure("most allocated for a hostile text", texts.Max(c => c.Mebibytes), "MiB", Target.AtMost(50)),
+            new Figure("slowest hostile included file", files.Max(c => c.Milliseconds), "ms", Target.AtMost(1000)),
             new Figure(
                 "most allocated for a hostile included file",
                 files.Max(c => c.Mebibytes),
-                Bound.AtMost,
-                100,
-                "MiB"
+                "MiB",
+                Target.AtMost(100)
             ),
         ]);
     }

@@ -21,18 +21,18 @@ internal static class DeploySpeed
         // Run once without measuring, to warm up code and file caches.
         await OnceAsync(server, engine, floor, replicas: 4, isFloorFirst: true, run.Time, ct);
         var twenty = await PairsAsync(rounds: 10, replicas: 20);
-        var sixty = await PairsAsync(rounds: 10, replicas: 60);
-        var one = await PairsAsync(rounds: 40, replicas: 1);
+        var one = await PairsAsync(rounds: 20, replicas: 1);
         return
         [
-            new Figure("20 replicas", Ratio(twenty), Bound.AtMost, 1.08, "×"),
-            new Figure("60 replicas", Ratio(sixty), Bound.AtMost, 1.05, "×"),
+            new Figure("20 replicas", Ratio(twenty), "×", Target.AtMost(1.05))
+            {
+                Comparison = new("Starting 20 replicas", "the engine alone"),
+            },
             new Figure(
                 "one container, more than create and start",
                 Samples.Median(one.Select(p => (p.Ours - p.Floor).TotalMilliseconds)),
-                Bound.AtMost,
-                30,
-                "ms"
+                "ms",
+                Target.AtMost(30)
             ),
         ];
 

@@ -97,13 +97,15 @@ internal static partial class DnsSpeed
 
         return
         [
-            new Figure("answers per second, 5,000 names, over dnsmasq", Samples.Median(rates), Bound.AtLeast, 1.0, "×"),
+            new Figure("answers per second, 5,000 names, over dnsmasq", Samples.Median(rates), "×", Target.AtLeast(1.0))
+            {
+                Comparison = new("A DNS answer", "dnsmasq", IsRate: true),
+            },
             new Figure(
                 "99th percentile of the latency at 5,000 questions per second, over dnsmasq",
                 Samples.Median(latencies),
-                Bound.AtMost,
-                2.0,
-                "×"
+                "×",
+                Target.AtMost(2.0)
             ),
         ];
     }

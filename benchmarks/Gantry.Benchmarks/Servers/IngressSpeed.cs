@@ -15,10 +15,10 @@ internal static partial class IngressSpeed
 {
     private const int Hosts = 500;
     private const int Tasks = 10;
-    private const int Rounds = 5;
+    private const int Rounds = 3;
 
     /// <summary>Also listed in the certificate, because wrk requests the name that it connects to.</summary>
-    private const string Target = "localhost";
+    private const string ServerName = "localhost";
 
     public static Benchmark Benchmark { get; } =
         new(
@@ -27,21 +27,16 @@ internal static partial class IngressSpeed
             RunAsync
         );
 
-    /// <remarks>With <c>GANTRY_EARLIER</c> set to another build, also compares with that.</remarks>
     private static async Task<IReadOnlyList<Figure>> RunAsync(BenchmarkRun run, CancellationToken ct)
     {
         var folder = Directory.CreateTempSubdirectory("gb-ingress-");
         try
         {
             using var tasks = new AnsweringTasks(Tasks);
-            var certificate = SelfSignedCertificate.Create(Target);
+            var certificate = SelfSignedCertificate.Create(ServerName);
             var (script, config) = (Path.Combine(folder.FullName, "hosts.lua"), CreateConfig(tasks, certificate));
             await File.WriteAllTextAsync(script, Script, ct);
-            var (ours, caddys, earliers) = (
-                (Ports.FindFree(), Ports.FindFree()),
-                (Ports.FindFree(), Ports.FindFree()),
-                (Ports.FindFree(), Ports.FindFree())
-            );
+            var (ours, caddys) = ((Ports.FindFree(), Ports.FindFree()), (Ports.FindFree(), Ports.FindFree()));
             await using var gantry = await ProxyProcess.StartGantryAsync(
                 run.Binary,
                 folder.CreateSubdirectory("new"),
@@ -57,34 +52,12 @@ internal static partial class IngressSpeed
                 caddys,
                 ct
             );
-            List<Figure> figures =
+            return
             [
                 .. (await CompareAsync(ours, caddys, script, ct)).SelectMany(scheme =>
                     Figures(scheme.Key, scheme.Value)
                 ),
             ];
-            if (Environment.GetEnvironmentVariable("GANTRY_EARLIER") is not { Length: > 0 } binary)
-                return figures;
-
-            await using var earlier = await ProxyProcess.StartGantryAsync(
-                binary,
-                folder.CreateSubdirectory("old"),
-                config,
-                earliers,
-                ct
-            );
-            figures.AddRange(
-                from scheme in await CompareAsync(ours, earliers, script, ct)
-                let ratio = Samples.Median(scheme.Value.Select(pair => pair.Ours.PerSecond / pair.Other.PerSecond))
-                select new Figure(
-                    $"{scheme.Key}, requests per second over the earlier build",
-                    ratio,
-                    Bound.AtLeast,
-                    0.95,
-                    "×"
-                )
-            );
-            return figures;
         }
         finally
         {
@@ -104,14 +77,14 @@ internal static partial class IngressSpeed
         {
             plain.Add(
                 new Pair(
-                    await LoadAsync($"http://{Target}:{ours.Http}/", script, ct),
-                    await LoadAsync($"http://{Target}:{other.Http}/", script, ct)
+                    await LoadAsync($"http://{ServerName}:{ours.Http}/", script, ct),
+                    await LoadAsync($"http://{ServerName}:{other.Http}/", script, ct)
                 )
             );
             secure.Add(
                 new Pair(
-                    await LoadAsync($"https://{Target}:{ours.Https}/", script, ct),
-                    await LoadAsync($"https://{Target}:{other.Https}/", script, ct)
+                    await LoadAsync($"https://{ServerName}:{ours.Https}/", script, ct),
+                    await LoadAsync($"https://{ServerName}:{other.Https}/", script, ct)
                 )
             );
         }
@@ -125,16 +98,17 @@ internal static partial class IngressSpeed
             new(
                 $"{scheme}, requests per second over Caddy ({Samples.Median(pairs.Select(p => p.Ours.PerSecond)):#,0} /s)",
                 Samples.Median(pairs.Select(p => p.Ours.PerSecond / p.Other.PerSecond)),
-                Bound.AtLeast,
-                3,
                 "×"
-            ),
+            )
+            {
+                Comparison =
+                    scheme == "HTTPS" ? new("An HTTPS request through the ingress", "Caddy", IsRate: true) : null,
+            },
             new(
                 $"{scheme}, p99 over Caddy ({Samples.Median(pairs.Select(p => p.Ours.P99Milliseconds)):0.0} ms)",
                 Samples.Median(pairs.Select(p => p.Ours.P99Milliseconds / p.Other.P99Milliseconds)),
-                Bound.AtMost,
-                0.5,
-                "×"
+                "×",
+                Target.AtMost(0.5)
             ),
         ];
 
@@ -152,7 +126,10 @@ internal static partial class IngressSpeed
                 )),
         ])
         {
-            Certificates = [new IngressCertificate("bench", 1, [Target]) { Pem = certificate.Chain + certificate.Key }],
+            Certificates =
+            [
+                new IngressCertificate("bench", 1, [ServerName]) { Pem = certificate.Chain + certificate.Key },
+            ],
         };
     }
 

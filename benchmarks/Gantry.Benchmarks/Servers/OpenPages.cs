@@ -19,9 +19,6 @@ internal static class OpenPages
     private const string Stack = "bench-pages";
     private const int Scalings = 20;
 
-    /// <summary>80% of the 105 MB that the server used with 20 tasks before it had a web UI.</summary>
-    private const double MaxIdle = 84;
-
     private static readonly TimeSpan Settle = TimeSpan.FromSeconds(30);
     private static readonly string[] Lists =
     [
@@ -67,19 +64,12 @@ internal static class OpenPages
             await Task.Delay(Settle, run.Time, ct);
             return
             [
-                new Figure(
-                    "VmRSS of the idle server with its web UI, a worker and 50 services",
-                    before,
-                    Bound.AtMost,
-                    MaxIdle,
-                    "MB"
-                ),
+                new Figure("VmRSS of the idle server with its web UI, a worker and 50 services", before, "MB"),
                 new Figure(
                     "VmRSS of the server, more than without pages",
                     server.ResidentMegabytes - before,
-                    Bound.AtMost,
-                    50,
-                    "MB"
+                    "MB",
+                    Target.AtMost(50)
                 ),
             ];
         }

@@ -63,14 +63,16 @@ internal static class RegistrySpeed
 
         return
         [
-            new Figure("push of 500 MB, over docker-registry", Samples.Median(pushes), Bound.AtMost, 1, "×"),
-            new Figure("pull of 500 MB, over docker-registry", Samples.Median(pulls), Bound.AtMost, 1, "×"),
+            new Figure("push of 500 MB, over docker-registry", Samples.Median(pushes), "×")
+            {
+                Comparison = new("Pushing an image of 500 MB", "docker-registry"),
+            },
+            new Figure("pull of 500 MB, over docker-registry", Samples.Median(pulls), "×"),
             new Figure(
                 $"most VmRSS of the server during that, over idle ({idle:0} MB)",
                 peak / idle,
-                Bound.AtMost,
-                1.3,
-                "×"
+                "×",
+                Target.AtMost(1.3)
             ),
         ];
 

@@ -57,13 +57,12 @@ internal static class ReleaseSpeed
         await server.RemoveAsync(Stack, ct);
         return
         [
-            new Figure($"requests lost of {requested:#,0} during ten updates", lost, Bound.AtMost, 0, ""),
+            new Figure($"requests lost of {requested:#,0} during ten updates", lost, "", Target.AtMost(0)),
             new Figure(
                 "a version that does not start: from the request until the old one serves alone, slowest of five",
                 undone.Max(),
-                Bound.AtMost,
-                7,
-                "s"
+                "s",
+                Target.AtMost(7)
             ),
         ];
     }

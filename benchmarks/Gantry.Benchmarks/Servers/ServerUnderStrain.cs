@@ -58,10 +58,10 @@ internal static class ServerUnderStrain
         var stop = await Samples.TimeAsync(1, run.Time, server.StopAsync);
         return
         [
-            new Figure("peak memory for a request of 100 MiB (S20)", forRequest, Bound.AtMost, 50, "MB"),
-            new Figure("memory kept when idle, over what 5,000 tasks took", keptIdle / taken, Bound.AtMost, 0.9, "×"),
-            new Figure("the same after their removal", keptEmpty / taken, Bound.AtMost, 0.33, "×"),
-            new Figure("from SIGTERM to the exit, with an open watch", stop[0].TotalSeconds, Bound.AtMost, 2, "s"),
+            new Figure("peak memory for a request of 100 MiB (S20)", forRequest, "MB", Target.AtMost(50)),
+            new Figure("memory kept when idle, over what 5,000 tasks took", keptIdle / taken, "×", Target.AtMost(0.9)),
+            new Figure("the same after their removal", keptEmpty / taken, "×", Target.AtMost(0.33)),
+            new Figure("from SIGTERM to the exit, with an open watch", stop[0].TotalSeconds, "s", Target.AtMost(2)),
         ];
     }
 

@@ -13,7 +13,7 @@ namespace Gantry.Benchmarks.Servers;
 /// <summary>
 /// A node without an engine: the worker's own connection, with a key, a certificate and a TLS session of its own. What
 /// is assigned to it runs at once, what should stop stops at once, and both are reported as a worker does. DNS records
-/// are not parsed, because a thousand workers doing so would saturate the manager's machine.
+/// are not parsed, because all workers doing so would saturate the manager's machine.
 /// </summary>
 internal sealed class SimulatedWorker : IAsyncDisposable
 {

@@ -24,7 +24,7 @@ internal static class UsageHistoryMemory
 
         var mebibytes = (GC.GetAllocatedBytesForCurrentThread() - before) / 1_048_576.0;
         return Task.FromResult<IReadOnlyList<Figure>>([
-            new Figure("allocated in two days", mebibytes, Bound.AtMost, 7, "MiB"),
+            new Figure("allocated in two days", mebibytes, "MiB", Target.AtMost(7)),
         ]);
     }
 }

@@ -23,10 +23,8 @@ internal static class IsolatedEnvironment
     private static readonly string[] TestSettings =
     [
         "DOCKER_HOST",
-        "GANTRY_BASELINE",
         "GANTRY_BINARY",
         "GANTRY_CORPUS",
-        "GANTRY_EARLIER",
         "GANTRY_FUZZ",
         "GANTRY_LONG",
         "GANTRY_SEEDS",

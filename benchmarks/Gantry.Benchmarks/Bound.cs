@@ -1,7 +1,0 @@
-namespace Gantry.Benchmarks;
-
-internal enum Bound
-{
-    AtMost,
-    AtLeast,
-}
