@@ -7,6 +7,7 @@ namespace Gantry.Model.Api;
 /// <param name="Current">The node that is being upgraded.</param>
 /// <param name="FinishedAt">Null while it is running.</param>
 /// <param name="Problem">Why it stopped before the last node.</param>
+/// <param name="Operations">The IDs of its operations so far, one for each node.</param>
 public sealed record UpgradeItem(
     string Version,
     string Checksum,
@@ -14,7 +15,8 @@ public sealed record UpgradeItem(
     IReadOnlyList<string> Upgraded,
     string? Current,
     DateTimeOffset? FinishedAt,
-    string? Problem
+    string? Problem,
+    IReadOnlyList<int> Operations
 );
 
 /// <summary>Response of <c>GET /v1/cluster/upgrade</c>.</summary>

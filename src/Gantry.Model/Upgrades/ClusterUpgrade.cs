@@ -25,6 +25,9 @@ public sealed record ClusterUpgrade(string Version, string Checksum, TimeSpan No
     /// <summary>The ID of the operation that upgrades <see cref="Current"/>. Null until it is queued.</summary>
     public int? Operation { get; init; }
 
+    /// <summary>The operations of this upgrade have this ID or a higher one.</summary>
+    public int? FirstOperation { get; init; }
+
     /// <summary>The names of the upgraded nodes, in order.</summary>
     public IReadOnlyList<string> Upgraded
     {

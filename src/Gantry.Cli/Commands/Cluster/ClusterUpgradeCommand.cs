@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net.WebSockets;
 using System.Security.Cryptography;
 using Gantry.Cli.Client;
+using Gantry.Cli.Commands.Operations;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
@@ -145,17 +146,27 @@ internal static class ClusterUpgradeCommand
         CancellationToken ct
     )
     {
-        var printed = new HashSet<string>();
+        var (followed, isBackupPrinted) = (0, false);
         while (true)
         {
-            foreach (var line in FormatProgress(upgrade).Where(printed.Add))
-                context.Printer.WriteLine(line);
-            context.Printer.Flush();
-            if (upgrade.FinishedAt is not null)
-                return upgrade;
+            if (!isBackupPrinted && upgrade.Backup is { } backup)
+            {
+                context.Printer.WriteLine($"Backed up the cluster to {backup}");
+                isBackupPrinted = true;
+            }
+
             await Task.Delay(PollInterval, context.Time, ct);
             try
             {
+                // A server of an earlier version lists no operations.
+                foreach (var id in (upgrade.Operations ?? []).Where(id => id > followed))
+                {
+                    await new OperationMonitor(context, id).WatchAsync(ct);
+                    followed = id;
+                }
+
+                if (upgrade.FinishedAt is not null)
+                    return upgrade;
                 upgrade = (await ReadAsync(context, ct)).Upgrade ?? upgrade;
             }
             catch (CliException ex) when (ex.ExitCode is ExitCode.Unreachable or ExitCode.Error)
@@ -163,16 +174,6 @@ internal static class ClusterUpgradeCommand
                 // The manager is restarting, or handing over to another.
             }
         }
-    }
-
-    private static IEnumerable<string> FormatProgress(UpgradeItem upgrade)
-    {
-        if (upgrade.Backup is { } backup)
-            yield return $"Backed up the cluster to {backup}";
-        foreach (var node in upgrade.Upgraded)
-            yield return $"{node}: upgraded";
-        if (upgrade.Current is { } current)
-            yield return $"{current}: upgrading";
     }
 
     private static Task<UpgradeStatus> ReadAsync(CommandContext context, CancellationToken ct) =>

@@ -6,6 +6,7 @@ using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Upgrades;
 using Gantry.Model.Wire;
@@ -126,7 +127,15 @@ internal sealed class UpgradeRoutes(
                     upgrade.Upgraded,
                     upgrade.Current is { } id ? state.Find(id)?.Name : null,
                     upgrade.FinishedAt,
-                    upgrade.Problem
+                    upgrade.Problem,
+                    [
+                        .. state
+                            .GetAll<NodeOperation>()
+                            .Where(operation =>
+                                operation.Type == NodeOperationType.Upgrade && operation.Id >= upgrade.FirstOperation
+                            )
+                            .Select(operation => operation.Id),
+                    ]
                 )
         );
 }

@@ -46,19 +46,7 @@ internal static class UpgradeTransitions
         if (upgrade.Current is not { } id || tx.State.Find(id) is not { } node)
             ChooseNode(tx, upgrade with { Operation = null }, leader, now);
         else if (tx.State.FindOperation(upgrade.Operation ?? 0) is not { } operation)
-            tx.Put(
-                upgrade with
-                {
-                    Operation = new NodeOperationBatch(change)
-                        .Add(
-                            NodeOperationType.Upgrade,
-                            $"upgrade/{node.Name}",
-                            id,
-                            UpgradeNodeHandler.GetTimeout(upgrade)
-                        )
-                        .Id,
-                }
-            );
+            QueueOperation(change, upgrade, node);
         else if (operation.State == NodeOperationState.Succeeded)
             CompleteNode(tx, upgrade, node, now);
         else if (!operation.IsActive)
@@ -97,6 +85,15 @@ internal static class UpgradeTransitions
         {
             tx.Put(upgrade with { Current = next.Id });
         }
+    }
+
+    private static void QueueOperation(ChangeContext change, ClusterUpgrade upgrade, Node node)
+    {
+        var timeout = UpgradeNodeHandler.GetTimeout(upgrade);
+        var id = new NodeOperationBatch(change)
+            .Add(NodeOperationType.Upgrade, $"upgrade/{node.Name}", node.Id, timeout)
+            .Id;
+        change.Tx.Put(upgrade with { Operation = id, FirstOperation = upgrade.FirstOperation ?? id });
     }
 
     private static void CompleteNode(Transaction tx, ClusterUpgrade upgrade, Node node, DateTimeOffset now)
