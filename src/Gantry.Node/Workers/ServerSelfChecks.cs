@@ -40,6 +40,18 @@ internal static class ServerSelfChecks
             new("leader", leaderProblem),
         ];
 
+    /// <summary>The checks of a follower's own machine. They ignore the short silence of a failover.</summary>
+    public static IReadOnlyList<ServerSelfCheckResult> RunOnMachine(WorkerComponents? worker, string dataDirectory) =>
+        [
+            new("data directory", FindDiskProblem(dataDirectory)),
+            new(
+                "worker",
+                worker is { Contact.IsRefused: true } ? "The leader refuses this node. See 'gantry conditions'." : null
+            ),
+            new("engine", worker?.Engine.Problem),
+            new("published ports", worker?.Routes.Problem),
+        ];
+
     public static IReadOnlyList<ServerSelfCheckResult> RunOnWorker(WorkerComponents worker, string dataDirectory) =>
         [
             new("data directory", FindDiskProblem(dataDirectory)),
