@@ -78,11 +78,11 @@ internal static class DatabaseUpdateSpeed
         for (var update = 0; update < Updates; update++)
         {
             var before = await ReadOutagesAsync();
-            (await cluster.RunGantryAsync(ct, "service", "restart", $"{stack}_db")).Expect(0);
+            (await cluster.RunGantryAsync(ct, "service", "restart", $"{stack}_db")).ExpectSuccess();
             outages.Add(await ReadOutagesAsync(before) - before);
         }
 
-        (await cluster.RunGantryAsync(ct, "stack", "rm", stack, "--yes")).Expect(0);
+        (await cluster.RunGantryAsync(ct, "stack", "rm", stack, "--yes")).ExpectSuccess();
         return Samples.Median(outages);
 
         async Task<double> ReadOutagesAsync(double above = 0)

@@ -52,7 +52,7 @@ internal static class MassFailureLoss
                     "--mesh",
                     "off"
                 )
-            ).Expect(0);
+            ).ExpectSuccess();
         }
 
         await cluster.Server.DeployAndWaitAsync("site", Web, ct);

@@ -67,7 +67,7 @@ internal static class ProjectFileSpeed
         async Task<double> TimeDeployAsync(string stack)
         {
             var start = run.Time.GetTimestamp();
-            (await client.RunAsync(ct, "deploy", stack, "--yes", "-f", $"{folder}/{stack}.yaml")).Expect(0);
+            (await client.RunAsync(ct, "deploy", stack, "--yes", "-f", $"{folder}/{stack}.yaml")).ExpectSuccess();
             return run.Time.GetElapsedTime(start).TotalMilliseconds;
         }
 

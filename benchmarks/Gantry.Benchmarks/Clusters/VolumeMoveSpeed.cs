@@ -71,7 +71,8 @@ internal static class VolumeMoveSpeed
             $"outage of PostgreSQL during volume move ({moved:0.0} s), over stop, backup, restore and start ({restored:0.0} s)";
         return new Figure(name, moved / restored, "×", Target.AtMost(0.25));
 
-        async Task<string> RunAsync(params string[] args) => (await cluster.RunGantryAsync(ct, args)).Expect(0).Output;
+        async Task<string> RunAsync(params string[] args) =>
+            (await cluster.RunGantryAsync(ct, args)).ExpectSuccess().Output;
 
         // The longest time between two successful writes, in seconds.
         async Task<double> MeasureOutageAsync(Func<Task> change)

@@ -14,7 +14,7 @@ internal static class ClusterStatusCalls
 
         /// <returns>The output of a shell script, which must succeed.</returns>
         public async Task<string> RunScriptAsync(string script, CancellationToken ct) =>
-            (await server.CreateAdmin().RunScriptAsync(script, ct)).Expect(0).Output.Trim();
+            (await server.CreateAdmin().RunScriptAsync(script, ct)).ExpectSuccess().Output.Trim();
 
         /// <summary>Starts the server, which must die at the failpoint or refuse to start.</summary>
         /// <returns>Its exit code.</returns>

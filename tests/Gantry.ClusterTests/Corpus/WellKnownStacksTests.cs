@@ -70,7 +70,7 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
                 "--env-file",
                 project.EnvFile
             )
-        ).Expect(0);
+        ).ExpectSuccess();
 
         foreach (var service in stack.Services)
             await AssertOrderAsync(stack, service);
@@ -78,7 +78,7 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         Assert.All(["containers", "networks", "rules", "mounts", "lists", "records"], kind =>
             Assert.NotEqual(before[kind], during[kind])
         );
-        (await RunGantryAsync("stack", "rm", stack.Name, "--volumes", "--yes")).Expect(0);
+        (await RunGantryAsync("stack", "rm", stack.Name, "--volumes", "--yes")).ExpectSuccess();
         await Eventually.HoldsAsync(
             async _ => DescribeChanges(before, await GetTracesAsync()).Length == 0,
             Eventually.WaitTimeout,
@@ -91,7 +91,7 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
     {
         var name = RandomStack.CreateName("known");
         var config = (await RunGantryAsync("stack", "config", "-f", project.File, name, "--env-file", project.EnvFile))
-            .Expect(0)
+            .ExpectSuccess()
             .Output;
         var bundle = new Bundle([new BundleFile("compose.yaml", config)], [], new Dictionary<string, string>(), [])
         {

@@ -56,9 +56,9 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
     {
         var ct = TestContext.Current.CancellationToken;
         var admin = new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}" };
-        (await admin.RunAsync(ct, "user", "create", "ci", "--role", "viewer", "--no-password")).Expect(0);
+        (await admin.RunAsync(ct, "user", "create", "ci", "--role", "viewer", "--no-password")).ExpectSuccess();
         var token = (await admin.RunAsync(ct, "token", "create", "for-this-test", "--user", "ci"))
-            .Expect(0)
+            .ExpectSuccess()
             .Output.Trim();
         Assert.Equal(HttpStatusCode.OK, await GetStatusAsync("/v1/system", Bearer(token)));
 
@@ -105,8 +105,8 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
     {
         var ct = TestContext.Current.CancellationToken;
         var admin = new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}" };
-        (await admin.RunAsync(ct, "user", "create", "eve", "--role", "viewer", "--no-password")).Expect(0);
-        (await admin.RunAsync(ct, "token", "create", "first\r\nforged-name\u001b[2K", "--user", "eve")).Expect(0);
+        (await admin.RunAsync(ct, "user", "create", "eve", "--role", "viewer", "--no-password")).ExpectSuccess();
+        (await admin.RunAsync(ct, "token", "create", "first\r\nforged-name\u001b[2K", "--user", "eve")).ExpectSuccess();
         var compose = Path.Combine(_server.Folder, "idle.yaml");
         await File.WriteAllTextAsync(compose, "services: {web: {image: 'busybox:1.36', deploy: {replicas: 0}}}", ct);
         (
@@ -120,7 +120,7 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
                 "--message",
                 "first\r\nforged-message\u001b[2K"
             )
-        ).Expect(0);
+        ).ExpectSuccess();
 
         foreach (
             var format in (string[][])
@@ -131,7 +131,7 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
         )
         {
             var displayText = (await admin.RunAsync(ct, ["events", "--since", "1h", "--until", "0s", .. format]))
-                .Expect(0)
+                .ExpectSuccess()
                 .Output;
             Assert.All(["forged-name", "forged-message"], text =>
                 Assert.Contains(text, displayText, StringComparison.Ordinal)

@@ -1,3 +1,4 @@
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 using Gantry.Manager.State.Sqlite;
@@ -17,12 +18,12 @@ public sealed class ChangedEventsTests(LocalEngine engine)
         // Keep the node's initial events from appearing between the user events.
         await server.WaitForLocalNodeAsync(Ct);
         foreach (var user in (string[])["ana", "eve", "zoe"])
-            (await RunGantryAsync(server, "user", "create", user, "--role", "viewer", "--no-password")).Expect(0);
+            (await RunGantryAsync(server, "user", "create", user, "--role", "viewer", "--no-password")).ExpectSuccess();
         await server.TerminateAsync(Ct);
         await server.StartAgainAsync(Ct);
         Assert.StartsWith(
             "All ",
-            (await RunGantryAsync(server, "event", "verify")).Expect(0).Output,
+            (await RunGantryAsync(server, "event", "verify")).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
         await server.TerminateAsync(Ct);
@@ -35,7 +36,7 @@ public sealed class ChangedEventsTests(LocalEngine engine)
         }
 
         await server.StartAgainAsync(Ct);
-        var found = (await RunGantryAsync(server, "event", "verify")).Expect(1);
+        var found = (await RunGantryAsync(server, "event", "verify")).Expect(ExitCode.Error);
         Assert.Matches("missing: one or more events between .*created user ana.* and .*created user zoe", found.Errors);
     }
 

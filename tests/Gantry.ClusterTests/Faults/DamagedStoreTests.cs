@@ -67,7 +67,7 @@ public sealed class DamagedStoreTests(LocalEngine engine)
                 "--generate",
                 "8"
             )
-        ).Expect(0);
+        ).ExpectSuccess();
         await server.TerminateAsync(ct);
         var path = Path.Combine(server.DataDirectory, "keys", key);
         if (key == "master.key")

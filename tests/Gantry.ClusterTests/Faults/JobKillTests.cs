@@ -105,7 +105,7 @@ public sealed class JobKillTests(SharedServer shared) : IClassFixture<SharedServ
                 "suspend",
                 $"{stack}_tick"
             )
-        ).Expect(0);
+        ).ExpectSuccess();
         await _server.WaitUntilAsync(
             async token => (await _server.Api.GetRunsAsync($"{stack}_tick", token)).All(r => r.HasFinished),
             Eventually.WaitTimeout,

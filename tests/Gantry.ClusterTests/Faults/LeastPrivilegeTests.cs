@@ -43,7 +43,7 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
 
         Assert.Equal(
             "text",
-            (await GetAdmin(server).RunAsync(Ct, "exec", $"{stack}_web", "cat", "/c")).Expect(0).Output
+            (await GetAdmin(server).RunAsync(Ct, "exec", $"{stack}_web", "cat", "/c")).ExpectSuccess().Output
         );
         Assert.Empty(allowed.Intersect(["CAP_SYS_MODULE", "CAP_SYS_RAWIO", "CAP_SETUID", "CAP_MKNOD"]));
         Assert.Equal(
@@ -89,11 +89,14 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
             Ct
         );
         string[] asRoot = ["exec", "--user", "0", $"{stack}_web", "id", "-u"];
-        Assert.Equal("0\n", (await deployer.RunAsync(Ct, asRoot)).Expect(0).Output);
+        Assert.Equal("0\n", (await deployer.RunAsync(Ct, asRoot)).ExpectSuccess().Output);
 
-        (await admin.RunAsync(Ct, "cluster", "update", "--run-as-non-root")).Expect(0);
+        (await admin.RunAsync(Ct, "cluster", "update", "--run-as-non-root")).ExpectSuccess();
 
-        Assert.Equal("1000\n", (await deployer.RunAsync(Ct, "exec", $"{stack}_web", "id", "-u")).Expect(0).Output);
+        Assert.Equal(
+            "1000\n",
+            (await deployer.RunAsync(Ct, "exec", $"{stack}_web", "id", "-u")).ExpectSuccess().Output
+        );
         var denied = await deployer.RunAsync(Ct, asRoot);
         Assert.True(
             denied is { ExitCode: not 0, Output: "" }
@@ -115,7 +118,7 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
             (await deployer.RunAsync(Ct, "exec", $"{stack}_old", "id", "-u")).Errors,
             StringComparison.Ordinal
         );
-        Assert.Equal("0\n", (await admin.RunAsync(Ct, asRoot)).Expect(0).Output);
+        Assert.Equal("0\n", (await admin.RunAsync(Ct, asRoot)).ExpectSuccess().Output);
     }
 
     /// <summary>S26 and S52: this also applies to administrators.</summary>
@@ -152,7 +155,7 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
             "the node refuses the network",
             Ct
         );
-        (await GetAdmin(server).RunAsync(Ct, "stack", "rm", stack, "--volumes", "--yes")).Expect(0);
+        (await GetAdmin(server).RunAsync(Ct, "stack", "rm", stack, "--volumes", "--yes")).ExpectSuccess();
         foreach (
             var (path, method, query, name) in from path in paths
             where path.Key.Contains('{', StringComparison.Ordinal)

@@ -24,12 +24,12 @@ public sealed class RestartPolicyTests(SharedServer shared) : IClassFixture<Shar
             $"restart: '{restart}'",
             "healthcheck: {test: 'true', interval: 1s, timeout: 30s}"
         );
-        (await project.DeployAsync(compose)).Expect(0);
+        (await project.DeployAsync(compose)).ExpectSuccess();
 
         for (var cycle = 0; cycle < cycles; cycle++)
         {
-            (await project.RunAsync("stack", "stop", project.Name)).Expect(0);
-            (await project.RunAsync("stack", "start", project.Name)).Expect(0);
+            (await project.RunAsync("stack", "stop", project.Name)).ExpectSuccess();
+            (await project.RunAsync("stack", "start", project.Name)).ExpectSuccess();
         }
 
         Assert.Single(await project.GetRunningAsync(Ct));
@@ -44,7 +44,7 @@ public sealed class RestartPolicyTests(SharedServer shared) : IClassFixture<Shar
             "init: true",
             "deploy: {resources: {limits: {memory: 16M}}}"
         );
-        (await project.DeployAsync(compose, "--detach")).Expect(0);
+        (await project.DeployAsync(compose, "--detach")).ExpectSuccess();
         using var http = new HttpClient();
 
         await Server.WaitUntilAsync(

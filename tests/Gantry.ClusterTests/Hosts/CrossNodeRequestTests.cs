@@ -51,7 +51,7 @@ public sealed class CrossNodeRequestTests(SharedCluster shared) : IAsyncDisposab
         await WaitAsync(async () => await GetStatusAsync("hostname", "ana:open") == "200", "the user is let in");
         Assert.Equal("401", await GetStatusAsync("hostname", "ana:wrong"));
         Assert.Equal("403", await GetStatusAsync("hosts", "ana:open"));
-        (await Cluster.RunGantryAsync(Ct, "service", "scale", $"{_stack}_auth=0")).Expect(0);
+        (await Cluster.RunGantryAsync(Ct, "service", "scale", $"{_stack}_auth=0")).ExpectSuccess();
 
         // The body tells whether the ingress or a container has answered.
         var response = await GetAsync("hostname", "ana:open");

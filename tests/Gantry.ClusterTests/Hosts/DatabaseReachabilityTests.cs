@@ -86,7 +86,8 @@ public sealed class DatabaseReachabilityTests
             Assert.True(failures.Length == 0, await cluster.FormatDiagnosticsAsync($"Requests failed:\n{failures}"));
         }
 
-        async Task<string> RunAsync(params string[] args) => (await cluster.RunGantryAsync(Ct, args)).Expect(0).Output;
+        async Task<string> RunAsync(params string[] args) =>
+            (await cluster.RunGantryAsync(Ct, args)).ExpectSuccess().Output;
 
         Task WaitAsync(Func<Task<bool>> condition, string claim) =>
             Eventually.HoldsAsync(

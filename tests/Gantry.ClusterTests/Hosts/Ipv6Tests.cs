@@ -77,7 +77,7 @@ public sealed class Ipv6Tests
             );
         await UntilAllIsReachedAsync(cluster);
 
-        (await cluster.RunGantryAsync(Ct, "cluster", "update", "--mesh", "off")).Expect(0);
+        (await cluster.RunGantryAsync(Ct, "cluster", "update", "--mesh", "off")).ExpectSuccess();
         await Eventually.HoldsAsync(
             async ct =>
                 !(await machines[1].Network.RunAsync(ct, "ip", "-br", "link")).Contains(
@@ -89,7 +89,7 @@ public sealed class Ipv6Tests
             Ct
         );
         await UntilAllIsReachedAsync(cluster);
-        (await cluster.RunGantryAsync(Ct, "network", "check")).Expect(0);
+        (await cluster.RunGantryAsync(Ct, "network", "check")).ExpectSuccess();
 
         var worker = cluster.Workers[0];
         await worker.KillAsync(Ct);

@@ -90,7 +90,9 @@ internal sealed class LabCluster : IAsyncDisposable
     /// <summary>On a busy machine, a node that misses three heartbeats would get none of a test's tasks.</summary>
     public async Task AllowLateHeartbeatsAsync(CancellationToken ct)
     {
-        (await RunGantryAsync(ct, "cluster", "update", "--suspect-after", "30s", "--down-after", "60s")).Expect(0);
+        (
+            await RunGantryAsync(ct, "cluster", "update", "--suspect-after", "30s", "--down-after", "60s")
+        ).ExpectSuccess();
         await WaitUntilReadyAsync(Eventually.WaitTimeout, ct);
     }
 
@@ -160,7 +162,7 @@ internal sealed class LabCluster : IAsyncDisposable
             "--uses",
             uses.ToString(CultureInfo.InvariantCulture)
         );
-        return created.Expect(0).Output.Trim();
+        return created.ExpectSuccess().Output.Trim();
     }
 
     public async ValueTask DisposeAsync()

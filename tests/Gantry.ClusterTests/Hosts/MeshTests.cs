@@ -377,7 +377,7 @@ public sealed class MeshTests
         var client = (
             await ShellAsync(first, stack, "ip -o -4 address show scope global | awk -F'[ /]+' '{ print $4 }'")
         ).Split('\n');
-        var log = (await cluster.RunGantryAsync(Ct, "logs", $"{stack}_web")).Expect(0).Errors.Split('\n');
+        var log = (await cluster.RunGantryAsync(Ct, "logs", $"{stack}_web")).ExpectSuccess().Errors.Split('\n');
         var requests = log.Where(l => l.Contains("/bin/busybox", StringComparison.Ordinal)).ToList();
         Assert.Equal(2, requests.Count);
         Assert.All(requests, request =>

@@ -72,7 +72,7 @@ public sealed class MovingTasksTests
         AssertNoneLost([report]);
         Assert.Equal("", losses[1]);
 
-        async Task RunGantryAsync(params string[] args) => (await cluster.RunGantryAsync(Ct, args)).Expect(0);
+        async Task RunGantryAsync(params string[] args) => (await cluster.RunGantryAsync(Ct, args)).ExpectSuccess();
     }
 
     /// <param name="reports">The reports of wrk.</param>
@@ -175,7 +175,7 @@ public sealed class MovingTasksTests
     }
 
     private static async Task ScaleAsync(LabCluster cluster, string stack, int replicas, params string[] options) =>
-        (await cluster.RunGantryAsync(Ct, ["service", "scale", $"{stack}_web={replicas}", .. options])).Expect(0);
+        (await cluster.RunGantryAsync(Ct, ["service", "scale", $"{stack}_web={replicas}", .. options])).ExpectSuccess();
 
     private static async Task AssertRoutingRecoversFromPartitionAsync(LabCluster cluster, string stack)
     {

@@ -1,3 +1,4 @@
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 using Microsoft.Playwright;
 
@@ -357,7 +358,9 @@ public sealed class PageActionTests
             ["GANTRY_HOST"] = $"unix://{Server.SocketPath}",
             Input = Password,
         };
-        (await command.RunAsync(Ct, "user", "create", "dora", "--role", "deployer:shop", "--password-stdin")).Expect(0);
+        (
+            await command.RunAsync(Ct, "user", "create", "dora", "--role", "deployer:shop", "--password-stdin")
+        ).ExpectSuccess();
         await Button("Log out").ClickAsync();
         await LogInAsync("dora", "not her password");
         await Page.GetByRole(AriaRole.Alert).GetByText("Wrong user name or password").WaitForAsync();
@@ -392,7 +395,7 @@ public sealed class PageActionTests
         await _browser.OpenAsync("volumes");
         var download = Page.GetByRole(AriaRole.Link, new() { Name = "Download" });
         await download.WaitForAsync();
-        (await command.RunAsync(Ct, "user", "update", "dora", "--role", "viewer:shop")).Expect(0);
+        (await command.RunAsync(Ct, "user", "update", "dora", "--role", "viewer:shop")).ExpectSuccess();
         await LogInAsync("dora", Password);
         await Page.Locator(".who").WaitForAsync();
         await _browser.OpenAsync("volumes");
@@ -400,7 +403,7 @@ public sealed class PageActionTests
         Assert.Equal(0, await download.CountAsync());
 
         // Removing the user logs her out.
-        (await command.RunAsync(Ct, "user", "rm", "dora")).Expect(0);
+        (await command.RunAsync(Ct, "user", "rm", "dora")).ExpectSuccess();
         await LogInAsync("ana", Password);
         await Heading("Overview").WaitForAsync();
     }
@@ -450,7 +453,9 @@ public sealed class PageActionTests
         Assert.Equal(0, await Page.GetByRole(AriaRole.Link, new() { Name = "Download" }).CountAsync());
 
         var gantry = new GantryCommand(Server.Folder) { ["GANTRY_HOST"] = $"unix://{Server.SocketPath}" };
-        (await gantry.RunScriptAsync("gantry service create --name alone --replicas 0 busybox:1.36", Ct)).Expect(0);
+        (
+            await gantry.RunScriptAsync("gantry service create --name alone --replicas 0 busybox:1.36", Ct)
+        ).ExpectSuccess();
         await _browser.OpenAsync("ingress");
         await Button("New route").ClickAsync();
         await Page.GetByLabel("Host and path").FillAsync("alone.test/api");
@@ -475,7 +480,9 @@ public sealed class PageActionTests
             ["GANTRY_HOST"] = $"unix://{Server.SocketPath}",
             ["DOCKER_HOST"] = $"unix://{_cluster.ServerMachine.Engine.SocketPath}",
         };
-        (await gantry.RunScriptAsync($"docker tag busybox:1.36 {Image}; gantry image push {Image}", Ct)).Expect(0);
+        (
+            await gantry.RunScriptAsync($"docker tag busybox:1.36 {Image}; gantry image push {Image}", Ct)
+        ).ExpectSuccess();
         await _browser.RowAsync(Image, "registry");
         await Button($"Remove {Image}").ClickAsync();
         await ConfirmAsync("Remove image");
@@ -485,7 +492,9 @@ public sealed class PageActionTests
     private async Task UseProvisioningAsync()
     {
         var gantry = new GantryCommand(Server.Folder) { ["GANTRY_HOST"] = $"unix://{Server.SocketPath}" };
-        (await gantry.RunScriptAsync("gantry volume create outside --shared --node m1 --folder /", Ct)).Expect(1);
+        (await gantry.RunScriptAsync("gantry volume create outside --shared --node m1 --folder /", Ct)).Expect(
+            ExitCode.Error
+        );
         await _browser.OpenAsync("provisioning");
         await _browser.RowAsync("outside", "--shared-dir");
         await Button("Repair outside").ClickAsync();
@@ -553,7 +562,7 @@ public sealed class PageActionTests
             "the version before runs",
             Ct
         );
-        (await _cluster.RunGantryAsync(Ct, "stack", "rm", "crashing", "--yes")).Expect(0);
+        (await _cluster.RunGantryAsync(Ct, "stack", "rm", "crashing", "--yes")).ExpectSuccess();
     }
 
     private async Task RemoveStackAndVolumeAsync()

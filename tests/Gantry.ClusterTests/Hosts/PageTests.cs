@@ -212,7 +212,7 @@ public sealed class PageTests
                 StringComparison.Ordinal
             )
         )
-            (await cluster.RunGantryAsync(Ct, "volume", "move", "shop_data", "--to", "m3")).Expect(0);
+            (await cluster.RunGantryAsync(Ct, "volume", "move", "shop_data", "--to", "m3")).ExpectSuccess();
         await browser.OpenAsync("volumes");
         await page.GetByLabel("Move shop_data to").SelectOptionAsync("m2");
         await page.GetByRole(AriaRole.Dialog)
@@ -264,7 +264,7 @@ public sealed class PageTests
         );
 
         // A node with the only copy of a volume's data is not removed.
-        (await cluster.RunGantryAsync(Ct, "stack", "rm", "shop", "--volumes", "--yes")).Expect(0);
+        (await cluster.RunGantryAsync(Ct, "stack", "rm", "shop", "--volumes", "--yes")).ExpectSuccess();
         await Eventually.HoldsAsync(
             async ct => (await cluster.RunGantryAsync(ct, "node", "rm", "m2", "--dry-run")).ExitCode == 0,
             Eventually.WaitTimeout,

@@ -78,13 +78,13 @@ public sealed class PageTroubleTests
         );
         await browser.OpenAsync($"deployments/{rejected.DeploymentId}");
         await page.GetByText(Markup).First.WaitForAsync();
-        (await cluster.RunGantryAsync(Ct, "stack", "rm", "pulled", "registry", "--yes")).Expect(0);
+        (await cluster.RunGantryAsync(Ct, "stack", "rm", "pulled", "registry", "--yes")).ExpectSuccess();
 
         // Markup in a label, and in a token name, which also appears in an event.
-        (await cluster.RunGantryAsync(Ct, "node", "update", "m1", "--label-add", $"markup={Markup}")).Expect(0);
+        (await cluster.RunGantryAsync(Ct, "node", "update", "m1", "--label-add", $"markup={Markup}")).ExpectSuccess();
         await browser.OpenAsync("nodes/m1");
         await page.GetByText($"markup={Markup}").First.WaitForAsync();
-        (await cluster.RunGantryAsync(Ct, "token", "create", Markup, "--user", "ana")).Expect(0);
+        (await cluster.RunGantryAsync(Ct, "token", "create", Markup, "--user", "ana")).ExpectSuccess();
         foreach (var path in (string[])["settings?tab=tokens", "events"])
         {
             await browser.OpenAsync(path);
@@ -331,7 +331,7 @@ public sealed class PageTroubleTests
                 "touch",
                 "/go"
             )
-        ).Expect(0);
+        ).ExpectSuccess();
         await page.GetByText("100,002 lines").WaitForAsync();
 
         await page.Locator("p.muted time").GetByText(" ago").WaitForAsync();

@@ -108,7 +108,7 @@ public sealed class ThreeNodesTourTests
                 Path.Combine(Root(), "samples", "three-nodes", "compose.yaml"),
                 "sample"
             )
-        ).Expect(0);
+        ).ExpectSuccess();
 
         foreach (var machine in Machines)
             Assert.Matches(
@@ -122,7 +122,7 @@ public sealed class ThreeNodesTourTests
                     $"http://{machine.Address}:8083/cgi-bin/ask"
                 )
             );
-        (await _cluster.RunGantryAsync(Ct, "stack", "rm", "sample", "hello", "--yes")).Expect(0);
+        (await _cluster.RunGantryAsync(Ct, "stack", "rm", "sample", "hello", "--yes")).ExpectSuccess();
     }
 
     /// <summary>The ACME server sends its challenge to a worker on which no task of the website runs.</summary>
@@ -160,7 +160,7 @@ public sealed class ThreeNodesTourTests
                 await Machines[2]
                     .Engine.RunDockerAsync(Ct, "exec", client, "wget", "-q", "-O", "-", $"http://{name}:8080/")
             );
-        (await _cluster.RunGantryAsync(Ct, "network", "check")).Expect(0);
+        (await _cluster.RunGantryAsync(Ct, "network", "check")).ExpectSuccess();
 
         Task WaitUntilAnsweredAsync(IReadOnlyList<string> from, string ingress) =>
             Eventually.HoldsAsync(

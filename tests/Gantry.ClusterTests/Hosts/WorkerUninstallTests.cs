@@ -26,7 +26,7 @@ public sealed class WorkerUninstallTests
         var worker = cluster.Workers[0];
         var machine = worker.Machine;
         var before = await StateAsync();
-        (await cluster.RunGantryAsync(ct, "secret", "create", "key", "/etc/hosts")).Expect(0);
+        (await cluster.RunGantryAsync(ct, "secret", "create", "key", "/etc/hosts")).ExpectSuccess();
         await cluster.Server.DeployAndWaitAsync(RandomStack.CreateName("web"), Web, ct);
         Assert.NotEqual(before, await StateAsync());
 
@@ -44,7 +44,7 @@ public sealed class WorkerUninstallTests
 
         // A machine that joins again gets a new ID, and must not leave the interface of its old one behind.
         await worker.KillAsync(ct);
-        (await cluster.RunGantryAsync(ct, "node", "rm", "--force", machine.Name)).Expect(0);
+        (await cluster.RunGantryAsync(ct, "node", "rm", "--force", machine.Name)).ExpectSuccess();
         worker.StartWith(await cluster.CreateTokenAsync(uses: 1, ct));
         await cluster.WaitUntilReadyAsync(Eventually.WaitTimeout, ct);
         await cluster.Server.DeployAndWaitAsync(

@@ -57,7 +57,7 @@ public sealed class ImageTransferTests(SharedCluster shared) : IAsyncDisposable
         Assert.Equal([image, image, image], await GetRunningAsync());
 
         async Task<string> SetRateAsync(string mbits) =>
-            (await Cluster.RunGantryAsync(Ct, "cluster", "update", "--image-rate", mbits)).Expect(0).Output;
+            (await Cluster.RunGantryAsync(Ct, "cluster", "update", "--image-rate", mbits)).ExpectSuccess().Output;
     }
 
     [Fact]
@@ -142,11 +142,11 @@ public sealed class ImageTransferTests(SharedCluster shared) : IAsyncDisposable
         await File.WriteAllTextAsync(ComposeFile, OnePerNode, Ct);
         var own = await CommitAsync(laptop, "own");
 
-        (await deployer.RunAsync(Ct, "deploy", _stack, "-f", ComposeFile, "--yes")).Expect(0);
+        (await deployer.RunAsync(Ct, "deploy", _stack, "-f", ComposeFile, "--yes")).ExpectSuccess();
         Assert.Equal([own, own, own], await GetRunningAsync());
         Assert.Contains(
             "already up to date",
-            (await deployer.RunAsync(Ct, "deploy", _stack, "-f", ComposeFile, "--yes")).Expect(0).Output,
+            (await deployer.RunAsync(Ct, "deploy", _stack, "-f", ComposeFile, "--yes")).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
         foreach (var machine in Cluster.Lab.Machines.Take(3))
@@ -156,12 +156,14 @@ public sealed class ImageTransferTests(SharedCluster shared) : IAsyncDisposable
         var theirs = await CommitAsync(node, "theirs");
         Assert.Contains(
             $"--allow-add 'image.name={_stack}/web'",
-            (await deployer.RunAsync(Ct, "image", "push", Image, "--node", node.Name)).Expect(0).Errors,
+            (await deployer.RunAsync(Ct, "image", "push", Image, "--node", node.Name)).ExpectSuccess().Errors,
             StringComparison.Ordinal
         );
         Assert.Equal(theirs, await NamedAsync());
-        (await Cluster.RunGantryAsync(Ct, "user", "update", "ci", "--allow-add", $"image.name={_stack}/web")).Expect(0);
-        Assert.Empty((await deployer.RunAsync(Ct, "image", "push", Image, "--node", node.Name)).Expect(0).Errors);
+        (
+            await Cluster.RunGantryAsync(Ct, "user", "update", "ci", "--allow-add", $"image.name={_stack}/web")
+        ).ExpectSuccess();
+        Assert.Empty((await deployer.RunAsync(Ct, "image", "push", Image, "--node", node.Name)).ExpectSuccess().Errors);
         Assert.Equal(own, await NamedAsync());
 
         async Task<string> NamedAsync() =>
@@ -185,7 +187,7 @@ public sealed class ImageTransferTests(SharedCluster shared) : IAsyncDisposable
     {
         var command = new GantryCommand(_home.FullName) { ["DOCKER_HOST"] = $"unix://{laptop.Engine.SocketPath}" };
         return (await command.RunAsync(Ct, ["--host", $"unix://{Cluster.Server.SocketPath}", .. args]))
-            .Expect(0)
+            .ExpectSuccess()
             .Output;
     }
 

@@ -41,7 +41,7 @@ public sealed class DatabaseMoveTests(SharedCluster shared) : IAsyncDisposable
         await QueryAsync("create unlogged table orders as select generate_series(1, 1000) as id");
         var target = workers.Single(machine => !HasDatabase(machine));
 
-        (await Cluster.RunGantryAsync(Ct, "volume", "move", $"{_stack}_data", "--to", target.Name)).Expect(0);
+        (await Cluster.RunGantryAsync(Ct, "volume", "move", $"{_stack}_data", "--to", target.Name)).ExpectSuccess();
 
         await Eventually.HoldsAsync(
             async ct => HasDatabase(target) && await Cluster.Server.IsInServiceAsync(_stack, ct),
@@ -58,6 +58,6 @@ public sealed class DatabaseMoveTests(SharedCluster shared) : IAsyncDisposable
     private async Task<string> QueryAsync(string sql)
     {
         var outcome = await Cluster.RunGantryAsync(Ct, "exec", $"{_stack}_db", "psql", "-U", "postgres", "-Atc", sql);
-        return outcome.Expect(0).Output.Trim();
+        return outcome.ExpectSuccess().Output.Trim();
     }
 }

@@ -85,7 +85,7 @@ public sealed class RoutingTests(SharedStack stack) : IClassFixture<SharedStack>
         await File.WriteAllTextAsync(done, "", Ct);
         await RunInClientAsync(node, "touch", "/done");
 
-        update.Expect(0);
+        update.ExpectSuccess();
         Assert.Equal(["", "", "", ""], await Task.WhenAll(clients));
         await Eventually.HoldsAsync(
             _ => Task.FromResult(!stack.Cluster.Running().IntersectBy(before.Select(task => task.Id), c => c.Id).Any()),

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 
@@ -51,7 +52,7 @@ public sealed class NotificationTests
 
         receiver.Status = 500;
         var refused = await leader.Admin.RunAsync(Ct, "notification", "test", "ops");
-        Assert.Contains("status 500", refused.Expect(1).Errors, StringComparison.Ordinal);
+        Assert.Contains("status 500", refused.Expect(ExitCode.Error).Errors, StringComparison.Ordinal);
         await leader.Process.KillAsync(Ct);
         receiver.Status = 200;
         await cluster.WaitUntilAsync(() => Count("test", isResolved: false) >= 2, "the next leader sends the message");

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Monitoring;
@@ -161,9 +162,9 @@ public sealed partial class MonitorStackTests
         string[] expected = ["alertmanager", "cadvisor", "gantry", "node-exporter", "prometheus", "shop_web"];
         await lab.WaitUntilAsync(
             async () =>
-                JsonNode.Parse((await lab.Admin.RunAsync(Ct, "monitor", "status", "-o", "json")).Expect(1).Output)![
-                    "parts"
-                ]!
+                JsonNode.Parse(
+                    (await lab.Admin.RunAsync(Ct, "monitor", "status", "-o", "json")).Expect(ExitCode.Error).Output
+                )!["parts"]!
                     .AsArray()
                     .Where(part => (bool)part!["isWorking"]!)
                     .Select(part => $"{part!["name"]}")

@@ -1,3 +1,4 @@
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
@@ -75,14 +76,14 @@ public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedS
         params string[] recorded
     )
     {
-        (await DeployAsync()).Expect(0);
+        (await DeployAsync()).ExpectSuccess();
         await File.WriteAllTextAsync(
             Path.Combine(_project.FullName, "new.yaml"),
             $"services: {{web: {{environment: {{VERSION: v2}}, {change}}}}}",
             Ct
         );
 
-        var failed = (await DeployAsync("-f", "new.yaml")).Expect(4);
+        var failed = (await DeployAsync("-f", "new.yaml")).Expect(ExitCode.DeploymentFailed);
 
         var last = failed.Errors.TrimEnd().Split('\n')[^1];
         Assert.StartsWith(
@@ -91,7 +92,7 @@ public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedS
             StringComparison.Ordinal
         );
         Assert.EndsWith(" The update was rolled back.", last, StringComparison.Ordinal);
-        var record = (await RunAsync("deployment", "inspect", _stack)).Expect(0).Output;
+        var record = (await RunAsync("deployment", "inspect", _stack)).ExpectSuccess().Output;
         Assert.All([$"{_stack}_web.1{reason}", .. recorded], part =>
             Assert.Contains(part.Trim(), record, StringComparison.Ordinal)
         );
@@ -102,18 +103,18 @@ public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedS
     [Fact]
     public async Task A_failed_file_can_be_deployed_again_and_a_stack_can_go_back_to_the_revision_that_worked()
     {
-        (await DeployAsync()).Expect(0);
+        (await DeployAsync()).ExpectSuccess();
         await File.WriteAllTextAsync(
             Path.Combine(_project.FullName, "new.yaml"),
             "services: {web: {command: exit 3}}",
             Ct
         );
-        (await DeployAsync("-f", "new.yaml")).Expect(4);
+        (await DeployAsync("-f", "new.yaml")).Expect(ExitCode.DeploymentFailed);
 
         // Another attempt, not "already up to date".
-        (await DeployAsync("-f", "new.yaml")).Expect(4);
+        (await DeployAsync("-f", "new.yaml")).Expect(ExitCode.DeploymentFailed);
 
-        (await RunAsync("stack", "rollback", _stack, "1")).Expect(0);
+        (await RunAsync("stack", "rollback", _stack, "1")).ExpectSuccess();
         Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct));
     }
 

@@ -1,3 +1,4 @@
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
@@ -25,21 +26,21 @@ public sealed class BlueGreenTests(SharedServer shared) : IClassFixture<SharedSe
                 """command: [sh, -c, "mkdir /www; echo $$VERSION > /www/index.html; exec httpd -f -p 8080 -h /www"]""",
                 $"x-gantry: {{release: {{strategy: blue-green, keep_old: {keepOld}}}}}"
             );
-        (await _project.DeployAsync(Version("v1", "1m"))).Expect(0);
+        (await _project.DeployAsync(Version("v1", "1m"))).ExpectSuccess();
 
-        (await _project.DeployAsync(Version("v2", "1m"))).Expect(0);
+        (await _project.DeployAsync(Version("v2", "1m"))).ExpectSuccess();
 
         Assert.Equal(["1 v1", "1 v2", "2 v1", "2 v2"], await _project.GetRunningAsync(Ct));
         Assert.Equal("v2", await GetAsync(port, Ct));
 
         using var endedCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
         var client = SendRequestsAsync(port, endedCts.Token);
-        (await _project.DeployAsync(Version("bad2", "1m"))).Expect(4);
+        (await _project.DeployAsync(Version("bad2", "1m"))).Expect(ExitCode.DeploymentFailed);
         await endedCts.CancelAsync();
         Assert.Equal(["v2"], (await client).Distinct());
         await UntilRunningAsync("1 v2", "2 v2");
 
-        (await _project.DeployAsync(Version("v3", "1s"))).Expect(0);
+        (await _project.DeployAsync(Version("v3", "1s"))).ExpectSuccess();
         await UntilRunningAsync("1 v3", "2 v3");
         var containers = await _project.GetContainersAsync(Ct);
         Assert.True(

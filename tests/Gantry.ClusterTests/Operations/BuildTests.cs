@@ -1,3 +1,4 @@
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 
@@ -44,23 +45,23 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
     public async Task Built_images_run_and_only_changed_services_are_replaced()
     {
         await WriteComposeAsync(image: null);
-        var rejected = (await DeployAsync()).Expect(1);
+        var rejected = (await DeployAsync()).Expect(ExitCode.Error);
         Assert.Contains("--build", rejected.Errors, StringComparison.Ordinal);
 
-        (await DeployAsync("--build")).Expect(0);
+        (await DeployAsync("--build")).ExpectSuccess();
         var first = Assert.Single(await Server.Cluster.GetRunningAsync(_stack, Ct));
         Assert.Equal("one ok", await PageAsync(first.Id));
 
         // A deploy without a build, or with an identical build, changes nothing.
-        Assert.Contains("already up to date", (await DeployAsync()).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains("already up to date", (await DeployAsync()).ExpectSuccess().Output, StringComparison.Ordinal);
         Assert.Contains(
             "already up to date",
-            (await DeployAsync("--build")).Expect(0).Output,
+            (await DeployAsync("--build")).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
 
         await WriteAsync("app/page", "two");
-        (await DeployAsync("--build")).Expect(0);
+        (await DeployAsync("--build")).ExpectSuccess();
         var second = Assert.Single(await Server.Cluster.GetRunningAsync(_stack, Ct));
         Assert.NotEqual(first.Id, second.Id);
         Assert.Equal("two ok", await PageAsync(second.Id));
@@ -71,7 +72,7 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
     {
         await WriteComposeAsync(image: "busybox:1.36");
 
-        (await DeployAsync()).Expect(0);
+        (await DeployAsync()).ExpectSuccess();
 
         var container = Assert.Single(await Server.Cluster.GetRunningAsync(_stack, Ct));
         Assert.Equal(
@@ -86,7 +87,7 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
         await WriteComposeAsync(image: null);
         await WriteAsync("app/Dockerfile", "FROM busybox:1.36\nCOPY missing /\n");
 
-        var failed = (await DeployAsync("--build")).Expect(1);
+        var failed = (await DeployAsync("--build")).Expect(ExitCode.Error);
 
         Assert.Contains("missing", failed.Errors, StringComparison.Ordinal);
         Assert.Contains("Building the image of service 'web' failed", failed.Errors, StringComparison.Ordinal);
@@ -129,7 +130,7 @@ public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer
             """
         );
 
-        (await DeployAsync("--build")).Expect(0);
+        (await DeployAsync("--build")).ExpectSuccess();
 
         var containers = (await Server.Cluster.GetRunningAsync(_stack, Ct)).ToDictionary(c => c.Slot, c => c.Id);
         Assert.Equal("one staged", await PageAsync(containers[$"{_stack}_staged.1"]));

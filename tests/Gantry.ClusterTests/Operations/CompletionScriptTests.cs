@@ -66,7 +66,9 @@ public sealed class CompletionScriptTests : IDisposable
     private async Task<string> ScriptAsync(string shell)
     {
         var path = Path.Combine(_folder.FullName, shell);
-        var script = (await new GantryCommand(_folder.FullName).RunAsync(Ct, "completion", shell)).Expect(0).Output;
+        var script = (await new GantryCommand(_folder.FullName).RunAsync(Ct, "completion", shell))
+            .ExpectSuccess()
+            .Output;
         await File.WriteAllTextAsync(path, script, Ct);
         return path;
     }

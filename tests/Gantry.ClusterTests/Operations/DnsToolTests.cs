@@ -33,7 +33,7 @@ public sealed class DnsToolTests(SharedServer shared) : IClassFixture<SharedServ
     {
         var stack = RandomStack.CreateName("names");
         await File.WriteAllTextAsync(Path.Combine(_server.Folder, "compose.yaml"), Compose, Ct);
-        (await RunAsync("deploy", stack, "--yes")).Expect(0);
+        (await RunAsync("deploy", stack, "--yes")).ExpectSuccess();
         var container = (
             await HostTool.RunAsync(Ct, "docker", "ps", "-q", "--filter", $"network={stack}_default")
         ).Split('\n')[0];
@@ -54,7 +54,7 @@ public sealed class DnsToolTests(SharedServer shared) : IClassFixture<SharedServ
             $"{stack}_default"
         );
         var hosts = Path.Combine(_server.Folder, "hosts");
-        await File.WriteAllTextAsync(hosts, (await RunAsync("network", "export", "hosts")).Expect(0).Output, Ct);
+        await File.WriteAllTextAsync(hosts, (await RunAsync("network", "export", "hosts")).ExpectSuccess().Output, Ct);
         using var dnsmasq = await Dnsmasq.StartAsync(hosts, Ct);
 
         var lines = (await File.ReadAllLinesAsync(hosts, Ct))
@@ -117,15 +117,15 @@ public sealed class DnsToolTests(SharedServer shared) : IClassFixture<SharedServ
         );
         Assert.Contains(
             "gantry.internal",
-            (await RunAsync("network", "export", "corefile")).Expect(0).Output,
+            (await RunAsync("network", "export", "corefile")).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
 
         var zone = Path.Combine(_server.Folder, "zone");
-        await File.WriteAllTextAsync(zone, (await RunAsync("network", "export", "zone")).Expect(0).Output, Ct);
+        await File.WriteAllTextAsync(zone, (await RunAsync("network", "export", "zone")).ExpectSuccess().Output, Ct);
         await HostTool.RunAsync(Ct, "kzonecheck", "-o", "gantry.internal", zone);
         Assert.Contains(ports[1], await File.ReadAllLinesAsync(zone, Ct));
-        (await RunAsync("stack", "rm", stack, "--yes")).Expect(0);
+        (await RunAsync("stack", "rm", stack, "--yes")).ExpectSuccess();
     }
 
     /// <returns>

@@ -100,5 +100,5 @@ public sealed class DriftTests(SharedServer shared) : IClassFixture<SharedServer
                 Ct,
                 words
             )
-        ).Expect(0);
+        ).ExpectSuccess();
 }

@@ -31,10 +31,10 @@ public sealed class EarlierReleaseTests(LocalEngine engine)
             var client = new GantryCommand(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}" };
             Assert.Equal(
                 "shop_web\n",
-                (await client.RunAsync(ct, "service", "ls", "--format", "{{.Name}}")).Expect(0).Output
+                (await client.RunAsync(ct, "service", "ls", "--format", "{{.Name}}")).ExpectSuccess().Output
             );
-            (await client.RunAsync(ct, "service", "scale", "shop_web=1")).Expect(0);
-            (await client.RunAsync(ct, "stack", "rm", "shop", "--yes")).Expect(0);
+            (await client.RunAsync(ct, "service", "scale", "shop_web=1")).ExpectSuccess();
+            (await client.RunAsync(ct, "stack", "rm", "shop", "--yes")).ExpectSuccess();
         }
         finally
         {

@@ -38,7 +38,7 @@ public sealed class EngineKeyStack(LocalEngine engine) : IAsyncLifetime
         _resolver = new OneNameServer(IPAddress.Parse(bridge), "far.example.test", IPAddress.Parse("10.9.8.7"));
         await ChooseAsync(bridge);
         var files = await WriteAsync();
-        (await RunAsync(["deploy", _stack, "--yes", .. files.SelectMany(f => new[] { "-f", f })])).Expect(0);
+        (await RunAsync(["deploy", _stack, "--yes", .. files.SelectMany(f => new[] { "-f", f })])).ExpectSuccess();
         await InspectAsync();
     }
 

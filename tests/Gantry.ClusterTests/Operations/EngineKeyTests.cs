@@ -37,7 +37,7 @@ public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineK
             stack.Format(rows.Select(r => r with { Written = $"restart: 'no'\n{r.Written}" }))
         );
 
-        (await stack.RunAsync("deploy", name, "-f", "unable.yaml", "--yes", "--detach")).Expect(0);
+        (await stack.RunAsync("deploy", name, "-f", "unable.yaml", "--yes", "--detach")).ExpectSuccess();
 
         foreach (var row in rows)
         {

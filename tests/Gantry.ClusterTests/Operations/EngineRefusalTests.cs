@@ -1,3 +1,4 @@
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
@@ -31,9 +32,9 @@ public sealed class EngineRefusalTests(SharedServer shared) : IClassFixture<Shar
             ct
         );
 
-        (await RunAsync(ct, "deploy", stack, "--yes")).Expect(4);
+        (await RunAsync(ct, "deploy", stack, "--yes")).Expect(ExitCode.DeploymentFailed);
 
-        var explained = (await RunAsync(ct, "explain", $"{stack}_main")).Expect(0).Output;
+        var explained = (await RunAsync(ct, "explain", $"{stack}_main")).ExpectSuccess().Output;
         Assert.Contains(words, explained, StringComparison.Ordinal);
         Assert.Contains(advice, explained, StringComparison.Ordinal);
         await RunAsync(ct, "stack", "rm", stack, "--yes");

@@ -21,7 +21,7 @@ public sealed class EngineWarningTests(SharedServer shared) : IClassFixture<Shar
             ct
         );
 
-        var deployed = (await RunAsync(ct, "deploy", stack, "--yes")).Expect(0);
+        var deployed = (await RunAsync(ct, "deploy", stack, "--yes")).ExpectSuccess();
 
         var reported = Assert.Single(deployed.Errors.Split('\n'), line =>
             line.Contains(Discarded, StringComparison.Ordinal)
@@ -33,15 +33,15 @@ public sealed class EngineWarningTests(SharedServer shared) : IClassFixture<Shar
         );
         Assert.Contains(
             Discarded,
-            (await RunAsync(ct, "task", "inspect", $"{stack}_main.1", "-o", "json")).Expect(0).Output,
+            (await RunAsync(ct, "task", "inspect", $"{stack}_main.1", "-o", "json")).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
         Assert.Contains(
             Discarded,
-            (await RunAsync(ct, "explain", $"{stack}_main")).Expect(0).Output,
+            (await RunAsync(ct, "explain", $"{stack}_main")).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
-        var events = (await RunAsync(ct, "events", "--filter", "type=task.engine_warned")).Expect(0).Output;
+        var events = (await RunAsync(ct, "events", "--filter", "type=task.engine_warned")).ExpectSuccess().Output;
         Assert.Single(events.Split('\n'), line => line.Contains($"{stack}_main", StringComparison.Ordinal));
         await RunAsync(ct, "stack", "rm", stack, "--yes");
     }
@@ -67,7 +67,7 @@ public sealed class EngineWarningTests(SharedServer shared) : IClassFixture<Shar
         await HostTool.TryRunAsync(ct, "docker", "image", "rm", $"{stack}:1");
         Assert.Contains(
             " /var/db/data,",
-            Assert.Single(deployed.Expect(0).Errors.Split('\n'), line =>
+            Assert.Single(deployed.ExpectSuccess().Errors.Split('\n'), line =>
                 line.Contains("has a volume", StringComparison.Ordinal)
             ),
             StringComparison.Ordinal

@@ -3,6 +3,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Cryptography.X509Certificates;
 using Gantry.Cli.Client;
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 
@@ -33,7 +34,7 @@ public sealed class FirstStartTests(LocalEngine engine)
                     "--engine",
                     $"unix://{engine.Address.SocketPath}"
                 )
-            ).Expect(1);
+            ).Expect(ExitCode.Error);
             Assert.Contains("/proc/none/config.yaml", failed.Errors, StringComparison.Ordinal);
 
             await using var server = await ServerProcess.StartAsync(Place with { DataDirectory = data }, ct);
@@ -41,7 +42,7 @@ public sealed class FirstStartTests(LocalEngine engine)
             var context = Assert.Single(new CliContextFile(server.ConfigPath).Load().Contexts);
             Assert.NotNull(context.Token);
             var remote = new GantryCommand(server.Folder) { ["GANTRY_CONFIG"] = server.ConfigPath };
-            (await remote.RunAsync(ct, "--context", context.Name, "node", "ls")).Expect(0);
+            (await remote.RunAsync(ct, "--context", context.Name, "node", "ls")).ExpectSuccess();
         }
         finally
         {
@@ -125,7 +126,7 @@ public sealed class FirstStartTests(LocalEngine engine)
             ["GANTRY_CA_FILE"] = authority,
             ["GANTRY_TOKEN"] = context.Token!,
         };
-        (await command.RunAsync(ct, "stack", "ls", "--host", $"https://127.0.0.2:{api.Port}")).Expect(0);
+        (await command.RunAsync(ct, "stack", "ls", "--host", $"https://127.0.0.2:{api.Port}")).ExpectSuccess();
         Assert.Contains(
             "--tls-san",
             (await command.RunAsync(ct, "stack", "ls", "--host", $"https://127.0.0.3:{api.Port}")).Errors,
@@ -193,7 +194,7 @@ public sealed class FirstStartTests(LocalEngine engine)
                 "--dns-listen",
                 "off"
             )
-        ).Expect(1);
+        ).Expect(ExitCode.Error);
 
         Assert.Contains($"Cannot listen on 127.0.0.1:{first.Https.Port}", rejected.Errors, StringComparison.Ordinal);
         Assert.Contains("--api-listen", rejected.Errors, StringComparison.Ordinal);

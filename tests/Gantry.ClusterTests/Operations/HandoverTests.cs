@@ -118,7 +118,7 @@ public sealed class HandoverTests(SharedServer shared) : IClassFixture<SharedSer
     }
 
     private async Task<string> GetAddressAsync(string service) =>
-        (await RunGantryAsync("exec", $"{_stack}_{service}", "hostname", "-i")).Expect(0).Output.Trim();
+        (await RunGantryAsync("exec", $"{_stack}_{service}", "hostname", "-i")).ExpectSuccess().Output.Trim();
 
     private Task<CommandOutcome> RunGantryAsync(params string[] args) =>
         new GantryCommand(Path.GetTempPath()).RunAsync(Ct, ["--host", $"unix://{Server.SocketPath}", .. args]);

@@ -3,6 +3,7 @@ using System.Net;
 using System.Net.Quic;
 using System.Net.Sockets;
 using System.Text;
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Ingress;
@@ -43,7 +44,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     [Fact]
     public async Task A_killed_ingress_process_is_replaced_without_the_worker()
     {
-        (await DeployAsync("v1")).Expect(0);
+        (await DeployAsync("v1")).ExpectSuccess();
         await WaitUntilAnsweredAsync("v1");
         var folder = await FolderAsync();
 
@@ -58,7 +59,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     [Fact]
     public async Task A_process_that_is_replaced_answers_the_connections_that_it_has_accepted()
     {
-        (await DeployAsync("v1")).Expect(0);
+        (await DeployAsync("v1")).ExpectSuccess();
         await WaitUntilAnsweredAsync("v1");
         var folder = await FolderAsync();
         var oldSocket = folder.GetSocketPath(GetProcess(folder));
@@ -84,7 +85,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     [Fact]
     public async Task A_killed_supervisor_is_replaced_while_existing_connections_stay_open()
     {
-        (await DeployAsync("v1")).Expect(0);
+        (await DeployAsync("v1")).ExpectSuccess();
         await WaitUntilAnsweredAsync("v1");
         var folder = await FolderAsync();
         var killed = folder.Keeper;
@@ -105,7 +106,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     [Fact]
     public async Task An_ingress_that_starts_anew_knows_its_routes_at_the_first_request()
     {
-        (await DeployAsync("v1")).Expect(0);
+        (await DeployAsync("v1")).ExpectSuccess();
         await WaitUntilAnsweredAsync("v1");
         var folder = await FolderAsync();
         await shared.Process.TerminateAsync(Ct);
@@ -133,7 +134,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     [Fact]
     public async Task Ten_thousand_idle_and_slow_clients_do_not_block_other_clients()
     {
-        (await DeployAsync("v1")).Expect(0);
+        (await DeployAsync("v1")).ExpectSuccess();
         await WaitUntilAnsweredAsync("v1");
         var limit = (await File.ReadAllLinesAsync($"/proc/{GetProcess(await FolderAsync())}/limits", Ct))
             .First(l => l.StartsWith("Max open files", StringComparison.Ordinal))
@@ -164,7 +165,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     [Fact]
     public async Task Neither_a_worker_restart_nor_an_upgrade_interrupts_a_response()
     {
-        (await DeployAsync("v1")).Expect(0);
+        (await DeployAsync("v1")).ExpectSuccess();
         await WaitUntilAnsweredAsync("v1");
         var folder = await FolderAsync();
         var old = GetProcess(folder);
@@ -202,8 +203,8 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         var (bought, key) = SecureClient.SelfSigned($"{_stack}.test");
         await File.WriteAllTextAsync(Path.Combine(_project.FullName, "cert.pem"), bought, Ct);
         await File.WriteAllTextAsync(Path.Combine(_project.FullName, "key.pem"), key, Ct);
-        (await RunAsync("certificate", "create", _stack, "--cert", "cert.pem", "--key", "key.pem")).Expect(0);
-        (await DeployAsync("v1", $"tls: {_stack}, plain_http: serve, health: {{path: /}}, ")).Expect(0);
+        (await RunAsync("certificate", "create", _stack, "--cert", "cert.pem", "--key", "key.pem")).ExpectSuccess();
+        (await DeployAsync("v1", $"tls: {_stack}, plain_http: serve, health: {{path: /}}, ")).ExpectSuccess();
         await shared.Process.WaitUntilAsync(
             async _ => await SecureClient.GetAsync(shared.Process, $"{_stack}.test", "/", bought, Ct) == "v1",
             Eventually.WaitTimeout,
@@ -215,21 +216,21 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
             1,
             (await HostTool.TryRunAsync(Ct, "grep", "-rlaF", key.Split('\n')[2], shared.Process.DataDirectory)).ExitCode
         );
-        Assert.Contains("here", (await RunAsync("ingress", "ls")).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains("here", (await RunAsync("ingress", "ls")).ExpectSuccess().Output, StringComparison.Ordinal);
         Assert.Contains(
             $"{_stack}.test",
-            (await RunAsync("ingress", "routes")).Expect(0).Output,
+            (await RunAsync("ingress", "routes")).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
         Assert.Contains(
             $"{_stack}.test",
-            (await RunAsync("ingress", "certs")).Expect(0).Output,
+            (await RunAsync("ingress", "certs")).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
-        (await RunAsync("certificate", "rm", _stack)).Expect(1);
-        (await RunAsync("network", "check", $"{_stack}_web")).Expect(0);
+        (await RunAsync("certificate", "rm", _stack)).Expect(ExitCode.Error);
+        (await RunAsync("network", "check", $"{_stack}_web")).ExpectSuccess();
 
-        (await RunAsync("ingress", "pause", $"{_stack}_web")).Expect(0);
+        (await RunAsync("ingress", "pause", $"{_stack}_web")).ExpectSuccess();
         var config = (await FolderAsync()).Config;
         await shared.Process.WaitUntilAsync(
             async ct =>
@@ -241,11 +242,11 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         var waiting = GetAsync("/?waited");
         Assert.Contains(
             "paused",
-            (await RunAsync("ingress", "routes")).Expect(0).Output,
+            (await RunAsync("ingress", "routes")).ExpectSuccess().Output,
             StringComparison.OrdinalIgnoreCase
         );
         Assert.False(waiting.IsCompleted);
-        (await RunAsync("ingress", "resume", $"{_stack}_web")).Expect(0);
+        (await RunAsync("ingress", "resume", $"{_stack}_web")).ExpectSuccess();
         Assert.Equal("v1", await waiting);
 
         var log = Path.Combine(shared.Process.DataDirectory, "ingress-access.log");
@@ -259,14 +260,14 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         );
         await UntilCountedAsync("gantry_ingress_requests_total");
         await UntilCountedAsync("gantry_ingress_request_duration_seconds_sum");
-        (await RunAsync("stack", "rm", _stack, "--yes")).Expect(0);
-        (await RunAsync("certificate", "rm", _stack)).Expect(0);
+        (await RunAsync("stack", "rm", _stack, "--yes")).ExpectSuccess();
+        (await RunAsync("certificate", "rm", _stack)).ExpectSuccess();
     }
 
     [Fact]
     public async Task No_request_is_lost_while_the_service_is_updated()
     {
-        (await DeployAsync("v1")).Expect(0);
+        (await DeployAsync("v1")).ExpectSuccess();
         await WaitUntilAnsweredAsync("v1");
         using var updated = CancellationTokenSource.CreateLinkedTokenSource(Ct);
         var clients = Enumerable
@@ -274,7 +275,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
             .Select(_ => Task.Run(() => RequestAsync(updated.Token), Ct))
             .ToList();
 
-        (await DeployAsync("v2")).Expect(0);
+        (await DeployAsync("v2")).ExpectSuccess();
         await WaitUntilAnsweredAsync("v2");
         await updated.CancelAsync();
 
@@ -284,10 +285,10 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     [Fact]
     public async Task A_request_to_a_service_without_a_ready_task_fails_fast_and_names_the_service()
     {
-        (await DeployAsync("v1")).Expect(0);
+        (await DeployAsync("v1")).ExpectSuccess();
         await WaitUntilAnsweredAsync("v1");
 
-        (await RunAsync("service", "scale", $"{_stack}_web=0")).Expect(0);
+        (await RunAsync("service", "scale", $"{_stack}_web=0")).ExpectSuccess();
 
         await WaitUntilAnsweredAsync($"503: Service {_stack}_web has no ready task.");
         await UntilCountedAsync("gantry_ingress_failures_total");
@@ -296,12 +297,12 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     [Fact]
     public async Task A_long_response_continues_while_routes_change()
     {
-        (await DeployAsync("v1")).Expect(0);
+        (await DeployAsync("v1")).ExpectSuccess();
         await WaitUntilAnsweredAsync("v1");
         var slow = GetAsync("/cgi-bin/slow");
 
-        (await DeployAsync("v1", "path: /, ")).Expect(0);
-        (await DeployAsync("v1", "headers: {response: {X-New: yes}}, ")).Expect(0);
+        (await DeployAsync("v1", "path: /, ")).ExpectSuccess();
+        (await DeployAsync("v1", "headers: {response: {X-New: yes}}, ")).ExpectSuccess();
 
         Assert.Equal("slow v1", await slow);
     }
@@ -309,11 +310,11 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     [Fact]
     public async Task HTTPS_uses_a_cluster_certificate_and_HTTP_redirects_to_it()
     {
-        (await DeployAsync("v1", "tls: internal, ")).Expect(0);
+        (await DeployAsync("v1", "tls: internal, ")).ExpectSuccess();
         await WaitUntilAnsweredAsync(
             $"308: {new Uri(shared.Process.IngressTls, "/").OriginalString.Replace("127.0.0.1", $"{_stack}.test", StringComparison.Ordinal)}"
         );
-        var authority = (await RunAsync("certificate", "inspect", "internal-ca", "--pem")).Expect(0).Output;
+        var authority = (await RunAsync("certificate", "inspect", "internal-ca", "--pem")).ExpectSuccess().Output;
 
         await shared.Process.WaitUntilAsync(
             async _ => await SecureClient.GetAsync(shared.Process, $"{_stack}.test", "/", authority, Ct) == "v1",
@@ -327,8 +328,8 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     [Fact]
     public async Task HTTP3_is_advertised_only_where_it_is_served_even_after_a_process_restart()
     {
-        (await DeployAsync("v1", "tls: internal, ")).Expect(0);
-        var authority = (await RunAsync("certificate", "inspect", "internal-ca", "--pem")).Expect(0).Output;
+        (await DeployAsync("v1", "tls: internal, ")).ExpectSuccess();
+        var authority = (await RunAsync("certificate", "inspect", "internal-ca", "--pem")).ExpectSuccess().Output;
         await WaitUntilAsync(
             HttpVersion.Version20,
             $"v1 {(QuicConnection.IsSupported ? $"h3=\":{shared.Process.IngressTls.Port}\"" : "")}"
@@ -387,9 +388,13 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
                 "v1",
                 "path: /api, strip_prefix: true, max_body_size: 1m, headers: {request: {X-A: 'a \"b\" {c}'}, response: {Server: ''}}, "
             )
-        ).Expect(0);
+        ).ExpectSuccess();
         var file = Path.Combine(_project.FullName, "Caddyfile");
-        await File.WriteAllTextAsync(file, (await RunAsync("ingress", "export", "caddyfile")).Expect(0).Output, Ct);
+        await File.WriteAllTextAsync(
+            file,
+            (await RunAsync("ingress", "export", "caddyfile")).ExpectSuccess().Output,
+            Ct
+        );
 
         await HostTool.RunAsync(Ct, "caddy", "validate", "--adapter", "caddyfile", "--config", file);
     }

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 using Gantry.Model.Api;
 using Gantry.Model.Jobs;
@@ -40,8 +41,8 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
     [Fact]
     public async Task A_job_is_run_again_read_listed_and_cancelled_by_hand()
     {
-        (await DeployAsync(ByHand)).Expect(0);
-        (await RunAsync("job", "run", $"{_stack}_report")).Expect(0);
+        (await DeployAsync(ByHand)).ExpectSuccess();
+        (await RunAsync("job", "run", $"{_stack}_report")).ExpectSuccess();
 
         Assert.Equal(
             [(1, JobTrigger.Deploy, JobRunState.Succeeded), (2, JobTrigger.Manual, JobRunState.Succeeded)],
@@ -52,21 +53,21 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
         Assert.StartsWith("report of ", last, StringComparison.Ordinal);
         Assert.NotEqual(first, last);
 
-        (await RunAsync("job", "run", "--detach", $"{_stack}_endless")).Expect(0);
+        (await RunAsync("job", "run", "--detach", $"{_stack}_endless")).ExpectSuccess();
         await Server.WaitUntilAsync(
             async token => await Server.Cluster.GetRunningAsync(_stack, token) is [_],
             Eventually.WaitTimeout,
             "the run has a container",
             Ct
         );
-        (await RunAsync("job", "cancel", $"{_stack}_endless")).Expect(0);
+        (await RunAsync("job", "cancel", $"{_stack}_endless")).ExpectSuccess();
 
         await UntilNothingRunsAsync("endless");
         Assert.Equal(
             [("endless", "cancelled"), ("report", "succeeded")],
             (await JobsAsync()).Select(j => (j.Name, j.State))
         );
-        (await RunAsync("job", "cancel", $"{_stack}_endless")).Expect(1);
+        (await RunAsync("job", "cancel", $"{_stack}_endless")).Expect(ExitCode.Error);
     }
 
     private Task<TimeSpan> UntilNothingRunsAsync(string job) =>
@@ -81,7 +82,7 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
         );
 
     private async Task<string> LogsAsync(string job, params string[] more) =>
-        (await RunAsync(["job", "logs", $"{_stack}_{job}", "--no-prefix", .. more])).Expect(0).Output.Trim();
+        (await RunAsync(["job", "logs", $"{_stack}_{job}", "--no-prefix", .. more])).ExpectSuccess().Output.Trim();
 
     private async Task<IReadOnlyList<JobRun>> HistoryAsync(string job) =>
         await ListAsync(ApiJsonContext.Default.ListResponseJobRun, "job", "history", $"{_stack}_{job}");
@@ -90,7 +91,7 @@ public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>,
         await ListAsync(ApiJsonContext.Default.ListResponseJobItem, "job", "ls", "--stack", _stack);
 
     private async Task<IReadOnlyList<T>> ListAsync<T>(JsonTypeInfo<ListResponse<T>> type, params string[] args) =>
-        JsonSerializer.Deserialize((await RunAsync([.. args, "-o", "json"])).Expect(0).Output, type)!.Items;
+        JsonSerializer.Deserialize((await RunAsync([.. args, "-o", "json"])).ExpectSuccess().Output, type)!.Items;
 
     private async Task<CommandOutcome> DeployAsync(string compose)
     {

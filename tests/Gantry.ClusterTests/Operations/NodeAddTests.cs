@@ -1,3 +1,4 @@
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
@@ -27,11 +28,11 @@ public sealed class NodeAddTests
             "disk=ssd",
         ];
 
-        var dry = (await AddAsync(cluster, ssh, ct, [.. arguments, "--dry-run"])).Expect(0);
+        var dry = (await AddAsync(cluster, ssh, ct, [.. arguments, "--dry-run"])).ExpectSuccess();
         Assert.Contains("binary  would copy ", dry.Output, StringComparison.Ordinal);
         Assert.Equal("", await ssh.InsideAsync(ct, "ls", "/usr/local/bin"));
 
-        var added = (await AddAsync(cluster, ssh, ct, arguments)).Expect(0);
+        var added = (await AddAsync(cluster, ssh, ct, arguments)).ExpectSuccess();
         Assert.Matches(
             @"\Alook    .*, engine .*\ndocker  already installed\nbinary  /usr/local/bin/gantry, .* copied\nstart   gantry worker, log in .*\njoin    https://10\.99\.0\.1:4000, .*\nready   m2 \([a-z2-7]{16}\) at 10\.99\.0\.2, with disk=ssd, zone=eu\n\z",
             added.Output
@@ -56,7 +57,7 @@ public sealed class NodeAddTests
             ct
         );
 
-        var again = (await AddAsync(cluster, ssh, ct, arguments)).Expect(8);
+        var again = (await AddAsync(cluster, ssh, ct, arguments)).Expect(ExitCode.Conflict);
         Assert.Contains($"10.99.0.2 is already a node: {machine.Name} (", again.Errors, StringComparison.Ordinal);
     }
 
@@ -76,10 +77,10 @@ public sealed class NodeAddTests
             "GlobalKnownHostsFile=/dev/null",
         ];
 
-        var unknown = (await AddAsync(cluster, ssh, ct, byKnownHosts)).Expect(1);
+        var unknown = (await AddAsync(cluster, ssh, ct, byKnownHosts)).Expect(ExitCode.Error);
         await File.WriteAllTextAsync(known, $"10.99.0.2 {await File.ReadAllTextAsync($"{ssh.Identity}.pub", ct)}", ct);
-        var changed = (await AddAsync(cluster, ssh, ct, byKnownHosts)).Expect(1);
-        var named = (await AddAsync(cluster, ssh, ct, "--host-key", other)).Expect(1);
+        var changed = (await AddAsync(cluster, ssh, ct, byKnownHosts)).Expect(ExitCode.Error);
+        var named = (await AddAsync(cluster, ssh, ct, "--host-key", other)).Expect(ExitCode.Error);
 
         Assert.Contains(
             $"error: The host key of root@10.99.0.2 is not known on this machine; nothing was sent. Its fingerprint is {ssh.Fingerprint}.\n",
@@ -101,7 +102,7 @@ public sealed class NodeAddTests
         Assert.Single((await cluster.GetNodesAsync(ct))!);
 
         // Repeat with the correct host key, to show that the key was the only problem.
-        (await AddAsync(cluster, ssh, ct, "--host-key", ssh.Fingerprint, "--dry-run")).Expect(0);
+        (await AddAsync(cluster, ssh, ct, "--host-key", ssh.Fingerprint, "--dry-run")).ExpectSuccess();
     }
 
     [Fact]
@@ -117,10 +118,14 @@ public sealed class NodeAddTests
             ct
         );
 
-        var failed = (await AddAsync(cluster, ssh, ct, "--host-key", ssh.Fingerprint, "--binary", broken)).Expect(1);
+        var failed = (await AddAsync(cluster, ssh, ct, "--host-key", ssh.Fingerprint, "--binary", broken)).Expect(
+            ExitCode.Error
+        );
 
         await cluster.Lab.Machines[1].KillEngineAsync(ct);
-        var withoutEngine = (await AddAsync(cluster, ssh, ct, "--host-key", ssh.Fingerprint, "--no-install")).Expect(1);
+        var withoutEngine = (await AddAsync(cluster, ssh, ct, "--host-key", ssh.Fingerprint, "--no-install")).Expect(
+            ExitCode.Error
+        );
 
         Assert.Contains(
             "error: root@10.99.0.2: could not join the cluster (exit code 1).\n",
@@ -164,12 +169,12 @@ public sealed class NodeAddTests
             ct
         );
 
-        (await command.RunAsync(ct, "apply", "-f", manifest)).Expect(0);
+        (await command.RunAsync(ct, "apply", "-f", manifest)).ExpectSuccess();
 
         Assert.Equal(NodeState.Ready, (await cluster.GetNodesAsync(ct))?["m2"]);
-        Assert.Equal("No changes.\n", (await command.RunAsync(ct, "apply", "-f", manifest)).Expect(0).Output);
+        Assert.Equal("No changes.\n", (await command.RunAsync(ct, "apply", "-f", manifest)).ExpectSuccess().Output);
         await File.WriteAllTextAsync(manifest, "manifest: lab\n", ct);
-        (await command.RunAsync(ct, "apply", "-f", manifest, "--prune", "--yes")).Expect(0);
+        (await command.RunAsync(ct, "apply", "-f", manifest, "--prune", "--yes")).ExpectSuccess();
         Assert.Equal(["m1"], (await cluster.GetNodesAsync(ct))!.Keys);
     }
 

@@ -27,7 +27,7 @@ public sealed class OlderEngineTests(SharedServer shared) : IClassFixture<Shared
         );
 
         var strict = await RunAsync("deploy", "--strict", "-f", $"{stack}.yaml", stack);
-        var deployed = (await RunAsync("deploy", "-f", $"{stack}.yaml", stack)).Expect(0);
+        var deployed = (await RunAsync("deploy", "-f", $"{stack}.yaml", stack)).ExpectSuccess();
 
         var warning =
             $"healthcheck.start_interval needs Docker API 1.44 (Docker Engine 25.0) and is ignored on older nodes (here has {version})";

@@ -35,10 +35,13 @@ public sealed class OtherMachineTests : IAsyncLifetime
         Assert.Equal(["m1", "m2", "m3"], tasks.Select(t => t.Node).Order());
         var there = tasks.Single(t => t.Node == "m2").Name;
 
-        Assert.Equal("works\n", (await RunAsync("logs", there)).Expect(0).Output);
+        Assert.Equal("works\n", (await RunAsync("logs", there)).ExpectSuccess().Output);
         var ran = (await RunAsync("exec", "-i", there, "sh", "-c", "cat; echo oops >&2; exit 7")).Expect(7);
         Assert.Equal(("typed\n", "oops\n"), (ran.Output, ran.Errors));
-        Assert.Equal("m2\n", (await RunAsync("task", "inspect", there, "--format", "{{.Node}}")).Expect(0).Output);
+        Assert.Equal(
+            "m2\n",
+            (await RunAsync("task", "inspect", there, "--format", "{{.Node}}")).ExpectSuccess().Output
+        );
         Assert.Equal(["m1", "m2", "m3"], await UsedOnAsync(exitCode: 0));
         Assert.Equal(3, Lines(await RunAsync("logs", _stack), exitCode: 0));
 

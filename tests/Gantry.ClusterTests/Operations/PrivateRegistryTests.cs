@@ -48,15 +48,15 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
     {
         await _registry.PushAsync("team/app", "v1", Ct, EnoughToWatch);
 
-        (await LoginAsync(Password)).Expect(0);
-        var list = (await RunAsync("registry", "ls")).Expect(0).Output;
+        (await LoginAsync(Password)).ExpectSuccess();
+        var list = (await RunAsync("registry", "ls")).ExpectSuccess().Output;
         Assert.Contains(_registry.Host, list, StringComparison.Ordinal);
         Assert.Contains(User, list, StringComparison.Ordinal);
 
         await WriteComposeAsync("v1");
         using var seeing = CancellationTokenSource.CreateLinkedTokenSource(Ct);
         var pulling = SeePullAsync(seeing.Token);
-        (await RunAsync("deploy", _stack, "--yes")).Expect(0);
+        (await RunAsync("deploy", _stack, "--yes")).ExpectSuccess();
         await seeing.CancelAsync();
         Assert.True(await pulling, "No task told how far its pull was.");
 
@@ -78,10 +78,10 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
         AssertUnreadable("the log", Server.Log);
         Assert.Equal("", await HoldersOfPasswordAsync(Server.DataDirectory));
 
-        (await RunAsync("registry", "rm", _registry.Host)).Expect(0);
+        (await RunAsync("registry", "rm", _registry.Host)).ExpectSuccess();
         Assert.DoesNotContain(
             _registry.Host,
-            (await RunAsync("registry", "ls")).Expect(0).Output,
+            (await RunAsync("registry", "ls")).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
         (await RunAsync("registry", "rm", _registry.Host)).Expect(NotFound);
@@ -96,7 +96,7 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
         Assert.DoesNotContain("a-wrong-guess", rejected.Errors + Server.Log, StringComparison.Ordinal);
         Assert.DoesNotContain(
             _registry.Host,
-            (await RunAsync("registry", "ls")).Expect(0).Output,
+            (await RunAsync("registry", "ls")).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
     }
@@ -106,11 +106,11 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
     {
         await _registry.PushAsync("team/app", "v1", Ct);
         await _registry.PushAsync("team/app", "v2", Ct);
-        (await LoginAsync(Password)).Expect(0);
+        (await LoginAsync(Password)).ExpectSuccess();
         await WriteComposeAsync("v1");
-        (await RunAsync("deploy", _stack, "--yes")).Expect(0);
+        (await RunAsync("deploy", _stack, "--yes")).ExpectSuccess();
         var before = await Server.Cluster.GetStartTimesAsync(_stack, Ct);
-        (await RunAsync("registry", "rm", _registry.Host)).Expect(0);
+        (await RunAsync("registry", "rm", _registry.Host)).ExpectSuccess();
 
         // A deploy sends the credentials from Docker's configuration, which are outdated here.
         var stale = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{User}:an-old-one"));
@@ -134,8 +134,8 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
         Assert.Equal(before, await Server.Cluster.GetStartTimesAsync(_stack, Ct));
 
         // The cluster's login is tried when the registry refuses that of the stack.
-        (await LoginAsync(Password)).Expect(0);
-        (await RunAsync("deploy", _stack, "--yes")).Expect(0);
+        (await LoginAsync(Password)).ExpectSuccess();
+        (await RunAsync("deploy", _stack, "--yes")).ExpectSuccess();
     }
 
     private string Image(string tag) => $"{_registry.Host}/team/app:{tag}";

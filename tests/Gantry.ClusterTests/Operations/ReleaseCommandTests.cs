@@ -18,17 +18,17 @@ public sealed class ReleaseCommandTests(SharedServer shared) : IClassFixture<Sha
     [Fact]
     public async Task A_rollout_that_is_paused_scaled_and_drained_ends_with_the_right_number_of_new_tasks()
     {
-        (await _project.DeployAsync(Compose("v1"))).Expect(0);
-        (await _project.DeployAsync(Compose("v2"), "--detach")).Expect(0);
+        (await _project.DeployAsync(Compose("v1"))).ExpectSuccess();
+        (await _project.DeployAsync(Compose("v2"), "--detach")).ExpectSuccess();
 
-        (await RunAsync("deployment", "pause", _project.Name)).Expect(0);
+        (await RunAsync("deployment", "pause", _project.Name)).ExpectSuccess();
 
         Assert.Contains(
             "paused",
-            (await RunAsync("deployment", "watch", _project.Name)).Expect(0).Output,
+            (await RunAsync("deployment", "watch", _project.Name)).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
-        (await RunAsync("service", "scale", $"{Web}=4")).Expect(0);
+        (await RunAsync("service", "scale", $"{Web}=4")).ExpectSuccess();
         await shared.Process.WaitUntilAsync(
             async token => (await _project.GetRunningAsync(token)).Contains("4 v1"),
             Eventually.WaitTimeout,
@@ -37,12 +37,12 @@ public sealed class ReleaseCommandTests(SharedServer shared) : IClassFixture<Sha
         );
         Assert.Contains("3 v1", await _project.GetRunningAsync(Ct));
 
-        (await RunAsync("deployment", "resume", _project.Name)).Expect(0);
-        (await RunAsync("node", "drain", "here")).Expect(0);
+        (await RunAsync("deployment", "resume", _project.Name)).ExpectSuccess();
+        (await RunAsync("node", "drain", "here")).ExpectSuccess();
         Assert.Empty(await _project.GetRunningAsync(Ct));
-        (await RunAsync("node", "uncordon", "here")).Expect(0);
+        (await RunAsync("node", "uncordon", "here")).ExpectSuccess();
 
-        (await RunAsync("deployment", "watch", _project.Name)).Expect(0);
+        (await RunAsync("deployment", "watch", _project.Name)).ExpectSuccess();
         Assert.Equal(["1 v2", "2 v2", "3 v2", "4 v2"], await _project.GetRunningAsync(Ct));
     }
 

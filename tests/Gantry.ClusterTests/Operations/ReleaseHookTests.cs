@@ -1,4 +1,5 @@
 using System.Net.Sockets;
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 using Gantry.Tests.Compose.EngineKeys;
@@ -35,10 +36,10 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
                     x-gantry: {release: {pre_deploy: [sh, -c, "echo migrate $$VERSION >> /log/all; test $$VERSION != bad"]}}
                 volumes: {log: {}}
                 """;
-        (await _project.DeployAsync(Version("v1"))).Expect(0);
-        (await _project.DeployAsync(Version("v2"))).Expect(0);
+        (await _project.DeployAsync(Version("v1"))).ExpectSuccess();
+        (await _project.DeployAsync(Version("v2"))).ExpectSuccess();
 
-        var failed = (await _project.DeployAsync(Version("bad"))).Expect(4);
+        var failed = (await _project.DeployAsync(Version("bad"))).Expect(ExitCode.DeploymentFailed);
 
         Assert.Contains(
             $"{_project.Name}_web-pre-deploy.1 failed: Exited with code 1.",
@@ -47,7 +48,7 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
         );
         Assert.Contains(
             "\"exitCode\": 1",
-            (await _project.RunAsync("deployment", "inspect", _project.Name)).Expect(0).Output,
+            (await _project.RunAsync("deployment", "inspect", _project.Name)).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
         List<string> story =
@@ -63,7 +64,7 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
         Assert.Equal(story, await LogAsync());
 
         // Restarting the current version does not run the migration of the abandoned one.
-        (await _project.RunAsync("service", "restart", $"{_project.Name}_web")).Expect(0);
+        (await _project.RunAsync("service", "restart", $"{_project.Name}_web")).ExpectSuccess();
         story.AddRange(["start v2", "start v2"]);
         Assert.Equal(story, await LogAsync());
     }
@@ -92,9 +93,9 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
                     deploy: {replicas: 2, update_config: {order: start-first}}
                 volumes: {log: {}}
                 """;
-        (await _project.DeployAsync(Version("v1"))).Expect(0);
+        (await _project.DeployAsync(Version("v1"))).ExpectSuccess();
 
-        var failed = (await _project.DeployAsync(Version("bad"))).Expect(4);
+        var failed = (await _project.DeployAsync(Version("bad"))).Expect(ExitCode.DeploymentFailed);
 
         Assert.Contains(
             "failed: Exit code 1: no database. The update was rolled back.",
@@ -109,11 +110,11 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
             Ct
         );
 
-        (await _project.RunAsync("service", "scale", $"{_project.Name}_web=1")).Expect(0);
+        (await _project.RunAsync("service", "scale", $"{_project.Name}_web=1")).ExpectSuccess();
         story.AddRange([$"pre_stop v1 {hook}", "signal v1"]);
         Assert.Equal(story, await LogAsync());
 
-        (await _project.RunAsync("stack", "rm", _project.Name, "--yes")).Expect(0);
+        (await _project.RunAsync("stack", "rm", _project.Name, "--yes")).ExpectSuccess();
         story.AddRange([$"pre_stop v1 {hook}", "signal v1"]);
         Assert.Equal(story, await LogAsync());
     }
@@ -131,7 +132,7 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
                     ports: ["127.0.0.1:{{{port}}}:8080"]
                     x-gantry: {release: {drain: {{{drain}}}}}
                 """);
-        (await _project.DeployAsync($"services:\n{string.Join('\n', services)}")).Expect(0);
+        (await _project.DeployAsync($"services:\n{string.Join('\n', services)}")).ExpectSuccess();
         var clients = new List<TcpClient>();
         try
         {
@@ -149,7 +150,7 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
                     "--detach",
                     .. Drains.Select(drain => $"{_project.Name}_s{drain}=0"),
                 ])
-            ).Expect(0);
+            ).ExpectSuccess();
 
             await shared.Process.WaitUntilAsync(
                 async token => (await _project.GetRunningAsync(token)).SequenceEqual(["1 10m"]),

@@ -29,14 +29,14 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
     [Fact]
     public async Task No_request_is_lost_during_repeated_service_updates()
     {
-        (await DeployAsync("v1")).Expect(0);
+        (await DeployAsync("v1")).ExpectSuccess();
         using var updated = CancellationTokenSource.CreateLinkedTokenSource(Ct);
         var clients = Enumerable
             .Range(0, Clients)
             .Select(_ => Task.Run(() => SendRequestsAsync(updated.Token), Ct))
             .ToList();
         foreach (var version in new[] { "v2", "v3", "v4" })
-            (await DeployAsync(version)).Expect(0);
+            (await DeployAsync(version)).ExpectSuccess();
         await updated.CancelAsync();
 
         var answers = (await Task.WhenAll(clients)).SelectMany(a => a).ToList();
@@ -54,7 +54,7 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
         {
             DefaultRequestHeaders = { Host = host, ConnectionClose = true },
         };
-        (await DeployWithAsync($"{_port}:80", 80)).Expect(0);
+        (await DeployWithAsync($"{_port}:80", 80)).ExpectSuccess();
         await shared.Process.WaitUntilAsync(
             async _ => await AnswerAsync(shared.Process.Ingress) == "80",
             Eventually.WaitTimeout,
@@ -64,7 +64,7 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
 
         var update = DeployWithAsync($"{_port}:81", 81);
         Assert.Equal(["80", "81"], await AnswersUntilAsync(update));
-        (await update).Expect(0);
+        (await update).ExpectSuccess();
 
         var failing = DeployWithAsync($"{Ports.FindFree()}:82", 82, before: "sleep 3; exit 1");
         Assert.Equal(["81"], await AnswersUntilAsync(failing));
@@ -117,10 +117,10 @@ public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServ
     [Fact]
     public async Task A_container_being_replaced_finishes_its_slow_request()
     {
-        (await DeployAsync("v1")).Expect(0);
+        (await DeployAsync("v1")).ExpectSuccess();
         var slow = GetAsync("/cgi-bin/slow", Ct);
 
-        (await DeployAsync("v2")).Expect(0);
+        (await DeployAsync("v2")).ExpectSuccess();
 
         Assert.Equal("slow v1", await slow);
     }

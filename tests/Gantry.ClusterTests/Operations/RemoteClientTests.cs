@@ -29,9 +29,9 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
 
         string[] lists =
         [
-            (await command.RunAsync(ct, "--context", "here", "node", "ls", "-o", "name")).Expect(0).Output,
-            (await command.RunAsync(ct, "node", "ls", "-o", "name", "--context", "here")).Expect(0).Output,
-            (await command.RunAsync(ct, "--host", Host, "node", "ls", "-o", "name")).Expect(0).Output,
+            (await command.RunAsync(ct, "--context", "here", "node", "ls", "-o", "name")).ExpectSuccess().Output,
+            (await command.RunAsync(ct, "node", "ls", "-o", "name", "--context", "here")).ExpectSuccess().Output,
+            (await command.RunAsync(ct, "--host", Host, "node", "ls", "-o", "name")).ExpectSuccess().Output,
         ];
 
         Assert.All(lists, list => Assert.Equal("here", list.Trim()));
@@ -81,7 +81,7 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
                 "viewer",
                 "--password-stdin"
             )
-        ).Expect(0);
+        ).ExpectSuccess();
         var ca = JsonSerializer.Deserialize(
             await _server.Api.GetTextAsync("/v1/ca", ct),
             ApiJsonContext.Default.CaItem
@@ -113,8 +113,8 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
         ).Expect(Unauthorised);
         (
             await typing.RunAsync(ct, "login", Host, "-u", user, "--password-stdin", "--ca-fingerprint", ca.Fingerprint)
-        ).Expect(0);
-        Assert.Equal("here", (await person.RunAsync(ct, "node", "ls", "-o", "name")).Expect(0).Output.Trim());
+        ).ExpectSuccess();
+        Assert.Equal("here", (await person.RunAsync(ct, "node", "ls", "-o", "name")).ExpectSuccess().Output.Trim());
         (await person.RunAsync(ct, "node", "drain", "here")).Expect(Unauthorised);
 
         (
@@ -124,12 +124,12 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
                 "password",
                 "--password-stdin"
             )
-        ).Expect(0);
+        ).ExpectSuccess();
         (
             await typing.RunAsync(ct, "login", Host, "-u", user, "--password-stdin", "--ca-fingerprint", ca.Fingerprint)
         ).Expect(Unauthorised);
 
-        (await person.RunAsync(ct, "logout")).Expect(0);
+        (await person.RunAsync(ct, "logout")).ExpectSuccess();
         (await person.RunAsync(ct, "node", "ls")).Expect(Unauthorised);
     }
 
@@ -149,12 +149,12 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
 
         var withNone = (await none.RunAsync(ct, "stack", "ls", "--host", Host)).Expect(Unauthorised);
         var withWrong = (await invalid.RunAsync(ct, "stack", "ls", "--host", Host)).Expect(Unauthorised);
-        (await right.RunAsync(ct, "stack", "ls", "--host", Host)).Expect(0);
+        (await right.RunAsync(ct, "stack", "ls", "--host", Host)).ExpectSuccess();
         (
             await right.RunAsync(ct, "user", "create", "ci", "--role", "deployer", "--no-password", "--host", Host)
-        ).Expect(0);
+        ).ExpectSuccess();
         var key = (await right.RunAsync(ct, "key", "create", "ci", "--user", "ci", "--host", Host))
-            .Expect(0)
+            .ExpectSuccess()
             .Output.Trim();
         var signing = new GantryCommand(_server.Folder)
         {
@@ -162,7 +162,7 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
             ["GANTRY_TOKEN"] = key,
             Input = "a value",
         };
-        (await signing.RunAsync(ct, "config", "set", "signed", "--dry-run", "--host", Host)).Expect(0);
+        (await signing.RunAsync(ct, "config", "set", "signed", "--dry-run", "--host", Host)).ExpectSuccess();
         var away = (await right.RunAsync(ct, "stack", "ls", "--host", $"https://127.0.0.1:{Ports.FindFree()}")).Expect(
             Unreachable
         );
@@ -184,12 +184,12 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
             0
         );
         command["GANTRY_TOKEN"] = (await command.RunAsync(ct, ["token", "create", "t", "--user", "eve", .. context]))
-            .Expect(0)
+            .ExpectSuccess()
             .Output.Trim();
 
         foreach (var server in (string[][])[context, ["--host", $"unix://{_server.SocketPath}"]])
         {
-            (await command.RunAsync(ct, ["stack", "ls", .. server])).Expect(0);
+            (await command.RunAsync(ct, ["stack", "ls", .. server])).ExpectSuccess();
             (await command.RunAsync(ct, ["user", "ls", .. server])).Expect(Unauthorised);
         }
     }
@@ -208,10 +208,10 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
             Input = "a value",
         };
 
-        (await command.RunAsync(ct, create.Split(' '))).Expect(0);
+        (await command.RunAsync(ct, create.Split(' '))).ExpectSuccess();
 
         (await command.RunAsync(ct, create.Split(' '))).Expect(Cli.Output.ExitCode.Conflict);
-        (await command.RunAsync(ct, update.Split(' '))).Expect(0);
+        (await command.RunAsync(ct, update.Split(' '))).ExpectSuccess();
     }
 
     [Fact]

@@ -55,7 +55,7 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
                 "--host",
                 Host
             )
-        ).Expect(0);
+        ).ExpectSuccess();
         await File.WriteAllTextAsync(
             Path.Combine(Server.Folder, "compose.yaml"),
             Composes.Sleeper(replicas: 2).Replace("busybox:1.36", Image, StringComparison.Ordinal),
@@ -72,7 +72,7 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
         var message = $"image {Image} now resolves to {_digests[1][..19]}… in its registry";
         Assert.Contains(
             message,
-            (await RunAsync("plan", _stack, "--resolve-image", "always")).Expect(0).Output,
+            (await RunAsync("plan", _stack, "--resolve-image", "always")).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
         await DeployAsync("--resolve-image", "always");
@@ -102,7 +102,7 @@ public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<Share
     private async Task PushAsync() => _digests.Add(await _registry.PushAsync("team/web", "1", Ct, Ballast));
 
     private async Task<CommandOutcome> DeployAsync(params string[] more) =>
-        (await RunAsync(["deploy", _stack, "--yes", .. more])).Expect(0);
+        (await RunAsync(["deploy", _stack, "--yes", .. more])).ExpectSuccess();
 
     private Task<CommandOutcome> RunAsync(params string[] args) =>
         new GantryCommand(Server.Folder).RunAsync(CancellationToken.None, [.. args, "--host", Host]);

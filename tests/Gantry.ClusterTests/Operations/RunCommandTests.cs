@@ -1,3 +1,4 @@
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 using Gantry.Tests.Testing;
@@ -77,7 +78,7 @@ public sealed class RunCommandTests(SharedServer shared) : IClassFixture<SharedS
     public async Task A_nonexistent_command_is_reported() =>
         Assert.Contains(
             "executable file not found",
-            (await RunAsync("run", $"{_stack}_web", "nonesuch")).Expect(125).Errors,
+            (await RunAsync("run", $"{_stack}_web", "nonesuch")).Expect(ExitCode.ExecFailed).Errors,
             StringComparison.Ordinal
         );
 
@@ -85,7 +86,7 @@ public sealed class RunCommandTests(SharedServer shared) : IClassFixture<SharedS
     public async Task A_deploy_lets_a_command_finish()
     {
         var name = (await RunAsync("run", "--detach", $"{_stack}_web", "sh", "-c", "sleep 3; echo finished"))
-            .Expect(0)
+            .ExpectSuccess()
             .Output.Trim();
 
         await DeployAsync(Compose.Replace("hello", "bonjour", StringComparison.Ordinal));
@@ -101,7 +102,7 @@ public sealed class RunCommandTests(SharedServer shared) : IClassFixture<SharedS
     private async Task DeployAsync(string compose)
     {
         await File.WriteAllTextAsync(Path.Combine(_home.FullName, "compose.yaml"), compose, Ct);
-        (await RunAsync("deploy", _stack, "-f", "compose.yaml", "--yes")).Expect(0);
+        (await RunAsync("deploy", _stack, "-f", "compose.yaml", "--yes")).ExpectSuccess();
     }
 
     private Task<CommandOutcome> RunAsync(params string[] args) =>

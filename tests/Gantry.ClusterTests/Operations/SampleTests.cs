@@ -1,4 +1,5 @@
 using System.Runtime.CompilerServices;
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 using Gantry.Tests.Testing;
@@ -25,16 +26,16 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
     [Fact]
     public async Task A_bad_version_is_rolled_back_and_the_previous_one_keeps_running()
     {
-        (await DeployAsync("rolling-update")).Expect(0);
-        (await DeployAsync("rolling-update", ("VERSION", "2"))).Expect(0);
+        (await DeployAsync("rolling-update")).ExpectSuccess();
+        (await DeployAsync("rolling-update", ("VERSION", "2"))).ExpectSuccess();
         Assert.Equal(["2", "2", "2", "2"], await VersionsAsync());
 
-        var bad = (await DeployAsync("rolling-update", ("VERSION", "bad"))).Expect(4);
+        var bad = (await DeployAsync("rolling-update", ("VERSION", "bad"))).Expect(ExitCode.DeploymentFailed);
 
         Assert.Contains("rolled back", bad.Errors, StringComparison.Ordinal);
         Assert.Contains(
             "this version does not start",
-            (await RunAsync([], "deployment", "inspect", _stack)).Expect(0).Output,
+            (await RunAsync([], "deployment", "inspect", _stack)).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
         Assert.Equal(["2", "2", "2", "2"], await VersionsAsync());
@@ -43,14 +44,14 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
     [Fact]
     public async Task A_new_secret_or_config_replaces_the_container()
     {
-        (await RunAsync([], "secret", "set", "sample-password", "--generate", "20")).Expect(0);
-        (await DeployAsync("secrets")).Expect(0);
+        (await RunAsync([], "secret", "set", "sample-password", "--generate", "20")).ExpectSuccess();
+        (await DeployAsync("secrets")).ExpectSuccess();
         await UntilSaidAsync("hello, the password has 20 characters");
 
-        (await RunAsync([], "secret", "set", "sample-password", "--generate", "32")).Expect(0);
+        (await RunAsync([], "secret", "set", "sample-password", "--generate", "32")).ExpectSuccess();
         await UntilSaidAsync("hello, the password has 32 characters");
 
-        (await DeployAsync("secrets", ("GREETING", "bonjour"))).Expect(0);
+        (await DeployAsync("secrets", ("GREETING", "bonjour"))).ExpectSuccess();
         await UntilSaidAsync("bonjour, the password has 32 characters");
     }
 
@@ -58,33 +59,41 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
     public async Task A_job_runs_by_its_schedule_and_when_it_is_triggered()
     {
         var job = $"{_stack}_report";
-        (await DeployAsync("cron-job")).Expect(0);
-        Assert.Contains("Europe/Berlin", (await RunAsync([], "cron", "ls")).Expect(0).Output, StringComparison.Ordinal);
+        (await DeployAsync("cron-job")).ExpectSuccess();
+        Assert.Contains(
+            "Europe/Berlin",
+            (await RunAsync([], "cron", "ls")).ExpectSuccess().Output,
+            StringComparison.Ordinal
+        );
 
-        (await RunAsync([], "cron", "trigger", job)).Expect(0);
+        (await RunAsync([], "cron", "trigger", job)).ExpectSuccess();
 
         Assert.Contains(
             "report of ",
-            (await RunAsync([], "job", "logs", job)).Expect(0).Output,
+            (await RunAsync([], "job", "logs", job)).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
         Assert.Contains(
             "manual",
-            (await RunAsync([], "cron", "history", job)).Expect(0).Output,
+            (await RunAsync([], "cron", "history", job)).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
-        (await RunAsync([], "cron", "suspend", job)).Expect(0);
-        Assert.Contains("suspended", (await RunAsync([], "cron", "ls")).Expect(0).Output, StringComparison.Ordinal);
+        (await RunAsync([], "cron", "suspend", job)).ExpectSuccess();
+        Assert.Contains(
+            "suspended",
+            (await RunAsync([], "cron", "ls")).ExpectSuccess().Output,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
     public async Task A_sidecar_follows_its_main_tasks()
     {
-        (await DeployAsync("sidecar")).Expect(0);
+        (await DeployAsync("sidecar")).ExpectSuccess();
         await UntilSaidAsync("localhost says: hello from ", "probe");
 
-        (await RunAsync([], "service", "scale", $"{_stack}_web=3")).Expect(0);
-        (await RunAsync([], "service", "restart", $"{_stack}_web")).Expect(0);
+        (await RunAsync([], "service", "scale", $"{_stack}_web=3")).ExpectSuccess();
+        (await RunAsync([], "service", "restart", $"{_stack}_web")).ExpectSuccess();
 
         await shared.Process.WaitUntilAsync(
             async ct => (await shared.Process.Cluster.GetRunningAsync(_stack, ct)).Count == 6,
@@ -102,7 +111,7 @@ public sealed class SampleTests(SharedServer shared) : IClassFixture<SharedServe
     [Fact]
     public async Task A_website_has_HTTPS_and_routes_some_paths_to_another_service()
     {
-        (await DeployAsync("ingress-tls", ("HOST", "shop.test"))).Expect(0);
+        (await DeployAsync("ingress-tls", ("HOST", "shop.test"))).ExpectSuccess();
         var authority = "";
         await shared.Process.WaitUntilAsync(
             async _ =>

@@ -37,7 +37,7 @@ public sealed class SeccompProfileTests(SharedServer shared) : IClassFixture<Sha
                 $"{stack}.yaml",
                 stack
             )
-        ).Expect(0);
+        ).ExpectSuccess();
 
         await _server.WaitUntilAsync(
             token => _server.IsInServiceAsync(stack, token),

@@ -76,7 +76,7 @@ public sealed class SecretLeakTests(LocalEngine engine) : IDisposable
                 ]
         )
         {
-            var outcome = (await RunAsync(server, args)).Expect(0);
+            var outcome = (await RunAsync(server, args)).ExpectSuccess();
             reported.Append(outcome.Output).Append(outcome.Errors);
         }
 

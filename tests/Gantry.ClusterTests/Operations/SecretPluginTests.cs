@@ -68,7 +68,7 @@ public sealed class SecretPluginTests(SharedServer shared) : IClassFixture<Share
     {
         await HostTool.RunAsync(Ct, "docker", "plugin", "enable", Plugin);
 
-        (await DeployAsync(Plugin, "db", "replicas: 2")).Expect(0);
+        (await DeployAsync(Plugin, "db", "replicas: 2")).ExpectSuccess();
 
         var values = new List<string>();
         foreach (var container in await shared.Process.Cluster.GetRunningAsync(_stack, Ct))
@@ -94,7 +94,7 @@ public sealed class SecretPluginTests(SharedServer shared) : IClassFixture<Share
         Assert.Equal(2, values.Distinct().Count());
         Assert.DoesNotContain(
             $"{_stack}_key",
-            (await RunAsync("secret", "ls")).Expect(0).Output,
+            (await RunAsync("secret", "ls")).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
         Assert.Equal(
@@ -103,7 +103,7 @@ public sealed class SecretPluginTests(SharedServer shared) : IClassFixture<Share
         );
         Assert.Contains(
             "already up to date",
-            (await DeployAsync(Plugin, "db", "replicas: 2")).Expect(0).Output,
+            (await DeployAsync(Plugin, "db", "replicas: 2")).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
     }

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Api;
@@ -55,7 +56,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
     [Fact]
     public async Task A_container_gets_its_secret_files_and_is_replaced_when_a_value_changes()
     {
-        (await DeployAsync()).Expect(0);
+        (await DeployAsync()).ExpectSuccess();
         var first = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct));
         Assert.Equal("canary-one t0ken hello t0ken", await ReadAsync(first.Id));
         Assert.Equal("400 1000 1000", await ExecAsync(first.Id, "stat -c '%a %u %g' /etc/token"));
@@ -66,10 +67,10 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
             StringComparison.Ordinal
         );
 
-        Assert.Contains("already up to date", (await DeployAsync()).Expect(0).Output, StringComparison.Ordinal);
+        Assert.Contains("already up to date", (await DeployAsync()).ExpectSuccess().Output, StringComparison.Ordinal);
 
         await File.WriteAllTextAsync(Path.Combine(_project.FullName, "password.txt"), "canary-two", Ct);
-        (await DeployAsync()).Expect(0);
+        (await DeployAsync()).ExpectSuccess();
         var second = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct));
         Assert.NotEqual(first.Id, second.Id);
         Assert.Equal("canary-two t0ken hello t0ken", await ReadAsync(second.Id));
@@ -95,7 +96,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         foreach (var value in (string[])["v4r14ble {{.Task.Slot}} $x", "v4r14ble-two"])
         {
             await File.WriteAllTextAsync(Path.Combine(_project.FullName, "password.txt"), $"{value}\n", Ct);
-            (await DeployAsync()).Expect(0);
+            (await DeployAsync()).ExpectSuccess();
 
             var container = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct)).Id;
             Assert.Equal(
@@ -106,7 +107,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
 
         Assert.DoesNotContain(
             "v4r14ble",
-            (await RunAsync("stack", "config", "--deployed", _stack)).Expect(0).Output,
+            (await RunAsync("stack", "config", "--deployed", _stack)).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
 
@@ -133,7 +134,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         var compose = Path.Combine(_project.FullName, "compose.yaml");
         var file = Labelled.Replace("NAME", $"mine-{_stack}", StringComparison.Ordinal);
         await File.WriteAllTextAsync(compose, file, Ct);
-        (await DeployAsync()).Expect(0);
+        (await DeployAsync()).ExpectSuccess();
 
         var container = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct)).Id;
         Assert.Equal(
@@ -170,7 +171,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
 
         // Labels alone replace no container, and a value that is refused changes nothing.
         await File.WriteAllTextAsync(compose, file.Replace("blue", "red", StringComparison.Ordinal), Ct);
-        (await DeployAsync()).Expect(0);
+        (await DeployAsync()).ExpectSuccess();
         Assert.Equal(
             ("red", "red"),
             (await TeamAsync("secret", $"{_stack}_password"), await TeamAsync("config", $"mine-{_stack}"))
@@ -180,10 +181,14 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
             new string('x', (500 * 1024) + 1),
             Ct
         );
-        Assert.Contains($"{_stack}_password", (await DeployAsync()).Expect(7).Errors, StringComparison.Ordinal);
+        Assert.Contains(
+            $"{_stack}_password",
+            (await DeployAsync()).Expect(ExitCode.Validation).Errors,
+            StringComparison.Ordinal
+        );
         Assert.Equal(container, Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct)).Id);
 
-        (await RunAsync("stack", "rm", _stack, "--yes")).Expect(0);
+        (await RunAsync("stack", "rm", _stack, "--yes")).ExpectSuccess();
         await shared.Process.WaitUntilAsync(
             _ => Task.FromResult(!files.Any(File.Exists)),
             Eventually.WaitTimeout,
@@ -194,7 +199,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         async Task<string?> TeamAsync(string kind, string name) =>
             JsonSerializer
                 .Deserialize(
-                    (await RunAsync(kind, "inspect", name)).Expect(0).Output,
+                    (await RunAsync(kind, "inspect", name)).ExpectSuccess().Output,
                     ApiJsonContext.Default.SecretItem
                 )
                 ?.Labels.GetValueOrDefault("team");
@@ -226,20 +231,20 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         );
         foreach (var kind in kinds)
         {
-            (await RunWithInputAsync("one", kind, "set", name)).Expect(0);
-            (await RunWithInputAsync("two", kind, "set", name)).Expect(0);
+            (await RunWithInputAsync("one", kind, "set", name)).ExpectSuccess();
+            (await RunWithInputAsync("two", kind, "set", name)).ExpectSuccess();
             Assert.Equal([2, 1], await VersionsAsync(kind));
         }
 
-        (await DeployAsync()).Expect(0);
+        (await DeployAsync()).ExpectSuccess();
         foreach (var kind in kinds)
         {
             Assert.Contains(
                 $"{_stack}_web.1",
-                (await RunAsync(kind, "used-by", name)).Expect(0).Output,
+                (await RunAsync(kind, "used-by", name)).ExpectSuccess().Output,
                 StringComparison.Ordinal
             );
-            (await RunAsync(kind, "rollback", name)).Expect(0);
+            (await RunAsync(kind, "rollback", name)).ExpectSuccess();
         }
 
         await shared.Process.WaitUntilAsync(
@@ -254,26 +259,26 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         {
             await shared.Process.WaitUntilAsync(
                 async _ =>
-                    (await RunAsync(kind, "prune", name, "--yes")).Expect(0) is not null
+                    (await RunAsync(kind, "prune", name, "--yes")).ExpectSuccess() is not null
                     && await VersionsAsync(kind) is [3],
                 Eventually.WaitTimeout,
                 "the old versions are gone",
                 Ct
             );
-            (await RunAsync(kind, "rm", name)).Expect(1);
+            (await RunAsync(kind, "rm", name)).Expect(ExitCode.Error);
         }
 
-        (await RunAsync("stack", "rm", _stack, "--yes")).Expect(0);
+        (await RunAsync("stack", "rm", _stack, "--yes")).ExpectSuccess();
         foreach (var kind in kinds)
         {
-            Assert.Contains(name, (await RunAsync(kind, "ls")).Expect(0).Output, StringComparison.Ordinal);
-            (await RunAsync(kind, "rm", name)).Expect(0);
-            Assert.DoesNotContain(name, (await RunAsync(kind, "ls")).Expect(0).Output, StringComparison.Ordinal);
+            Assert.Contains(name, (await RunAsync(kind, "ls")).ExpectSuccess().Output, StringComparison.Ordinal);
+            (await RunAsync(kind, "rm", name)).ExpectSuccess();
+            Assert.DoesNotContain(name, (await RunAsync(kind, "ls")).ExpectSuccess().Output, StringComparison.Ordinal);
         }
 
         async Task<IReadOnlyList<int>> VersionsAsync(string kind)
         {
-            var list = (await RunAsync(kind, "versions", name, "-o", "json")).Expect(0).Output;
+            var list = (await RunAsync(kind, "versions", name, "-o", "json")).ExpectSuccess().Output;
             return
             [
                 .. JsonSerializer
@@ -292,14 +297,14 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         await File.WriteAllTextAsync(Path.Combine(_project.FullName, "compose.yaml"), file, Ct);
         Assert.Contains($"gantry secret set {name}", (await DeployAsync()).Errors, StringComparison.Ordinal);
 
-        (await RunAsync("secret", "set", name, Path.Combine(_project.FullName, "password.txt"))).Expect(0);
-        (await DeployAsync()).Expect(0);
+        (await RunAsync("secret", "set", name, Path.Combine(_project.FullName, "password.txt"))).ExpectSuccess();
+        (await DeployAsync()).ExpectSuccess();
         var first = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct));
         Assert.Equal("canary-one", await ExecAsync(first.Id, "cat /run/secrets/key"));
 
         Assert.Contains(
             "version 2",
-            (await RunAsync("secret", "set", name, "--generate", "20")).Expect(0).Output,
+            (await RunAsync("secret", "set", name, "--generate", "20")).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
         await shared.Process.WaitUntilAsync(
@@ -316,7 +321,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         var second = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct));
         Assert.Contains(
             "with the value of version 1",
-            (await RunAsync("secret", "rollback", name)).Expect(0).Output,
+            (await RunAsync("secret", "rollback", name)).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
         await shared.Process.WaitUntilAsync(
@@ -330,21 +335,21 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
         );
         Assert.Contains(
             $"{_stack}_web.1",
-            (await RunAsync("secret", "used-by", name)).Expect(0).Output,
+            (await RunAsync("secret", "used-by", name)).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
         await shared.Process.WaitUntilAsync(
             async _ =>
                 (await RunAsync("secret", "prune", name, "--yes"))
-                    .Expect(0)
+                    .ExpectSuccess()
                     .Output.Contains("Removed versions 1, 2", StringComparison.Ordinal),
             Eventually.WaitTimeout,
             "the update is done and needs the old versions no more",
             Ct
         );
 
-        (await RunAsync("stack", "rm", _stack, "--yes")).Expect(0);
-        (await RunAsync("secret", "rm", name)).Expect(0);
+        (await RunAsync("stack", "rm", _stack, "--yes")).ExpectSuccess();
+        (await RunAsync("secret", "rm", name)).ExpectSuccess();
     }
 
     [Fact]
@@ -365,16 +370,16 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
               key: {external: true, name: "{{name}}" }
             """;
         await File.WriteAllTextAsync(Path.Combine(_project.FullName, "compose.yaml"), file, Ct);
-        (await RunWithInputAsync(Working, "secret", "set", name)).Expect(0);
-        (await DeployAsync()).Expect(0);
+        (await RunWithInputAsync(Working, "secret", "set", name)).ExpectSuccess();
+        (await DeployAsync()).ExpectSuccess();
         var first = Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct));
 
-        (await RunWithInputAsync(Broken, "secret", "set", name)).Expect(0);
+        (await RunWithInputAsync(Broken, "secret", "set", name)).ExpectSuccess();
 
         await shared.Process.WaitUntilAsync(
             async _ =>
                 (await RunAsync("deployment", "ls", _stack))
-                    .Expect(0)
+                    .ExpectSuccess()
                     .Output.Contains("The health check failed", StringComparison.Ordinal),
             Eventually.WaitTimeout,
             "the update has failed",
@@ -416,7 +421,7 @@ public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServe
             "{{.Service.Name}} {{env \"ROLE\"}} {{.Service.Labels.zone}} {{secret \"password\"}} {{.Node.Platform.OS}}",
             Ct
         );
-        (await DeployAsync()).Expect(0);
+        (await DeployAsync()).ExpectSuccess();
 
         var files = new List<string>();
         foreach (var container in await shared.Process.Cluster.GetRunningAsync(_stack, Ct))

@@ -30,7 +30,7 @@ public sealed class ServiceNameTests(SharedServer shared) : IClassFixture<Shared
         var stack = RandomStack.CreateName("names");
         await File.WriteAllTextAsync(Path.Combine(_server.Folder, "compose.yaml"), Compose, ct);
 
-        (await RunAsync(ct, "deploy", stack, "--yes")).Expect(0);
+        (await RunAsync(ct, "deploy", stack, "--yes")).ExpectSuccess();
 
         await _server.WaitUntilAsync(
             async token =>
@@ -46,23 +46,23 @@ public sealed class ServiceNameTests(SharedServer shared) : IClassFixture<Shared
         {
             Assert.Contains(
                 "I am the indexer",
-                (await RunAsync(ct, "logs", name)).Expect(0).Output,
+                (await RunAsync(ct, "logs", name)).ExpectSuccess().Output,
                 StringComparison.Ordinal
             );
-            Assert.Equal("ours\n", (await RunAsync(ct, "exec", name, "--", "echo", "ours")).Expect(0).Output);
+            Assert.Equal("ours\n", (await RunAsync(ct, "exec", name, "--", "echo", "ours")).ExpectSuccess().Output);
             Assert.Contains(
                 "wazuh.indexer",
-                (await RunAsync(ct, "explain", name)).Expect(0).Output,
+                (await RunAsync(ct, "explain", name)).ExpectSuccess().Output,
                 StringComparison.Ordinal
             );
         }
 
         Assert.Contains(
             "wazuh.indexer.1",
-            (await RunAsync(ct, "service", "ps", $"{stack}_wazuh.indexer")).Expect(0).Output,
+            (await RunAsync(ct, "service", "ps", $"{stack}_wazuh.indexer")).ExpectSuccess().Output,
             StringComparison.Ordinal
         );
-        (await RunAsync(ct, "service", "scale", $"{stack}_serviceB=2")).Expect(0);
+        (await RunAsync(ct, "service", "scale", $"{stack}_serviceB=2")).ExpectSuccess();
         Assert.Contains(
             "Task '",
             (await RunAsync(ct, "exec", $"{stack}_wazuh.indexer.7", "true")).Errors,
@@ -73,7 +73,7 @@ public sealed class ServiceNameTests(SharedServer shared) : IClassFixture<Shared
             (await RunAsync(ct, "explain", $"{stack}_wazuh.index")).Errors,
             StringComparison.Ordinal
         );
-        (await RunAsync(ct, "stack", "rm", stack, "--yes")).Expect(0);
+        (await RunAsync(ct, "stack", "rm", stack, "--yes")).ExpectSuccess();
     }
 
     // A service that connects to its own name reaches itself every time.
@@ -87,7 +87,7 @@ public sealed class ServiceNameTests(SharedServer shared) : IClassFixture<Shared
         var compose =
             $"services: {{web: {{image: 'busybox:1.36', command: httpd -f -p 80 -h /etc, stop_signal: SIGKILL}}}}\n{network}";
         await File.WriteAllTextAsync(Path.Combine(_server.Folder, "self.yaml"), compose, ct);
-        (await RunAsync(ct, "deploy", stack, "-f", "self.yaml", "--yes")).Expect(0);
+        (await RunAsync(ct, "deploy", stack, "-f", "self.yaml", "--yes")).ExpectSuccess();
 
         for (var i = 0; i < 2; i++)
             Assert.NotEmpty(
@@ -104,7 +104,7 @@ public sealed class ServiceNameTests(SharedServer shared) : IClassFixture<Shared
                         "http://web/hostname"
                     )
                 )
-                    .Expect(0)
+                    .ExpectSuccess()
                     .Output
             );
         var answer = (await RunAsync(ct, "exec", $"{stack}_web.1", "--", "nslookup", "-type=a", "web")).Output;
@@ -114,7 +114,7 @@ public sealed class ServiceNameTests(SharedServer shared) : IClassFixture<Shared
                 ?.Contains(IPAddress.Parse(answer.TrimEnd().Split(' ')[^1])),
             answer
         );
-        (await RunAsync(ct, "stack", "rm", stack, "--yes")).Expect(0);
+        (await RunAsync(ct, "stack", "rm", stack, "--yes")).ExpectSuccess();
     }
 
     private Task<CommandOutcome> RunAsync(CancellationToken ct, params string[] args) =>

@@ -1,3 +1,4 @@
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
@@ -16,12 +17,12 @@ public sealed class StackReleaseTests(SharedServer shared) : IClassFixture<Share
     [Fact]
     public async Task A_failed_migration_leaves_the_other_services_old_unless_the_rollback_is_kept_to_one_service()
     {
-        (await _project.DeployAsync(Compose(1))).Expect(0);
+        (await _project.DeployAsync(Compose(1))).ExpectSuccess();
 
-        (await _project.DeployAsync(Compose(0))).Expect(4);
+        (await _project.DeployAsync(Compose(0))).Expect(ExitCode.DeploymentFailed);
         Assert.Equal(["1 app1", "1 worker1"], (await _project.GetRunningAsync(Ct)).Order());
 
-        var alone = (await _project.DeployAsync(Compose(0, "rollback: service"))).Expect(4);
+        var alone = (await _project.DeployAsync(Compose(0, "rollback: service"))).Expect(ExitCode.DeploymentFailed);
         Assert.EndsWith("Not rolled back: worker.", alone.Errors.TrimEnd(), StringComparison.Ordinal);
         await WaitUntilRunningAsync("1 app1", "1 worker0");
     }
@@ -29,13 +30,13 @@ public sealed class StackReleaseTests(SharedServer shared) : IClassFixture<Share
     [Fact]
     public async Task A_stack_rollback_skips_the_old_migration_that_rejects_the_newer_schema()
     {
-        (await _project.DeployAsync(Compose(1))).Expect(0);
-        (await _project.DeployAsync(Compose(2))).Expect(0);
+        (await _project.DeployAsync(Compose(1))).ExpectSuccess();
+        (await _project.DeployAsync(Compose(2))).ExpectSuccess();
 
-        (await _project.RunAsync("stack", "rollback", _project.Name, "--run-jobs")).Expect(4);
+        (await _project.RunAsync("stack", "rollback", _project.Name, "--run-jobs")).Expect(ExitCode.DeploymentFailed);
         await WaitUntilRunningAsync("1 app2", "1 worker2");
 
-        (await _project.RunAsync("stack", "rollback", _project.Name, "1")).Expect(0);
+        (await _project.RunAsync("stack", "rollback", _project.Name, "1")).ExpectSuccess();
         await WaitUntilRunningAsync("1 app1", "1 worker1");
     }
 

@@ -37,7 +37,7 @@ public sealed class StopOrderTests(SharedServer shared) : IClassFixture<SharedSe
             Ct
         );
 
-        (await command.RunAsync(Ct, ["stack", .. verb, stack])).Expect(0);
+        (await command.RunAsync(Ct, ["stack", .. verb, stack])).ExpectSuccess();
 
         Assert.Empty(await shared.Process.Cluster.GetRunningAsync(stack, Ct));
         Assert.Equal("saved", await File.ReadAllTextAsync(Path.Combine(folder, "answer"), Ct));

@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 
@@ -29,7 +30,7 @@ public sealed class VariableTests(SharedServer shared, LocalEngine engine) : ICl
 
         var outcome = await command.RunAsync(Ct, ["node", "ls", "-o", "name", .. flags.Select(WithSocket)]);
 
-        Assert.Equal("here", outcome.Expect(0).Output.Trim());
+        Assert.Equal("here", outcome.ExpectSuccess().Output.Trim());
     }
 
     [Theory]
@@ -100,7 +101,7 @@ public sealed class VariableTests(SharedServer shared, LocalEngine engine) : ICl
         };
         string[] server = ["server", "--data-dir", Path.Combine(_server.Folder, "refused")];
 
-        var invalid = (await command.RunAsync(Ct, server)).Expect(2);
+        var invalid = (await command.RunAsync(Ct, server)).Expect(ExitCode.Usage);
         var right = (await command.RunAsync(Ct, [.. server, "--engine", $"unix://{engine.Address.SocketPath}"])).Expect(
             1
         );
@@ -177,7 +178,7 @@ public sealed class VariableTests(SharedServer shared, LocalEngine engine) : ICl
             ["server", "--config", file, "--data-dir", Path.Combine(_server.Folder, "wrong")]
         );
 
-        Assert.Contains(reason, outcome.Expect(2).Errors, StringComparison.Ordinal);
+        Assert.Contains(reason, outcome.Expect(ExitCode.Usage).Errors, StringComparison.Ordinal);
         Assert.False(Directory.Exists(Path.Combine(_server.Folder, "wrong")));
     }
 

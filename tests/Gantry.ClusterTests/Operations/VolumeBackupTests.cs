@@ -1,3 +1,4 @@
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 
@@ -183,9 +184,9 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
             await ShellAsync("head -c 70000000 /dev/urandom >/data/large && echo one >/data/small");
             var before = await ShellAsync("md5sum /data/*");
 
-            (await StoreAsync("volume", "backup", _volume, Object)).Expect(0);
+            (await StoreAsync("volume", "backup", _volume, Object)).ExpectSuccess();
             await ShellAsync("rm /data/large && echo two >/data/small");
-            (await StoreAsync("volume", "restore", _volume, Object, "--yes")).Expect(0);
+            (await StoreAsync("volume", "restore", _volume, Object, "--yes")).ExpectSuccess();
             Assert.Equal(before, await ShellAsync("md5sum /data/*"));
 
             await using (var file = File.OpenWrite(storage.GetFile("of today/data.tar")))
@@ -194,11 +195,11 @@ public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<Share
                 await file.WriteAsync("damage"u8.ToArray(), Ct);
             }
 
-            (await StoreAsync("volume", "restore", _volume, Object, "--yes")).Expect(1);
+            (await StoreAsync("volume", "restore", _volume, Object, "--yes")).Expect(ExitCode.Error);
             Assert.Equal(before, await ShellAsync("md5sum /data/*"));
             Assert.Contains(
                 "NoSuchKey",
-                (await StoreAsync("volume", "restore", _volume, $"{Object}.gz", "--yes")).Expect(1).Errors,
+                (await StoreAsync("volume", "restore", _volume, $"{Object}.gz", "--yes")).Expect(ExitCode.Error).Errors,
                 StringComparison.Ordinal
             );
         });

@@ -123,10 +123,10 @@ public sealed class PackageTests(LocalEngine engine) : IDisposable
                 Ct
             );
 
-            (await client.RunAsync(Ct, "deploy", name, "-f", "compose.yaml", "--yes")).Expect(0);
+            (await client.RunAsync(Ct, "deploy", name, "-f", "compose.yaml", "--yes")).ExpectSuccess();
             Assert.Contains(
                 $"{name}_web.1",
-                (await client.RunAsync(Ct, "ps", name)).Expect(0).Output,
+                (await client.RunAsync(Ct, "ps", name)).ExpectSuccess().Output,
                 StringComparison.Ordinal
             );
 
@@ -142,7 +142,7 @@ public sealed class PackageTests(LocalEngine engine) : IDisposable
                 "7:8",
                 Path.Combine(_folder.FullName, "compose.yaml")
             );
-            (await client.RunAsync(Ct, "stack", "rm", name, "--yes")).Expect(0);
+            (await client.RunAsync(Ct, "stack", "rm", name, "--yes")).ExpectSuccess();
         }
         finally
         {

@@ -1,3 +1,4 @@
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Shop;
 using Gantry.ClusterTests.Testing;
@@ -34,7 +35,7 @@ public sealed class ManifestTests
         await lab.WaitAsync("gantry operation ls --filter subject=k3s/lab | grep Running");
         await lab.Cluster.Server.KillAsync(Ct);
         await lab.Cluster.Server.StartAgainAsync(Ct);
-        (await apply).Expect(0);
+        (await apply).ExpectSuccess();
 
         var operations = await lab.RunAsync("gantry operation ls -q");
         Assert.Equal("No changes.", await lab.RunAsync("gantry apply -f infra.yaml"));
@@ -181,7 +182,9 @@ public sealed class ManifestTests
         await lab.RunAsync("docker3 swarm leave");
         await lab.WaitAsync("gantry swarm ls | grep 'drifted.*m3: Its engine has left'");
 
-        var plan = (await lab.TryRunAsync("gantry plan -f infra.yaml --detailed-exitcode")).Expect(3).Output;
+        var plan = (await lab.TryRunAsync("gantry plan -f infra.yaml --detailed-exitcode"))
+            .Expect(ExitCode.PlanHasChanges)
+            .Output;
         Assert.Equal(["~ swarm/old", "~ k3s/lab"], plan.Trim().Split('\n').Select(line => line.Split(':')[0]));
         await lab.RunAsync("gantry apply -f infra.yaml");
 

@@ -65,7 +65,7 @@ internal sealed class ProvisioningLab(LabCluster cluster) : IAsyncDisposable
         );
 
     /// <returns>The output of a script that must succeed.</returns>
-    public async Task<string> RunAsync(string script) => (await TryRunAsync(script)).Expect(0).Output.Trim();
+    public async Task<string> RunAsync(string script) => (await TryRunAsync(script)).ExpectSuccess().Output.Trim();
 
     /// <returns>The errors of a script that must fail.</returns>
     public async Task<string> FailAsync(string script, int exitCode = 1) =>

@@ -43,7 +43,7 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
     {
         await ShopImages.LoadAsync(ShopImages.All, cluster.Lab.Machines, ct);
         await RunAsync(ct, "secret", "set", "db-password", "--generate", "32");
-        (await DeployAsync("1", ct)).Expect(0);
+        (await DeployAsync("1", ct)).ExpectSuccess();
         var authority = await RunAsync(ct, "certificate", "inspect", "internal-ca", "--pem");
         _writers.AddRange(
             cluster.Workers.Select(w => new OrderWriter(cluster.Lab.Switch.Neighbour, w.Machine, authority))
@@ -68,7 +68,7 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
 
     /// <summary>Runs a command that must succeed, and returns its output.</summary>
     public async Task<string> RunAsync(CancellationToken ct, params string[] args) =>
-        (await cluster.RunGantryAsync(ct, args)).Expect(0).Output;
+        (await cluster.RunGantryAsync(ct, args)).ExpectSuccess().Output;
 
     /// <summary>Waits until all replicas run and every customer has placed new orders.</summary>
     public async Task WaitUntilServingAsync(CancellationToken ct)

@@ -1,3 +1,4 @@
+using Gantry.Cli.Output;
 using Gantry.ClusterTests.Hosts;
 using Gantry.Model.Nodes;
 
@@ -114,7 +115,7 @@ internal sealed class ShopSteps(ShopCluster shop, Random random)
     private async Task ReleaseAsync(CancellationToken ct)
     {
         await WaitUntilNodesTakeTasksAsync(ct);
-        (await shop.DeployAsync($"{++_version}", ct)).Expect(0);
+        (await shop.DeployAsync($"{++_version}", ct)).ExpectSuccess();
         await AssertVersionAsync($"{_version}", ct);
     }
 
@@ -122,7 +123,7 @@ internal sealed class ShopSteps(ShopCluster shop, Random random)
     {
         var before = await GetVersionAsync("app", ct);
         await WaitUntilNodesTakeTasksAsync(ct);
-        (await shop.DeployAsync(Choose(["broken", "unmigratable"]), ct)).Expect(4);
+        (await shop.DeployAsync(Choose(["broken", "unmigratable"]), ct)).Expect(ExitCode.DeploymentFailed);
         await AssertVersionAsync(before, ct);
     }
 

@@ -169,7 +169,7 @@ public sealed class ComposeComparisonTests : IAsyncDisposable
         )
         {
             foreach (var project in Directory.GetDirectories(await WriteProjectsAsync(folder, version, hasSubpaths)))
-                (await new GantryCommand(folder).RunScriptAsync($"cd {project}; {command}", Ct)).Expect(0);
+                (await new GantryCommand(folder).RunScriptAsync($"cd {project}; {command}", Ct)).ExpectSuccess();
         }
     }
 

@@ -3,6 +3,8 @@ namespace Gantry.ClusterTests.Testing;
 /// <summary>The output and exit code of a command.</summary>
 internal sealed record CommandOutcome(int ExitCode, string Output, string Errors)
 {
+    public CommandOutcome ExpectSuccess() => Expect(0);
+
     /// <summary>Asserts the exit code, and includes the full output on failure.</summary>
     public CommandOutcome Expect(int exitCode)
     {

@@ -136,7 +136,7 @@ internal sealed class PageBrowser : IAsyncDisposable
         var address = (
             await new GantryCommand(server.Folder).RunAsync(ct, "--host", $"unix://{server.SocketPath}", "ui")
         )
-            .Expect(0)
+            .ExpectSuccess()
             .Output.Trim();
         await GotoAsync(typed?.Invoke(address) ?? address);
         await Page.GetByLabel("User name").WaitForAsync();

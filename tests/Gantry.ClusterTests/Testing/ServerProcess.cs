@@ -119,8 +119,8 @@ internal sealed class ServerProcess : IAsyncDisposable
     public async Task<GantryCommand> CreateDeployerAsync(CancellationToken ct, HostNamespace? network = null)
     {
         var admin = new GantryCommand(Folder) { ["GANTRY_HOST"] = $"unix://{SocketPath}" };
-        (await admin.RunAsync(ct, "user", "create", "ci", "--role", "deployer", "--no-password")).Expect(0);
-        var token = (await admin.RunAsync(ct, "token", "create", "ci", "--user", "ci")).Expect(0).Output.Trim();
+        (await admin.RunAsync(ct, "user", "create", "ci", "--role", "deployer", "--no-password")).ExpectSuccess();
+        var token = (await admin.RunAsync(ct, "token", "create", "ci", "--user", "ci")).ExpectSuccess().Output.Trim();
         var authority = Path.Combine(Folder, "ca.pem");
         await File.WriteAllTextAsync(
             authority,

@@ -30,7 +30,7 @@ public sealed class SharedServer(LocalEngine engine) : IAsyncLifetime
                 "--address-pool",
                 AddressPool
             )
-        ).Expect(0);
+        ).ExpectSuccess();
         await _process.WaitForLocalNodeAsync(TestContext.Current.CancellationToken);
     }
 

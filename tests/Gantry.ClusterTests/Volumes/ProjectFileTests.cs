@@ -58,5 +58,5 @@ public sealed class ProjectFileTests(SharedCluster shared) : IAsyncDisposable
     private Task<string> ExecAsync(string script) => RunAsync("exec", $"{_stack}_app", "sh", "-ec", script);
 
     private async Task<string> RunAsync(params string[] command) =>
-        (await Cluster.RunGantryAsync(Ct, command)).Expect(0).Output.Trim();
+        (await Cluster.RunGantryAsync(Ct, command)).ExpectSuccess().Output.Trim();
 }
