@@ -13,17 +13,17 @@ internal sealed class AdminToken
     private readonly EncryptionKeyStore _keys;
     private readonly byte[] _hash;
 
-    private AdminToken(EncryptionKeyStore keys, byte[] hash, string? justCreated)
+    private AdminToken(EncryptionKeyStore keys, byte[] hash, string? unsavedToken)
     {
         _keys = keys;
         _hash = hash;
-        JustMade = justCreated;
+        UnsavedToken = unsavedToken;
     }
 
     /// <summary>
     /// The token itself, until <see cref="Save"/> is called: written only to the caller's context file.
     /// </summary>
-    public string? JustMade { get; }
+    public string? UnsavedToken { get; }
 
     /// <summary>Loads the stored token, or creates a new one.</summary>
     /// <param name="first">The token to use if none is stored; null for a random one.</param>

@@ -112,7 +112,7 @@ internal sealed partial class SingleManagerRole(NodeContext node, ManagerHost ho
 
     private void SaveToken(AdminToken token)
     {
-        if (token.JustMade is not { } created)
+        if (token.UnsavedToken is not { } created)
             return;
         node.Platform.Process.SaveAdminToken(created, host.Authority.CertificatePem);
         token.Save();

@@ -100,7 +100,7 @@ internal sealed class WorkerComponents : IDisposable
             Identity.Id,
             network.CreateMeshInterface(meshName, meshKey),
             () => Routes.Networks,
-            () => networks.NextMade,
+            () => networks.NextCreation,
             Routes.Follow,
             time,
             logs.CreateLogger<MeshReconciler>()

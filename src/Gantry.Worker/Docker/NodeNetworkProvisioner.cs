@@ -126,7 +126,7 @@ internal sealed class NodeNetworkProvisioner(
     /// Completes when the next network is created. The manager cannot compare a network with the file until it is
     /// reported.
     /// </summary>
-    public Task NextMade => _created.Next;
+    public Task NextCreation => _created.Next;
 
     /// <summary>Lists the engine's current networks in one call.</summary>
     public async Task<NodeNetworkList> GetInventoryAsync(CancellationToken ct)

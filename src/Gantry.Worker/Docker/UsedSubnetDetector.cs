@@ -28,5 +28,5 @@ internal static class UsedSubnetDetector
 /// <param name="ForeignRanges">
 /// Ranges used by the engine's other networks and the machine's interfaces, CIDR. We cannot assign these.
 /// </param>
-/// <param name="Made">Our assigned networks, with the settings that the engine reports.</param>
-internal sealed record NodeNetworkList(IReadOnlyList<string> ForeignRanges, IReadOnlyList<NetworkSpec> Made);
+/// <param name="Created">Our assigned networks, with the settings that the engine reports.</param>
+internal sealed record NodeNetworkList(IReadOnlyList<string> ForeignRanges, IReadOnlyList<NetworkSpec> Created);

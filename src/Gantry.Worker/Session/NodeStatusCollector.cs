@@ -52,8 +52,8 @@ internal sealed class NodeStatusCollector(
             ForeignRanges = networks?.ForeignRanges,
             RefusedRanges = context.Networks.Refused,
             ForeignVolumes = volumes?.Foreign,
-            MadeNetworks = networks?.Made,
-            MadeVolumes = volumes?.Made,
+            MadeNetworks = networks?.Created,
+            MadeVolumes = volumes?.Created,
             VolumeCopies = volumes?.Copies,
         };
     }

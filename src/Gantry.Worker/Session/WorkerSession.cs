@@ -250,8 +250,8 @@ internal sealed partial class WorkerSession(
             var (held, engine, network, volume, image) = (
                 discovery.HeldChange,
                 statusCollector.EngineTurn,
-                context.Networks.NextMade,
-                context.Volumes.NextMade,
+                context.Networks.NextCreation,
+                context.Volumes.NextCreation,
                 statusCollector.Images.Next
             );
             var report = await statusCollector.ReportAsync(identity.Id, ct) with

@@ -21,8 +21,8 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
 
     public string ClusterId => clusterId;
 
-    /// <summary>Like <see cref="NodeNetworkProvisioner.NextMade"/>, for volumes.</summary>
-    public Task NextMade => _created.Next;
+    /// <summary>Like <see cref="NodeNetworkProvisioner.NextCreation"/>, for volumes.</summary>
+    public Task NextCreation => _created.Next;
 
     public VolumeMarkers Markers { get; } = new();
 
@@ -340,12 +340,12 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
 /// <summary>The volumes of this node, from the engine's list.</summary>
 /// <param name="Foreign">Names of volumes that this cluster did not create, without the anonymous ones, which nobody
 /// can mount by name.</param>
-/// <param name="Made">
+/// <param name="Created">
 /// Our own volumes and the assigned ones of others, with the settings that the engine reports.
 /// </param>
 /// <param name="Copies">See <see cref="Model.Nodes.Node.VolumeCopies"/>.</param>
 internal sealed record NodeVolumeList(
     IReadOnlyList<string> Foreign,
-    IReadOnlyList<VolumeSpec> Made,
+    IReadOnlyList<VolumeSpec> Created,
     IReadOnlyList<VolumeCopy> Copies
 );

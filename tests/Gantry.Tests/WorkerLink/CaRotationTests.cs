@@ -93,7 +93,7 @@ public sealed class CaRotationTests
         await back.WaitForCaChangeAsync().WaitAsync(TimeSpan.FromSeconds(30), Ct);
         await back.RenewAsync(Ct);
         await back.SendHeartbeatAsync(gone.Id, new Heartbeat(1, 1), Ct);
-        await rig.WhenAsync(state => state.Settings.CaRotation is null);
+        await rig.WaitUntilAsync(state => state.Settings.CaRotation is null);
     }
 
     [Fact]
@@ -258,7 +258,7 @@ public sealed class CaRotationTests
 
         await rig.Store.UpdateAsync(tx => tx.Remove(node.Id), Ct);
 
-        await rig.WhenAsync(state => state.Settings.CaRotation is null);
+        await rig.WaitUntilAsync(state => state.Settings.CaRotation is null);
     }
 
     [Fact]

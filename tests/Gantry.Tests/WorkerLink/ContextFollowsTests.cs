@@ -39,7 +39,7 @@ public sealed class ContextFollowsTests
         var file = Written(rig, home);
         var before = file.Load();
         await rig.RotateAsync(finish: false);
-        await rig.WhenAsync(state => state.Settings.CaRotation is null);
+        await rig.WaitUntilAsync(state => state.Settings.CaRotation is null);
         var first = rig.Authority.Fingerprint;
         await rig.RotateAsync();
 

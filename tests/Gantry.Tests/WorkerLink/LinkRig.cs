@@ -64,7 +64,7 @@ internal sealed class LinkRig : IAsyncDisposable
     public DataKeyCipher Cipher => _options.Cipher;
 
     /// <summary>An administrator's token.</summary>
-    public string Token => _options.Token.JustMade!;
+    public string Token => _options.Token.UnsavedToken!;
 
     public ClusterCertificateAuthority Authority => _options.Authority;
 
@@ -170,12 +170,12 @@ internal sealed class LinkRig : IAsyncDisposable
         {
             // The rotation has ended by itself.
         }
-        await WhenAsync(state =>
+        await WaitUntilAsync(state =>
             finish ? state.Settings.CaRotation is null : state.Settings.CaRotation is not { To: null }
         );
     }
 
-    public async Task WhenAsync(Func<Snapshot, bool> holds)
+    public async Task WaitUntilAsync(Func<Snapshot, bool> holds)
     {
         for (var state = Store.Current; !holds(state); state = Store.Current)
             await Store.WaitForChangeAsync(state.Revision, Ct).WaitAsync(TimeSpan.FromSeconds(30), Ct);

@@ -22,10 +22,7 @@ internal sealed class ClusterRoutes(StateStore store, UpdateClusterSettingsOpera
         );
         routes.MapMutation(
             ClusterApi.Update,
-            new RouteMetadata(
-                AccessLevel.Admin,
-                "Updates the scheduling strategy, address pool, heartbeat timeouts, rebalancing mode and lifetime of new node certificates."
-            ),
+            new RouteMetadata(AccessLevel.Admin, "Updates the settings that the request names, and keeps the others."),
             UpdateAsync
         );
     }

@@ -23,7 +23,7 @@ public sealed class DockerFlagTests
     [InlineData("service ps web db --filter service=web", 0, "shop_web.1\n", "")]
     public async Task Tasks_of_several_services_are_one_list(string line, int code, string names, string error)
     {
-        await using var server = WithServices();
+        await using var server = CreateServerWithServices();
 
         var result = await new CliRun(server).RunAsync([.. line.Split(' '), "-o", "name"]);
 
@@ -33,7 +33,7 @@ public sealed class DockerFlagTests
     [Fact]
     public async Task JSON_output_for_several_services_contains_only_their_tasks()
     {
-        await using var server = WithServices();
+        await using var server = CreateServerWithServices();
 
         var result = await new CliRun(server).RunAsync("service", "ps", "web", "db", "-o", "json");
 
@@ -141,12 +141,12 @@ public sealed class DockerFlagTests
         Assert.Empty(server.Requests);
     }
 
-    private static ScriptedServer WithServices()
+    private static ScriptedServer CreateServerWithServices()
     {
         var (web, db, other) = (
             Canned.Task('a', 1, "running", TaskState.Running, TimeSpan.Zero),
-            Named('b', "db", 't'),
-            Named('c', "cache", 'v')
+            CreateTask('b', "db", 't'),
+            CreateTask('c', "cache", 'v')
         );
         return new ScriptedServer()
             .Json(
@@ -166,7 +166,7 @@ public sealed class DockerFlagTests
             .Problem("GET /v1/services/nosuch", 404, "not_found", "There is no service 'nosuch'.")
             .Problem("GET /v1/services/nobody", 404, "not_found", "There is no service 'nosuch'.");
 
-        static TaskItem Named(char letter, string service, char serviceLetter) =>
+        static TaskItem CreateTask(char letter, string service, char serviceLetter) =>
             Canned.Task(letter, 1, "running", TaskState.Running, TimeSpan.Zero) with
             {
                 Name = $"shop_{service}.1",

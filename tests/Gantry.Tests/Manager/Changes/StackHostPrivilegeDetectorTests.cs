@@ -375,7 +375,7 @@ public sealed class StackHostPrivilegeDetectorTests
         (await PutAsync(rig, "services: {web: {image: used.example/a}, local: {image: 'localhost:5000/a'}}", ""))
             .EnsureSuccessStatusCode()
             .Dispose();
-        await rig.WhenAsync(state => state.Services.Count() == 2);
+        await rig.WaitUntilAsync(state => state.Services.Count() == 2);
         rig.Rights = AccessLevel.Write;
 
         using var requested = await rig.SendAsync(
@@ -484,7 +484,7 @@ public sealed class StackHostPrivilegeDetectorTests
             },
             TestContext.Current.CancellationToken
         );
-        await rig.WhenAsync(state => state.Tasks.Any(t => t.Revision == 3 && t.NodeId is not null));
+        await rig.WaitUntilAsync(state => state.Tasks.Any(t => t.Revision == 3 && t.NodeId is not null));
 
         var state = rig.Store.Current;
         var reported = NodeAssignments

@@ -13,13 +13,13 @@ public sealed class AdminTokenTests : IDisposable
     [Fact]
     public void An_undelivered_admin_token_is_regenerated()
     {
-        var lost = AdminToken.Open(Keys).JustMade;
+        var lost = AdminToken.Open(Keys).UnsavedToken;
 
         var next = AdminToken.Open(Keys);
 
-        Assert.NotNull(next.JustMade);
-        Assert.NotEqual(lost, next.JustMade);
-        Assert.True(next.Matches(next.JustMade));
+        Assert.NotNull(next.UnsavedToken);
+        Assert.NotEqual(lost, next.UnsavedToken);
+        Assert.True(next.Matches(next.UnsavedToken));
         Assert.False(next.Matches(lost));
     }
 
@@ -31,8 +31,8 @@ public sealed class AdminTokenTests : IDisposable
 
         var next = AdminToken.Open(Keys);
 
-        Assert.Null(next.JustMade);
-        Assert.True(next.Matches(first.JustMade));
+        Assert.Null(next.UnsavedToken);
+        Assert.True(next.Matches(first.UnsavedToken));
         Assert.False(next.Matches(null));
     }
 }

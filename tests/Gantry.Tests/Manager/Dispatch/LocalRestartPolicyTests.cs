@@ -19,7 +19,7 @@ public sealed class LocalRestartPolicyTests
     {
         await using var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("shop", $"services: {{a: {service}}}")).EnsureSuccessStatusCode();
-        await rig.WhenAsync(state => state.Tasks.Any(t => t.Service == "a"));
+        await rig.WaitUntilAsync(state => state.Tasks.Any(t => t.Service == "a"));
 
         var deployed = rig.Store.Current;
         var assigned = NodeAssignments.CreateTask(deployed, deployed.Tasks.First(t => t.Service == "a"))!;

@@ -186,16 +186,16 @@ internal sealed class ApiRig : IAsyncDisposable
     }
 
     /// <summary>Waits until the stored state meets the condition.</summary>
-    public async Task WhenAsync(Func<Snapshot, bool> isSo, int seconds = 30)
+    public async Task WaitUntilAsync(Func<Snapshot, bool> condition, int seconds = 30)
     {
         using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
         timeoutCts.CancelAfter(TimeSpan.FromSeconds(seconds));
-        for (var state = Store.Current; !isSo(state); state = Store.Current)
+        for (var state = Store.Current; !condition(state); state = Store.Current)
             await Store.WaitForChangeAsync(state.Revision, timeoutCts.Token);
     }
 
     public Task WhenInServiceAsync(string stack, int tasks) =>
-        WhenAsync(state =>
+        WaitUntilAsync(state =>
             state.GetServices(stack).SelectMany(s => state.GetTasks(s.Id)).Count(t => t.IsInService) == tasks
         );
 
@@ -209,7 +209,7 @@ internal sealed class ApiRig : IAsyncDisposable
 
     /// <summary>Waits until every deployment has succeeded.</summary>
     public Task WaitUntilFinishedAsync() =>
-        WhenAsync(state => state.Deployments.All(d => d.State == DeploymentState.Succeeded));
+        WaitUntilAsync(state => state.Deployments.All(d => d.State == DeploymentState.Succeeded));
 
     public async Task<WebSocket> ConnectAsync(string path, string? authorization = null)
     {

@@ -475,7 +475,7 @@ public sealed class AttackTests
         using var rejected = await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n1", null, vera);
 
         Assert.Equal(HttpStatusCode.Forbidden, rejected.StatusCode);
-        await rig.WhenAsync(_ => rig.Store.GetChangesAfter(before).SelectMany(s => s.Events).Any());
+        await rig.WaitUntilAsync(_ => rig.Store.GetChangesAfter(before).SelectMany(s => s.Events).Any());
         var clusterEvent = Assert.Single(rig.Store.GetChangesAfter(before).SelectMany(s => s.Events));
         Assert.Equal(
             (EventType.RequestRefused, "vera", "local"),

@@ -23,7 +23,7 @@ public sealed class ControlApiTests
         using var response = await rig.DeployAsync("shop", Web);
         Assert.Equal(HttpStatusCode.Accepted, response.StatusCode);
         var change = await ApiRig.ReadAsync(response, ApiJsonContext.Default.StackChangeResponse);
-        await rig.WhenAsync(state => state.Find(change.DeploymentId!.Value)?.State == DeploymentState.Succeeded);
+        await rig.WaitUntilAsync(state => state.Find(change.DeploymentId!.Value)?.State == DeploymentState.Succeeded);
 
         var service = Assert.Single((await rig.CallAsync(ServiceApi.List.WithQuery("stack", "shop"))).Items);
         Assert.Equal(
@@ -217,7 +217,7 @@ public sealed class ControlApiTests
         var seen = ("If-Match", await rig.GetETagAsync("/v1/stacks/shop"));
 
         using var removal = await rig.SendAsync(HttpMethod.Delete, "/v1/stacks/shop", null, seen);
-        await rig.WhenAsync(state => state.FindStack("shop") is null);
+        await rig.WaitUntilAsync(state => state.FindStack("shop") is null);
         using var tooLate = await rig.DeployAsync("shop", Web, "", seen);
         using var anew = await rig.DeployAsync("shop", Web);
         using var stale = await rig.SendAsync(HttpMethod.Delete, "/v1/stacks/shop", null, seen);
@@ -321,7 +321,7 @@ public sealed class ControlApiTests
         using var again = await rig.SendAsync(HttpMethod.Delete, "/v1/stacks/shop", null, ("Idempotency-Key", "k1"));
 
         Assert.Equal(HttpStatusCode.Accepted, again.StatusCode);
-        await rig.WhenAsync(state => state.FindStack("shop") is null);
+        await rig.WaitUntilAsync(state => state.FindStack("shop") is null);
     }
 
     [Fact]
@@ -345,7 +345,7 @@ public sealed class ControlApiTests
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/shop_web/scale", """{"replicas":4}""")).Dispose();
         await rig.WhenInServiceAsync("shop", 4);
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/shop_web/update", """{"image":"web:2"}""")).Dispose();
-        await rig.WhenAsync(state => state.Tasks.Count(t => t.IsInService && t.Revision == 2) == 4);
+        await rig.WaitUntilAsync(state => state.Tasks.Count(t => t.IsInService && t.Revision == 2) == 4);
         (await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/stop")).Dispose();
         await rig.WhenInServiceAsync("shop", 0);
         (await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/start")).Dispose();
@@ -398,6 +398,6 @@ public sealed class ControlApiTests
     {
         (await rig.DeployAsync("shop", Web)).Dispose();
         await rig.WhenInServiceAsync("shop", 2);
-        await rig.WhenAsync(state => state.Deployments.All(d => d.State == DeploymentState.Succeeded));
+        await rig.WaitUntilAsync(state => state.Deployments.All(d => d.State == DeploymentState.Succeeded));
     }
 }

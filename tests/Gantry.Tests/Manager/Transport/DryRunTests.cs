@@ -343,7 +343,7 @@ public sealed partial class DryRunTests
             TestContext.Current.CancellationToken
         );
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/nightly/runs")).EnsureSuccessStatusCode().Dispose();
-        await rig.WhenAsync(state => state.Tasks.Any(t => t.Run == 1 && t.Observed.IsUnschedulable));
+        await rig.WaitUntilAsync(state => state.Tasks.Any(t => t.Run == 1 && t.Observed.IsUnschedulable));
         return rig;
     }
 
@@ -357,7 +357,7 @@ public sealed partial class DryRunTests
     private static async Task StopAsync(ApiRig rig)
     {
         (await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/stop")).EnsureSuccessStatusCode().Dispose();
-        await rig.WhenAsync(state =>
+        await rig.WaitUntilAsync(state =>
             state.Deployments.All(d => d.State == DeploymentState.Succeeded) && state.Tasks.All(t => t.HasEnded)
         );
     }

@@ -37,9 +37,9 @@ public sealed class IdempotencyStoreTests
     {
         await using var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("shop", "services: {job: {image: job:1, deploy: {mode: replicated-job}}}")).Dispose();
-        await rig.WhenAsync(state => state.JobRuns.Any());
+        await rig.WaitUntilAsync(state => state.JobRuns.Any());
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/job/runs/cancel", "{}")).Dispose();
-        await rig.WhenAsync(state => state.JobRuns.All(run => run.FinishedAt is not null));
+        await rig.WaitUntilAsync(state => state.JobRuns.All(run => run.FinishedAt is not null));
         var first = await ApiRig.ReadAsync(
             await PostAsync(rig, "/v1/services/job/runs"),
             ApiJsonContext.Default.JobRun
@@ -65,7 +65,7 @@ public sealed class IdempotencyStoreTests
         var first = await (await PostAsync(rig, Tokens)).Content.ReadAsStringAsync(Ct);
         var early = rig.Store.Current.GetAll<IdempotencyRecord>().Single();
         rig.StartLoop(rig.App.Services.GetServices<LeaderLoop>().OfType<IdempotencyLoop>().Single());
-        await rig.WhenAsync(state => state.GetAll<IdempotencyRecord>().Single() != early);
+        await rig.WaitUntilAsync(state => state.GetAll<IdempotencyRecord>().Single() != early);
         (await rig.SendAsync(HttpMethod.Post, "/v1/data-key/rotate")).EnsureSuccessStatusCode();
 
         rig.Cipher = new DataKeyCipher(Assert.Single(keys));
@@ -115,7 +115,7 @@ public sealed class IdempotencyStoreTests
 
         rig.StartLoop(rig.App.Services.GetServices<LeaderLoop>().OfType<IdempotencyLoop>().Single());
 
-        await rig.WhenAsync(state => state.FindByName<IdempotencyRecord>("old") is null);
+        await rig.WaitUntilAsync(state => state.FindByName<IdempotencyRecord>("old") is null);
         Assert.Single(rig.Store.Current.GetAll<IdempotencyRecord>());
     }
 

@@ -104,7 +104,7 @@ public sealed class ProblemTests
         await using var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("one", "services: {web: {image: web:1}}")).Dispose();
         (await rig.DeployAsync("two", "services: {web: {image: web:1}}")).Dispose();
-        await rig.WhenAsync(state => state.Services.Count() == 2);
+        await rig.WaitUntilAsync(state => state.Services.Count() == 2);
 
         using var response = await rig.SendAsync(HttpMethod.Get, "/v1/services/web");
 

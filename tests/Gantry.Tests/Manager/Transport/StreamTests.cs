@@ -148,7 +148,7 @@ public sealed class StreamTests
         await using var rig = await CreateDeployedRigAsync();
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":1}""")).Dispose();
         var task = rig.Store.Current.Tasks.Single(t => t.Slot == 2).Id;
-        await rig.WhenAsync(state => state.Find(task)!.HasEnded);
+        await rig.WaitUntilAsync(state => state.Find(task)!.HasEnded);
         await rig.Store.UpdateAsync(
             tx =>
             {
@@ -170,7 +170,7 @@ public sealed class StreamTests
         await using var rig = await CreateDeployedRigAsync();
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":1}""")).Dispose();
         var task = rig.Store.Current.Tasks.Single(t => t.Slot == 2).Id;
-        await rig.WhenAsync(state => state.Find(task)!.HasEnded);
+        await rig.WaitUntilAsync(state => state.Find(task)!.HasEnded);
         var requested = new List<NodeCommand>();
         rig.Worker = request =>
         {
@@ -198,7 +198,7 @@ public sealed class StreamTests
         await using var rig = await CreateDeployedRigAsync();
         (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/scale", """{"replicas":1}""")).Dispose();
         var task = rig.Store.Current.Tasks.Single(t => t.Slot == 2).Id;
-        await rig.WhenAsync(state => state.Find(task)!.HasEnded);
+        await rig.WaitUntilAsync(state => state.Find(task)!.HasEnded);
         rig.Worker = _ => Lines([("last words", 5)]);
 
         var text = await rig.Http.GetStringAsync($"/v1/tasks/{task}/logs?follow=true&tail=5", Ct);

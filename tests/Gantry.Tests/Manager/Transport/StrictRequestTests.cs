@@ -137,7 +137,7 @@ public sealed class StrictRequestTests
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
         (await rig.SendAsync(HttpMethod.Delete, "/v1/stacks/shop")).Dispose();
-        await rig.WhenAsync(state => state.FindStack("shop") is null);
+        await rig.WaitUntilAsync(state => state.FindStack("shop") is null);
 
         Assert.NotEmpty((await rig.CallAsync(EventApi.List.WithQuery("stack", "shop"))).Items);
         Assert.Empty((await rig.CallAsync(EventApi.List.WithQuery("stack", "nosuch"))).Items);

@@ -55,7 +55,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         await _worker.Node.Networks.EnsureAsync("shop_default", mustBePlain: false, Ct);
 
         Assert.Equal("bridge", (await _worker.Engine.Networks.InspectAsync("shop_default", Ct)).Driver);
-        Assert.Equal("overlay", Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made).Driver);
+        Assert.Equal("overlay", Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Created).Driver);
     }
 
     /// <summary>
@@ -194,7 +194,10 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
 
         _worker.Node.Networks.Assign([network with { Subnet = "10.128.1.0/25" }]);
         await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)?.State == TaskState.Running);
-        Assert.Equal("10.128.1.0/25", Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made).Subnet);
+        Assert.Equal(
+            "10.128.1.0/25",
+            Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Created).Subnet
+        );
     }
 
     [Fact]
@@ -340,12 +343,12 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
         await _worker.Node.Networks.EnsureAsync("shop_back", mustBePlain: false, Ct);
         Assert.Equal(
             Format(actual with { Subnet = "10.128.0.0/25" }),
-            Format(Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made))
+            Format(Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Created))
         );
 
         _worker.Node.Networks.Assign([assigned with { Spec = new NetworkSpec("shop_back") }]);
 
-        var reported = Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made);
+        var reported = Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Created);
         Assert.True(reported.Internal);
         Assert.Equal(["mtu"], reported.Options.Keys);
         Assert.Equal(["tier"], reported.Labels.Keys);
@@ -374,7 +377,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
 
         Assert.Equal(
             Format(desired with { Subnet = "10.128.0.0/25" }),
-            Format(Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Made))
+            Format(Assert.Single((await _worker.Node.Networks.GetInventoryAsync(Ct)).Created))
         );
     }
 

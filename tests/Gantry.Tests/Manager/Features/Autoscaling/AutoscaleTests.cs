@@ -104,7 +104,7 @@ public sealed class AutoscaleTests : IAsyncLifetime
         const string Stuck =
             "services: {web: {image: web:3, deploy: {placement: {constraints: [node.labels.a == b]}}, x-gantry: {autoscale: {max: 9, cpu: 0.5}}}}";
         (await _rig.DeployAsync("shop", Stuck)).EnsureSuccessStatusCode().Dispose();
-        await _rig.WhenAsync(_ => Service.Rollout is not null);
+        await _rig.WaitUntilAsync(_ => Service.Rollout is not null);
         Report(cores: 50, unreported: 0);
         await _loop.EvaluateAsync(_now, Ct);
         Assert.Equal(3, Service.Spec.Replicas);
@@ -146,7 +146,7 @@ public sealed class AutoscaleTests : IAsyncLifetime
         var name = VolumeNameTemplate.Expand(AnonymousVolume.GetNameTemplate("shop_web", "/db"), 1, null);
         var copy = new VolumeCopy(name, 0, VolumeCopyState.Current) { Service = "shop_web", Path = "/db" };
         await _rig.Store.UpdateAsync(tx => tx.Put(tx.State.Nodes.Single() with { VolumeCopies = [copy] }), Ct);
-        await _rig.WhenAsync(_ => Service.ImageVolumePaths.Count > 0);
+        await _rig.WaitUntilAsync(_ => Service.ImageVolumePaths.Count > 0);
 
         Assert.Equal(1, await MeasureAsync(cores: 2));
         var item = await _rig.CallAsync(ServiceApi.Get.Bind("shop_web"));
@@ -243,7 +243,7 @@ public sealed class AutoscaleTests : IAsyncLifetime
     private async Task<int> EvaluateAsync()
     {
         await _loop.EvaluateAsync(_now, Ct);
-        await _rig.WhenAsync(state =>
+        await _rig.WaitUntilAsync(state =>
             state.Tasks.Count(t => t is { IsInService: true, InServiceSince: not null }) == Service.Spec.Replicas
         );
         return Service.Spec.Replicas;

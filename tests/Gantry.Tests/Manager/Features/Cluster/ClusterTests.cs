@@ -49,7 +49,7 @@ public sealed class ClusterTests
 
         response.EnsureSuccessStatusCode();
         // This must happen immediately, before the full reconciliation that runs every 30 s.
-        await rig.WhenAsync(
+        await rig.WaitUntilAsync(
             state =>
                 state.Networks.All(n => n.Problems.Count == 0 && n.Subnets.Values.SequenceEqual(["172.20.0.0/25"])),
             seconds: 15
@@ -118,7 +118,7 @@ public sealed class ClusterTests
             )
         ).Dispose();
 
-        await rig.WhenAsync(state => state.Tasks.Count(t => t.NodeId is not null) == 4);
+        await rig.WaitUntilAsync(state => state.Tasks.Count(t => t.NodeId is not null) == 4);
         Assert.Equal(nodes, rig.Store.Current.Tasks.Select(t => t.NodeId).Distinct().Count());
     }
 

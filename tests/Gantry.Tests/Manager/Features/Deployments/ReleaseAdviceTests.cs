@@ -49,7 +49,7 @@ public sealed class ReleaseAdviceTests
         )
             .EnsureSuccessStatusCode()
             .Dispose();
-        await rig.WhenAsync(state => state.Services.Any());
+        await rig.WaitUntilAsync(state => state.Services.Any());
         var jobs = await rig.CallAsync(JobApi.List);
         var runs = Gantry
             .Model.Jobs.CronSchedule.FromPolicy(rig.Store.Current.Services.Single().Spec.Cron!)!

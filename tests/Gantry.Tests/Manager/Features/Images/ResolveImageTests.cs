@@ -265,5 +265,5 @@ public sealed class ResolveImageTests
         JsonSerializer.Serialize(plan, ApiJsonContext.Default.StackChangePlan);
 
     private static Task WhenDoneAsync(ApiRig rig) =>
-        rig.WhenAsync(state => state.Deployments.All(d => d.State == DeploymentState.Succeeded));
+        rig.WaitUntilAsync(state => state.Deployments.All(d => d.State == DeploymentState.Succeeded));
 }

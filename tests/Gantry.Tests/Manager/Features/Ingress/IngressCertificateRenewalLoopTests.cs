@@ -55,7 +55,7 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
 
         await RouteAsync("api", "own.test", IngressTlsKeywords.Internal);
 
-        Assert.Equal(1, (await WhenAsync(GeneratedIngressCertificateNames.GetInternalName("own.test"))).Version);
+        Assert.Equal(1, (await WaitUntilAsync(GeneratedIngressCertificateNames.GetInternalName("own.test"))).Version);
         Assert.Null(_store.Current.FindCertificate(GeneratedIngressCertificateNames.GetAcmeName("slow.test")));
     }
 
@@ -79,7 +79,7 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
                 );
         }
 
-        var certificate = await WhenAsync(GeneratedIngressCertificateNames.GetAcmeName("bad.test"));
+        var certificate = await WaitUntilAsync(GeneratedIngressCertificateNames.GetAcmeName("bad.test"));
         Assert.EndsWith(".", certificate.Problem, StringComparison.Ordinal);
         Assert.True(certificate.RetryAt > before.AddSeconds(30));
     }
@@ -114,7 +114,7 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
             await requested.GetStream().CopyToAsync(Stream.Null, Ct);
         }
 
-        var certificate = await WhenAsync(GeneratedIngressCertificateNames.GetAcmeName("many.test"));
+        var certificate = await WaitUntilAsync(GeneratedIngressCertificateNames.GetAcmeName("many.test"));
         Assert.Contains("Too many orders.", certificate.Problem, StringComparison.Ordinal);
         Assert.InRange(certificate.RetryAt!.Value.AddHours(-3), before, TimeProvider.System.GetUtcNow());
     }
@@ -149,7 +149,7 @@ public sealed class IngressCertificateRenewalLoopTests : IAsyncLifetime
         );
     }
 
-    private async Task<StoredIngressCertificate> WhenAsync(string name)
+    private async Task<StoredIngressCertificate> WaitUntilAsync(string name)
     {
         using var timeoutCts = CancellationTokenSource.CreateLinkedTokenSource(Ct);
         timeoutCts.CancelAfter(WaitTimeout);

@@ -23,7 +23,7 @@ public sealed class FinishedCommandTests
             """{"command":["true"]}"""
         );
         var run = await ApiRig.ReadAsync(started, ApiJsonContext.Default.JobRun);
-        await rig.WhenAsync(state => state.FindRun(run.ServiceId, run.Number) is { HasFinished: true });
+        await rig.WaitUntilAsync(state => state.FindRun(run.ServiceId, run.Number) is { HasFinished: true });
 
         var json = ApiJsonContext.Default;
         Assert.Equal(

@@ -158,5 +158,5 @@ public sealed class NodeOperationTests
     }
 
     private static Task WaitAsync(ApiRig rig, int id, NodeOperationState expected) =>
-        rig.WhenAsync(state => state.FindOperation(id)?.State == expected);
+        rig.WaitUntilAsync(state => state.FindOperation(id)?.State == expected);
 }

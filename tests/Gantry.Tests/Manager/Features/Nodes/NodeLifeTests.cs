@@ -63,12 +63,14 @@ public sealed class NodeLifeTests
 
         (await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n2?force=true")).EnsureSuccessStatusCode().Dispose();
 
-        await rig.WhenAsync(state => state.Tasks.Any(t => t.IsInService && state.Find(t.NodeId!.Value)?.Name == "n1"));
+        await rig.WaitUntilAsync(state =>
+            state.Tasks.Any(t => t.IsInService && state.Find(t.NodeId!.Value)?.Name == "n1")
+        );
         Assert.Matches(
             "node .*removed",
             Assert.Single(rig.Store.Current.Tasks, t => t.State == TaskState.Orphaned).Observed.Message
         );
-        await rig.WhenAsync(state => state.Networks.All(n => !n.Subnets.ContainsKey(Other)));
+        await rig.WaitUntilAsync(state => state.Networks.All(n => !n.Subnets.ContainsKey(Other)));
         Assert.Contains(await EventsAsync(rig), e =>
             e.Message == "ann removed node n2. Its task is replaced on other nodes."
         );

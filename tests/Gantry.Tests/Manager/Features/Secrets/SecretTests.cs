@@ -226,7 +226,7 @@ public sealed class SecretTests
 
         Assert.Equal([1, 2], needed.Order());
         (await rig.DeployAsync("shop", WithMonitor("1ms"))).EnsureSuccessStatusCode().Dispose();
-        await rig.WhenAsync(state =>
+        await rig.WaitUntilAsync(state =>
             SecretConsumerFinder.GetNeededVersions(state, SecretKind.Secret, "key").SequenceEqual([2])
         );
 

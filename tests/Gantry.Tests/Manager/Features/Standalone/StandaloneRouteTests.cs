@@ -35,7 +35,7 @@ public sealed class StandaloneRouteTests
         await ExpectAsync(rig, HttpStatusCode.Conflict, HttpMethod.Post, $"/v1/tasks/{task.Id}/stop");
 
         await ExpectAsync(rig, HttpStatusCode.OK, HttpMethod.Delete, $"/v1/tasks/{task.Id}");
-        await rig.WhenAsync(state => state.FindStack("once") is null);
+        await rig.WaitUntilAsync(state => state.FindStack("once") is null);
     }
 
     [Theory]
@@ -101,7 +101,7 @@ public sealed class StandaloneRouteTests
 
         await ExpectAsync(rig, HttpStatusCode.OK, HttpMethod.Delete, $"/v1/tasks/{first}");
 
-        await rig.WhenAsync(state => state.Tasks.Any(t => t.Id != first && t.IsInService));
+        await rig.WaitUntilAsync(state => state.Tasks.Any(t => t.Id != first && t.IsInService));
     }
 
     [Fact]
@@ -126,7 +126,7 @@ public sealed class StandaloneRouteTests
         await ExpectAsync(rig, HttpStatusCode.Conflict, HttpMethod.Delete, "/v1/networks/back");
         await rig.WhenInServiceAsync("shop", 1);
         await ExpectAsync(rig, HttpStatusCode.Accepted, HttpMethod.Delete, "/v1/stacks/shop");
-        await rig.WhenAsync(state => state.FindStack("shop") is null);
+        await rig.WaitUntilAsync(state => state.FindStack("shop") is null);
 
         Assert.True(rig.Store.Current.FindNetwork("back")?.Spec.Internal);
         await ExpectAsync(rig, HttpStatusCode.OK, HttpMethod.Delete, "/v1/networks/back");
@@ -154,7 +154,7 @@ public sealed class StandaloneRouteTests
             .Dispose();
         await rig.WhenInServiceAsync("shop", 1);
         await ExpectAsync(rig, HttpStatusCode.Accepted, HttpMethod.Delete, "/v1/stacks/shop?volumes=true");
-        await rig.WhenAsync(state => state.FindStack("shop") is null);
+        await rig.WaitUntilAsync(state => state.FindStack("shop") is null);
 
         var volume = rig.Store.Current.FindVolume("files")!;
         Assert.Equal(("size=1g", false, 1), (volume.Spec.Options["o"], volume.IsRemoved, volume.Homes.Count));
@@ -173,7 +173,7 @@ public sealed class StandaloneRouteTests
 
         await ExpectAsync(rig, HttpStatusCode.UnprocessableEntity, HttpMethod.Delete, "/v1/volumes/files");
         await ExpectAsync(rig, HttpStatusCode.Accepted, HttpMethod.Delete, "/v1/stacks/shop");
-        await rig.WhenAsync(state => state.FindStack("shop") is null);
+        await rig.WaitUntilAsync(state => state.FindStack("shop") is null);
 
         await ExpectAsync(rig, HttpStatusCode.OK, HttpMethod.Delete, "/v1/volumes/files");
         await ExpectAsync(rig, HttpStatusCode.NotFound, HttpMethod.Get, "/v1/volumes/files");

@@ -31,11 +31,11 @@ public sealed class WebhookTests
 
         Assert.Equal(HttpStatusCode.Accepted, first.StatusCode);
         Assert.Equal(await GetDeployment(first), await GetDeployment(repeated));
-        await rig.WhenAsync(state => state.GetServices("shop").Single().FileSpec.Container.ImageDigest == New);
+        await rig.WaitUntilAsync(state => state.GetServices("shop").Single().FileSpec.Container.ImageDigest == New);
         Assert.Equal("ci", rig.Store.Current.FindStack("shop")?.UpdatedBy);
 
         // Another delivery without a newer image changes nothing.
-        await rig.WhenAsync(state => state.Deployments.All(d => d.State != DeploymentState.Running));
+        await rig.WaitUntilAsync(state => state.Deployments.All(d => d.State != DeploymentState.Running));
         using var next = await DeliverAsync(rig, key, "{}");
         Assert.Equal(
             ["shop already runs the newest images."],

@@ -15,7 +15,7 @@ public sealed class SharedVolumeWarningTests
             .EnsureSuccessStatusCode()
             .Dispose();
         (await rig.DeployAsync("one", Compose("rw"))).EnsureSuccessStatusCode().Dispose();
-        await rig.WhenAsync(state => state.GetServices("one").Any());
+        await rig.WaitUntilAsync(state => state.GetServices("one").Any());
 
         using var response = await rig.DeployAsync("two", Compose(mode), "?dryRun=true");
 

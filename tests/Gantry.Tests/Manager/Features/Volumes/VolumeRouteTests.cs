@@ -146,7 +146,7 @@ public sealed class VolumeRouteTests
                 Web.Replace("image: web:1", "image: web:1, deploy: {replicas: 0}", StringComparison.Ordinal)
             )
         ).Dispose();
-        await rig.WhenAsync(state => state.FindVolume("shop_data") is not null);
+        await rig.WaitUntilAsync(state => state.FindVolume("shop_data") is not null);
 
         Assert.Equal([rig.Store.Current.FindNode("n1")!.Id], rig.Store.Current.FindVolume("shop_data")!.Nodes);
     }

@@ -145,7 +145,7 @@ public sealed class OpenApiDocumentTests
         await using var rig = await ApiRig.StartAsync();
         (await rig.DeployAsync("one", "services: {twice: {image: web:1}}")).Dispose();
         (await rig.DeployAsync("two", "services: {twice: {image: web:1}}")).Dispose();
-        await rig.WhenAsync(state => state.Services.Count() == 2);
+        await rig.WaitUntilAsync(state => state.Services.Count() == 2);
 
         using var response = await rig.SendAsync(new HttpMethod(method), path);
 

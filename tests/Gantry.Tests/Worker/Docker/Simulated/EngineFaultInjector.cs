@@ -68,7 +68,7 @@ internal sealed class EngineFaultInjector(TimeProvider time, EngineTimeouts time
     {
         ct.ThrowIfCancellationRequested();
         var limit = timeout ?? timeouts.Call;
-        var (hang, _) = State(call);
+        var (hang, _) = GetState(call);
         if (hang is not null)
         {
             try
@@ -83,7 +83,7 @@ internal sealed class EngineFaultInjector(TimeProvider time, EngineTimeouts time
 
         if (Duration(call) is { Ticks: > 0 } duration)
             await DuringAsync(call, token => Task.Delay(duration, time, token), ct);
-        State(call);
+        GetState(call);
         if (Fault(call) is { } fault)
             throw fault;
     }
@@ -91,7 +91,7 @@ internal sealed class EngineFaultInjector(TimeProvider time, EngineTimeouts time
     /// <summary>Awaits a long operation, and aborts it when the engine goes down.</summary>
     public async Task DuringAsync(EngineCallDescription call, Func<CancellationToken, Task> work, CancellationToken ct)
     {
-        var (_, broken) = State(call);
+        var (_, broken) = GetState(call);
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var working = work(stop.Token);
         if (await Task.WhenAny(working, broken) != working)
@@ -109,7 +109,7 @@ internal sealed class EngineFaultInjector(TimeProvider time, EngineTimeouts time
     public static EngineException Broken(EngineCallDescription call) =>
         EngineException.CreateUnreachable(call, Address, "the connection broke", cause: null);
 
-    private (Task? Hang, Task Broken) State(EngineCallDescription call)
+    private (Task? Hang, Task Broken) GetState(EngineCallDescription call)
     {
         lock (_lock)
         {

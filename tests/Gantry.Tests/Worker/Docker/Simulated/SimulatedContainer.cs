@@ -76,7 +76,7 @@ internal sealed class SimulatedContainer(
         foreach (var line in image.Output)
             Log.Add((EngineTimestamp.From(_startedAt), line + "\n"));
         Publish("start");
-        state.OnStartOrEnd?.Invoke(Details());
+        state.OnStartOrEnd?.Invoke(GetDetails());
         PlanHealth();
         if (image.RunsFor is { } span)
             Plan(_startedAt + span, () => End(image.ExitCode, image.RunsOutOfMemory));
@@ -96,14 +96,14 @@ internal sealed class SimulatedContainer(
         if (signal is "SIGKILL" or "KILL" or "9")
             End(Killed, isOutOfMemory: false);
         else if (signal is "SIGTERM" or "TERM" or "15" || signal == body.StopSignal)
-            ObeyAfter(image.StopsAfter);
+            StopAfter(image.StopsAfter);
     }
 
     public void Stop(TimeSpan grace)
     {
         Publish("kill", ("signal", body.StopSignal ?? "15"));
         if (image.StopsAfter < grace)
-            ObeyAfter(image.StopsAfter);
+            StopAfter(image.StopsAfter);
         else
             Plan(state.Time.GetUtcNow() + grace, () => Signal("9"));
         Rearm();
@@ -139,14 +139,14 @@ internal sealed class SimulatedContainer(
         foreach (var (network, endpoint) in Endpoints.ToList())
         {
             if (endpoint.IpAddress is { Length: > 0 } address)
-                state.Network(network)?.Return(address);
+                state.GetNetwork(network)?.Return(address);
             Endpoints[network] = endpoint with { IpAddress = "" };
         }
 
         if (isOutOfMemory)
             Publish("oom");
         Publish("die", ("exitCode", exitCode.ToString(CultureInfo.InvariantCulture)));
-        state.OnStartOrEnd?.Invoke(Details());
+        state.OnStartOrEnd?.Invoke(GetDetails());
         _ended.TrySetResult();
     }
 
@@ -162,7 +162,7 @@ internal sealed class SimulatedContainer(
         state.Events.Publish("container", action, id, attributes);
     }
 
-    public ContainerDetails Details() =>
+    public ContainerDetails GetDetails() =>
         new()
         {
             Id = id,
@@ -186,7 +186,7 @@ internal sealed class SimulatedContainer(
             },
             Config = body,
             HostConfig = HostConfig,
-            NetworkSettings = Addresses(),
+            NetworkSettings = GetAddresses(),
             Mounts =
             [
                 .. Volumes.Select(v => new MountPoint
@@ -199,7 +199,7 @@ internal sealed class SimulatedContainer(
             ],
         };
 
-    public ContainerSummary Summary() =>
+    public ContainerSummary GetSummary() =>
         new()
         {
             Id = id,
@@ -225,10 +225,10 @@ internal sealed class SimulatedContainer(
                     Writable = true,
                 }),
             ],
-            NetworkSettings = Addresses(),
+            NetworkSettings = GetAddresses(),
         };
 
-    private NetworkSettings Addresses() =>
+    private NetworkSettings GetAddresses() =>
         new()
         {
             Networks = Endpoints.ToDictionary(),
@@ -261,7 +261,7 @@ internal sealed class SimulatedContainer(
         Publish("health_status: " + health);
     }
 
-    private void ObeyAfter(TimeSpan span)
+    private void StopAfter(TimeSpan span)
     {
         if (span == TimeSpan.Zero)
             End(image.StopExitCode, isOutOfMemory: false);

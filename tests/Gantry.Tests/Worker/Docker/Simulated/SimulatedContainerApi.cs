@@ -49,7 +49,7 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
 
             var container = new SimulatedContainer(
                 state,
-                state.NextId(),
+                state.CreateId(),
                 state.LastNumber,
                 name,
                 body,
@@ -73,7 +73,7 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
         await state.Gate.EnterAsync(call, ct);
         lock (state.Lock)
         {
-            var found = state.Container(call, container);
+            var found = state.GetContainer(call, container);
             if (found.IsRunning)
                 return;
             try
@@ -99,7 +99,7 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
         Task ended;
         lock (state.Lock)
         {
-            var found = state.Container(call, container);
+            var found = state.GetContainer(call, container);
             if (!found.IsRunning)
                 return;
             found.Stop(grace);
@@ -117,7 +117,7 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
         await state.Gate.EnterAsync(call, ct);
         lock (state.Lock)
         {
-            var found = state.Container(call, container);
+            var found = state.GetContainer(call, container);
             if (!found.IsRunning)
                 throw SimulatedErrorFactory.Conflict(
                     call,
@@ -133,7 +133,7 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
         await state.Gate.EnterAsync(call, ct);
         lock (state.Lock)
         {
-            var found = state.Container(call, container);
+            var found = state.GetContainer(call, container);
             if (!found.IsRunning || found.IsPaused)
                 throw SimulatedErrorFactory.Conflict(
                     call,
@@ -150,7 +150,7 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
         await state.Gate.EnterAsync(call, ct);
         lock (state.Lock)
         {
-            var found = state.Container(call, container);
+            var found = state.GetContainer(call, container);
             if (!found.IsPaused)
                 throw SimulatedErrorFactory.ServerError(call, $"Container {found.Id} is not paused");
             found.Unpause();
@@ -163,7 +163,7 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
         var call = new EngineCallDescription("inspect container", container);
         await state.Gate.EnterAsync(call, ct);
         lock (state.Lock)
-            return state.Container(call, container).Details();
+            return state.GetContainer(call, container).GetDetails();
     }
 
     public async Task<IReadOnlyList<ContainerSummary>> ListAsync(
@@ -184,7 +184,7 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
                     .Reverse()
                     .Where(c => all || c.IsRunning || filter.Terms.ContainsKey("status"))
                     .Where(c => Matches(call, filter, c))
-                    .Select(c => c.Summary()),
+                    .Select(c => c.GetSummary()),
             ];
         }
     }
@@ -195,7 +195,7 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
         await state.Gate.EnterAsync(call, ct);
         lock (state.Lock)
         {
-            var found = state.Container(call, container);
+            var found = state.GetContainer(call, container);
             if (found.IsRunning && !force)
             {
                 throw SimulatedErrorFactory.Conflict(
@@ -219,7 +219,7 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
         var call = new EngineCallDescription("copy files from container", container);
         await state.Gate.EnterAsync(call, ct);
         lock (state.Lock)
-            return SimulatedVolumeFiles.Read(state, call, state.Container(call, container), path);
+            return SimulatedVolumeFiles.Read(state, call, state.GetContainer(call, container), path);
     }
 
     public async Task WriteFilesAsync(string container, string folder, Stream tar, CancellationToken ct)
@@ -229,7 +229,7 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
         var archive = new MemoryStream();
         await tar.CopyToAsync(archive, ct);
         lock (state.Lock)
-            SimulatedVolumeFiles.Write(state, call, state.Container(call, container), folder, archive.ToArray());
+            SimulatedVolumeFiles.Write(state, call, state.GetContainer(call, container), folder, archive.ToArray());
     }
 
     public async Task<ContainerExit> WaitAsync(string container, CancellationToken ct)
@@ -240,7 +240,7 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
         Task ended;
         lock (state.Lock)
         {
-            found = state.Container(call, container);
+            found = state.GetContainer(call, container);
             ended = found.IsRunning ? found.Ended : Task.CompletedTask;
         }
 
@@ -260,7 +260,7 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
         List<(EngineTimestamp At, string Text)> lines;
         lock (state.Lock)
         {
-            var found = state.Container(call, container);
+            var found = state.GetContainer(call, container);
             ended = found.IsRunning ? found.Ended : Task.CompletedTask;
             lines =
             [

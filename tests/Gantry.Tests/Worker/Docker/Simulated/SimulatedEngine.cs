@@ -150,7 +150,7 @@ internal sealed class SimulatedEngine : IEngine
         lock (_state.Lock)
         {
             if (!_state.Containers.Exists(container => container.IsRunning))
-                _state.Network("bridge")!.Created = _state.Time.GetUtcNow();
+                _state.GetNetwork("bridge")!.Created = _state.Time.GetUtcNow();
         }
 
         Gate.ComeUp();
@@ -160,7 +160,7 @@ internal sealed class SimulatedEngine : IEngine
     public List<ContainerDetails> ListContainers()
     {
         lock (_state.Lock)
-            return _state.Containers.ConvertAll(container => container.Details());
+            return _state.Containers.ConvertAll(container => container.GetDetails());
     }
 
     /// <summary>Lets the process of a container end by itself.</summary>

@@ -51,11 +51,12 @@ internal sealed class SimulatedEngineState(
     public SortedSet<int> ForeignPorts { get; } = [];
 
     /// <summary>Returns 64 hex digits that look like an engine's id and are the same in every run.</summary>
-    public string NextId() => Digest($"{seed}/{++LastNumber}");
+    public string CreateId() => ComputeDigest($"{seed}/{++LastNumber}");
 
-    public static string Digest(string text) => Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
+    public static string ComputeDigest(string text) =>
+        Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)));
 
-    public SimulatedContainer Container(EngineCallDescription call, string idOrName) =>
+    public SimulatedContainer GetContainer(EngineCallDescription call, string idOrName) =>
         Containers.Find(c => c.Id == idOrName || c.Name == idOrName.TrimStart('/'))
         ?? (Containers.FindAll(c => c.Id.StartsWith(idOrName, StringComparison.Ordinal)) is [var only] ? only : null)
         ?? throw SimulatedErrorFactory.NoSuchContainer(call, idOrName);
@@ -67,7 +68,7 @@ internal sealed class SimulatedEngineState(
             Directory.Delete(Path.Combine(VolumesFolder, name), recursive: true);
     }
 
-    public SimulatedNetwork? Network(string idOrName) =>
+    public SimulatedNetwork? GetNetwork(string idOrName) =>
         Networks.Find(n => n.Id == idOrName) ?? Networks.Find(n => n.Body.Name == idOrName);
 
     /// <param name="label"><c>key</c> or <c>key=value</c>.</param>

@@ -19,7 +19,7 @@ internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExec
         await state.Gate.EnterAsync(call, ct);
         lock (state.Lock)
         {
-            var found = state.Container(call, container);
+            var found = state.GetContainer(call, container);
             if (!found.IsRunning)
                 throw SimulatedErrorFactory.Conflict(call, $"Container {found.Id} is not running");
             if (found.IsPaused)
@@ -27,7 +27,7 @@ internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExec
                     call,
                     $"Container {found.Id} is paused, unpause the container before exec"
                 );
-            var id = state.NextId();
+            var id = state.CreateId();
             _execs.Add(id, (found, body, ExitCode: null));
             return id;
         }
@@ -48,7 +48,7 @@ internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExec
             var outcome = container.Image.Exec(body.Cmd);
             _execs[exec] = (container, body, outcome.ExitCode);
             return new ExecProcessConnection(
-                new SimulatedProcessConnection(Frame(Encoding.UTF8.GetBytes(outcome.Output), tty)),
+                new SimulatedProcessConnection(BuildFrame(Encoding.UTF8.GetBytes(outcome.Output), tty)),
                 tty,
                 closeInput: () => { },
                 createError: _ => EngineFaultInjector.Broken(call)
@@ -86,7 +86,7 @@ internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExec
         }
     }
 
-    private static byte[] Frame(byte[] output, bool tty)
+    private static byte[] BuildFrame(byte[] output, bool tty)
     {
         if (tty || output.Length == 0)
             return output;

@@ -13,12 +13,12 @@ internal static class SimulatedHostResourceAllocator
     {
         var body = container.Body;
         foreach (
-            var (network, endpoint) in Networks(body.NetworkingConfig?.EndpointsConfig, body.HostConfig?.NetworkMode)
+            var (network, endpoint) in GetNetworks(body.NetworkingConfig?.EndpointsConfig, body.HostConfig?.NetworkMode)
         )
             container.Endpoints[network] = endpoint;
-        foreach (var (name, path) in Volumes(body.HostConfig ?? new HostConfig(), body.Volumes))
+        foreach (var (name, path) in GetVolumes(body.HostConfig ?? new HostConfig(), body.Volumes))
         {
-            var volume = name ?? state.NextId();
+            var volume = name ?? state.CreateId();
             SimulatedVolumeApi.Ensure(state, new CreateVolumeRequest(volume));
             container.Volumes.Add((volume, path, IsAnonymous: name is null));
         }
@@ -29,11 +29,11 @@ internal static class SimulatedHostResourceAllocator
     /// </exception>
     public static void Occupy(SimulatedEngineState state, EngineCallDescription call, SimulatedContainer container)
     {
-        foreach (var port in HostPorts(container))
+        foreach (var port in GetHostPorts(container))
         {
             if (
                 state.ForeignPorts.Contains(port)
-                || state.Containers.Any(c => c.IsRunning && HostPorts(c).Contains(port))
+                || state.Containers.Any(c => c.IsRunning && GetHostPorts(c).Contains(port))
             )
             {
                 throw SimulatedErrorFactory.ServerError(
@@ -48,7 +48,7 @@ internal static class SimulatedHostResourceAllocator
             .Endpoints.Keys.Select(name =>
                 (
                     Name: name,
-                    Network: state.Network(name)
+                    Network: state.GetNetwork(name)
                         ?? throw SimulatedErrorFactory.NotFound(call, $"network {name} not found")
                 )
             )
@@ -85,13 +85,13 @@ internal static class SimulatedHostResourceAllocator
             .Where(binding => body.ExposedPorts?.ContainsKey(binding.Key) is true)
             .ToDictionary();
 
-    private static IEnumerable<int> HostPorts(SimulatedContainer container) =>
+    private static IEnumerable<int> GetHostPorts(SimulatedContainer container) =>
         PublishPorts(container.Body)
             .Values.SelectMany(bindings => bindings ?? [])
             .Where(b => !string.IsNullOrEmpty(b.HostPort))
             .Select(b => int.Parse(b.HostPort ?? "", CultureInfo.InvariantCulture));
 
-    private static IEnumerable<KeyValuePair<string, EndpointSettings>> Networks(
+    private static IEnumerable<KeyValuePair<string, EndpointSettings>> GetNetworks(
         IReadOnlyDictionary<string, EndpointSettings>? endpoints,
         string? mode
     )
@@ -103,7 +103,7 @@ internal static class SimulatedHostResourceAllocator
         return [new(mode is null or "default" ? "bridge" : mode, new EndpointSettings())];
     }
 
-    private static IEnumerable<(string? Name, string Path)> Volumes(
+    private static IEnumerable<(string? Name, string Path)> GetVolumes(
         HostConfig host,
         IReadOnlyDictionary<string, EmptyObject>? anonymous
     ) =>

@@ -72,12 +72,12 @@ internal sealed partial record SimulatedImage
 
     private static SimulatedImage With(SimulatedImage image, string word)
     {
-        var match = Word().Match(word);
+        var match = ApplyWord().Match(word);
         var number = match.Groups["number"] is { Success: true } n
             ? int.Parse(n.Value, CultureInfo.InvariantCulture)
             : 0;
         var span = match.Groups["span"] is { Success: true } s
-            ? Span(s.Value, match.Groups["unit"].Value)
+            ? ParseSpan(s.Value, match.Groups["unit"].Value)
             : TimeSpan.Zero;
         return match.Groups["verb"].Value switch
         {
@@ -100,7 +100,7 @@ internal sealed partial record SimulatedImage
         };
     }
 
-    private static TimeSpan Span(string amount, string unit)
+    private static TimeSpan ParseSpan(string amount, string unit)
     {
         var value = int.Parse(amount, CultureInfo.InvariantCulture);
         return unit switch
@@ -116,7 +116,7 @@ internal sealed partial record SimulatedImage
             + "(-after-(?<span>[0-9]{1,6})(?<unit>ms|s|m))?|(?<verb>oom|healthy|unhealthy|stops)-after-(?<span>[0-9]{1,6})(?<unit>ms|s|m)"
             + "|(?<verb>pull)-(?<span>[0-9]{1,6})(?<unit>ms|s|m))$"
     )]
-    private static partial Regex Word();
+    private static partial Regex ApplyWord();
 }
 
 /// <summary>Exit code and standard output of a simulated command.</summary>

@@ -87,7 +87,7 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
         await state.Gate.EnterAsync(call, ct, state.Gate.Deadlines.PullSilence);
         state.CheckLogin(call, login);
         var reference = ImageReferenceParser.WithTag(image);
-        var remote = Remote(call, reference);
+        var remote = GetRemote(call, reference);
         yield return new PullProgress { Status = $"Pulling from {reference}" };
 
         for (var step = 1; step <= Steps && remote.PullDuration > TimeSpan.Zero; step++)
@@ -95,7 +95,7 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
             await state.Gate.DuringAsync(call, token => Task.Delay(remote.PullDuration / Steps, state.Time, token), ct);
             yield return new PullProgress
             {
-                Layer = SimulatedEngineState.Digest(reference)[..12],
+                Layer = SimulatedEngineState.ComputeDigest(reference)[..12],
                 Status = "Downloading",
                 Bytes = new ProgressBytes(Bytes * step / Steps, Bytes),
             };
@@ -121,7 +121,7 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
         var reference = ImageReferenceParser.WithTag(image);
         return new DistributionInspectResponse
         {
-            Descriptor = new ImageManifestDescriptor(GetId(reference, Remote(call, reference))),
+            Descriptor = new ImageManifestDescriptor(GetId(reference, GetRemote(call, reference))),
         };
     }
 
@@ -199,7 +199,7 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
             }
         );
 
-    private SimulatedImage Remote(EngineCallDescription call, string reference)
+    private SimulatedImage GetRemote(EngineCallDescription call, string reference)
     {
         lock (state.Lock)
         {
@@ -220,7 +220,8 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
 
     // An image pulled by its digest has no other name.
     private static string GetId(string reference, SimulatedImage image) =>
-        ImageReferenceParser.GetDigest(reference) ?? "sha256:" + SimulatedEngineState.Digest(reference + image.Content);
+        ImageReferenceParser.GetDigest(reference)
+        ?? "sha256:" + SimulatedEngineState.ComputeDigest(reference + image.Content);
 
     private static IReadOnlyList<string> GetTags(string reference) =>
         ImageReferenceParser.HasDigest(reference) ? [] : [reference];

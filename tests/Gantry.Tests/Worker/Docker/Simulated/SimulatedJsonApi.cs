@@ -49,7 +49,7 @@ internal sealed class SimulatedJsonApi(SimulatedEngine engine, SimulatedEngineSt
         await state.Gate.EnterAsync(call, ct);
         lock (state.Lock)
         {
-            var container = state.Container(call, id);
+            var container = state.GetContainer(call, id);
             var policy = body.Deserialize(DockerJsonContext.Default.HostConfig)?.RestartPolicy;
             container.HostConfig = container.HostConfig with { RestartPolicy = policy };
         }

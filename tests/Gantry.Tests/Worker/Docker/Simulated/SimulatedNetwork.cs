@@ -20,16 +20,16 @@ internal sealed class SimulatedNetwork(string id, CreateNetworkRequest body, IPN
 
     public bool IsPredefined => body.Name is "bridge" or "host" or "none";
 
-    public string Gateway => body.Addressing?.Config?[0].Gateway ?? Format(Number(subnet.BaseAddress) + 1);
+    public string Gateway => body.Addressing?.Config?[0].Gateway ?? Format(ToNumber(subnet.BaseAddress) + 1);
 
     /// <returns>Null if the wanted address is taken, or none is left.</returns>
     public string? Take(string? requested)
     {
-        var first = Number(subnet.BaseAddress) + 1;
-        var last = Number(subnet.BaseAddress) + (uint)(1L << (32 - subnet.PrefixLength)) - 2;
-        var gateway = Number(IPAddress.Parse(Gateway));
+        var first = ToNumber(subnet.BaseAddress) + 1;
+        var last = ToNumber(subnet.BaseAddress) + (uint)(1L << (32 - subnet.PrefixLength)) - 2;
+        var gateway = ToNumber(IPAddress.Parse(Gateway));
         if (requested is not null)
-            return _taken.Add(Number(IPAddress.Parse(requested))) ? requested : null;
+            return _taken.Add(ToNumber(IPAddress.Parse(requested))) ? requested : null;
         for (var address = first; address <= last; address++)
         {
             if (address != gateway && _taken.Add(address))
@@ -39,12 +39,12 @@ internal sealed class SimulatedNetwork(string id, CreateNetworkRequest body, IPN
         return null;
     }
 
-    public void Return(string address) => _taken.Remove(Number(IPAddress.Parse(address)));
+    public void Return(string address) => _taken.Remove(ToNumber(IPAddress.Parse(address)));
 
     public bool Overlaps(IPNetwork other) => subnet.Contains(other.BaseAddress) || other.Contains(subnet.BaseAddress);
 
     /// <param name="members">The running containers on it.</param>
-    public NetworkDetails Details(IEnumerable<SimulatedContainer> members) =>
+    public NetworkDetails GetDetails(IEnumerable<SimulatedContainer> members) =>
         new()
         {
             Id = id,
@@ -75,7 +75,7 @@ internal sealed class SimulatedNetwork(string id, CreateNetworkRequest body, IPN
             Labels = body.Labels,
         };
 
-    private static uint Number(IPAddress address) =>
+    private static uint ToNumber(IPAddress address) =>
         address.AddressFamily == AddressFamily.InterNetwork
             ? System.Buffers.Binary.BinaryPrimitives.ReadUInt32BigEndian(address.GetAddressBytes())
             : throw new NotSupportedException(

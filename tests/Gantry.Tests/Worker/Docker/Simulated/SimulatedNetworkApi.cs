@@ -13,11 +13,11 @@ internal sealed class SimulatedNetworkApi(SimulatedEngineState state) : IEngineN
         await state.Gate.EnterAsync(call, ct);
         lock (state.Lock)
         {
-            if (state.Network(body.Name) is not null)
+            if (state.GetNetwork(body.Name) is not null)
                 throw SimulatedErrorFactory.Conflict(call, $"network with name {body.Name} already exists");
             var subnet = body.Addressing?.Config is [{ Subnet: { } text }, ..]
                 ? IPNetwork.Parse(text)
-                : FreeSubnet(call);
+                : FindFreeSubnet(call);
             if (state.Networks.Exists(n => n.Overlaps(subnet)))
                 throw SimulatedErrorFactory.Forbidden(call, "Pool overlaps with other one on this address space");
             return Add(state, body, subnet).Id;
@@ -31,7 +31,7 @@ internal sealed class SimulatedNetworkApi(SimulatedEngineState state) : IEngineN
         lock (state.Lock)
         {
             var found = Find(call, network);
-            return found.Details(Members(found));
+            return found.GetDetails(GetMembers(found));
         }
     }
 
@@ -40,7 +40,7 @@ internal sealed class SimulatedNetworkApi(SimulatedEngineState state) : IEngineN
         var call = new EngineCallDescription("list networks");
         await state.Gate.EnterAsync(call, ct);
         lock (state.Lock)
-            return [.. state.Networks.Where(n => Matches(call, filter, n)).Select(n => n.Details(members: []))];
+            return [.. state.Networks.Where(n => Matches(call, filter, n)).Select(n => n.GetDetails(members: []))];
     }
 
     public async Task RemoveAsync(string network, CancellationToken ct)
@@ -55,7 +55,7 @@ internal sealed class SimulatedNetworkApi(SimulatedEngineState state) : IEngineN
                     call,
                     $"{network} is a pre-defined network and cannot be removed"
                 );
-            if (Members(found).Any())
+            if (GetMembers(found).Any())
             {
                 throw SimulatedErrorFactory.Forbidden(
                     call,
@@ -74,7 +74,7 @@ internal sealed class SimulatedNetworkApi(SimulatedEngineState state) : IEngineN
         await state.Gate.EnterAsync(call, ct);
         lock (state.Lock)
         {
-            var (to, member) = (Find(call, network), state.Container(call, container));
+            var (to, member) = (Find(call, network), state.GetContainer(call, container));
             if (member.Endpoints.ContainsKey(to.Body.Name))
                 throw SimulatedErrorFactory.Forbidden(
                     call,
@@ -98,7 +98,7 @@ internal sealed class SimulatedNetworkApi(SimulatedEngineState state) : IEngineN
         await state.Gate.EnterAsync(call, ct);
         lock (state.Lock)
         {
-            var (from, member) = (Find(call, network), state.Container(call, container));
+            var (from, member) = (Find(call, network), state.GetContainer(call, container));
             if (!member.Endpoints.Remove(from.Body.Name, out var endpoint))
                 throw SimulatedErrorFactory.Forbidden(
                     call,
@@ -112,7 +112,7 @@ internal sealed class SimulatedNetworkApi(SimulatedEngineState state) : IEngineN
     /// <summary>Call only under the state's lock.</summary>
     public static SimulatedNetwork Add(SimulatedEngineState state, CreateNetworkRequest body, IPNetwork subnet)
     {
-        var network = new SimulatedNetwork(state.NextId(), body, subnet, state.Time.GetUtcNow());
+        var network = new SimulatedNetwork(state.CreateId(), body, subnet, state.Time.GetUtcNow());
         state.Networks.Add(network);
         Publish(state, network, "create");
         return network;
@@ -137,11 +137,11 @@ internal sealed class SimulatedNetworkApi(SimulatedEngineState state) : IEngineN
             }
         );
 
-    private IEnumerable<SimulatedContainer> Members(SimulatedNetwork network) =>
+    private IEnumerable<SimulatedContainer> GetMembers(SimulatedNetwork network) =>
         state.Containers.Where(c => c.IsRunning && c.Endpoints.ContainsKey(network.Body.Name));
 
     // The engine's default pools: 172.17 to 172.31, a /16 each. After that it fails.
-    private IPNetwork FreeSubnet(EngineCallDescription call)
+    private IPNetwork FindFreeSubnet(EngineCallDescription call)
     {
         for (var second = 17; second < 32; second++)
         {
@@ -157,5 +157,5 @@ internal sealed class SimulatedNetworkApi(SimulatedEngineState state) : IEngineN
     }
 
     private SimulatedNetwork Find(EngineCallDescription call, string network) =>
-        state.Network(network) ?? throw SimulatedErrorFactory.NotFound(call, $"network {network} not found");
+        state.GetNetwork(network) ?? throw SimulatedErrorFactory.NotFound(call, $"network {network} not found");
 }
