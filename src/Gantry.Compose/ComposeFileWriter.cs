@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
@@ -47,7 +48,7 @@ public static class ComposeFileWriter
         using var buffer = new MemoryStream();
         using (var writer = new Utf8JsonWriter(buffer, IndentedOptions))
             tree.WriteTo(writer);
-        return System.Text.Encoding.UTF8.GetString(buffer.ToArray()) + "\n";
+        return Encoding.UTF8.GetString(buffer.ToArray()) + "\n";
     }
 
     private static JsonObject SortKeys(JsonObject map) =>

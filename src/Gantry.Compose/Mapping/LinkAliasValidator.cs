@@ -36,7 +36,7 @@ internal sealed class LinkAliasValidator(IReadOnlyList<ServiceSpec> services, Co
         }
     }
 
-    private void Check(ServiceSpec service, ServiceSpec target, ServiceLink link, Reading.SourcePosition position)
+    private void Check(ServiceSpec service, ServiceSpec target, ServiceLink link, SourcePosition position)
     {
         var shared = GetNetworks(service).Intersect(GetNetworks(target)).ToList();
         if (shared.Count == 0)

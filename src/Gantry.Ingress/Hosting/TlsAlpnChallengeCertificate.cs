@@ -3,6 +3,7 @@ using System.Buffers.Binary;
 using System.Net.Security;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
+using System.Text;
 using Gantry.Model.Ingress;
 using Microsoft.AspNetCore.Connections;
 
@@ -84,7 +85,7 @@ internal sealed class TlsAlpnChallengeCertificate(AcmeChallenge challenge)
         var request = new CertificateRequest("CN=acme", keyPair, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(names.Build());
         var answer = new System.Formats.Asn1.AsnWriter(System.Formats.Asn1.AsnEncodingRules.DER);
-        answer.WriteOctetString(SHA256.HashData(System.Text.Encoding.ASCII.GetBytes(challenge.Answer)));
+        answer.WriteOctetString(SHA256.HashData(Encoding.ASCII.GetBytes(challenge.Answer)));
         request.CertificateExtensions.Add(new X509Extension(Identifier, answer.Encode(), critical: true));
         var now = TimeProvider.System.GetUtcNow();
         return request.CreateSelfSigned(now - Lifetime, now + Lifetime);

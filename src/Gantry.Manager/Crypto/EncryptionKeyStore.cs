@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text;
 using Gantry.Model.Files;
 
 namespace Gantry.Manager.Crypto;
@@ -164,7 +165,7 @@ internal sealed class EncryptionKeyStore
             WriteLocal(name, null);
     }
 
-    public void Write(string name, string text) => Write(name, System.Text.Encoding.UTF8.GetBytes(text));
+    public void Write(string name, string text) => Write(name, Encoding.UTF8.GetBytes(text));
 
     /// <summary>Does nothing when the file does not exist.</summary>
     public void Delete(string name)

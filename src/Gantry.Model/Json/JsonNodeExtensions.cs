@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 
@@ -17,7 +18,7 @@ public static class JsonNodeExtensions
 
         public long GetNumber(string path) =>
             node.Find(path) is { } value
-            && long.TryParse(value.ToString(), System.Globalization.CultureInfo.InvariantCulture, out var number)
+            && long.TryParse(value.ToString(), CultureInfo.InvariantCulture, out var number)
                 ? number
                 : 0;
 

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using System.Net;
 using System.Net.Sockets;
 using System.Security.Cryptography;
+using System.Text;
 
 namespace Gantry.Worker.Dns;
 
@@ -132,7 +133,7 @@ internal sealed class UpstreamQueryForwarder(Func<IReadOnlyList<IPEndPoint>> ser
             return false;
         if ((reply[2] & 0x80) == 0 || BinaryPrimitives.ReadUInt16BigEndian(reply[4..]) != 1)
             return false;
-        return System.Text.Ascii.EqualsIgnoreCase(
+        return Ascii.EqualsIgnoreCase(
                 reply[DnsQuery.HeaderBytes..query.QuestionEnd],
                 question[DnsQuery.HeaderBytes..query.QuestionEnd]
             )

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Net.Sockets;
 
 namespace Gantry.Worker.Networking;
 
@@ -76,7 +77,7 @@ internal sealed class ListeningPorts
     {
         if (listener.Equals(IPAddress.Any) || listener.Equals(IPAddress.IPv6Any))
             return true;
-        return listener.AddressFamily == System.Net.Sockets.AddressFamily.InterNetwork
+        return listener.AddressFamily == AddressFamily.InterNetwork
             && (hostIp is null || hostIp.Equals(IPAddress.Any) || hostIp.Equals(listener));
     }
 

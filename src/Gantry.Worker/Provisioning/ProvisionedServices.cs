@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Threading;
 using Gantry.Worker.Networking;
@@ -112,8 +113,7 @@ internal sealed partial class ProvisionedServices : BackgroundService
             await reconcile(ct);
             return isProvisioned();
         }
-        catch (Exception ex)
-            when (ex is NodeOperationException or NetworkingException or IOException or System.Text.Json.JsonException)
+        catch (Exception ex) when (ex is NodeOperationException or NetworkingException or IOException or JsonException)
         {
             if (ex.Message != _lastProblem)
                 LogFailed(_lastProblem = ex.Message);

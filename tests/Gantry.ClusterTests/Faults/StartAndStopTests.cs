@@ -1,3 +1,5 @@
+using System.Net.Sockets;
+using System.Net.WebSockets;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 
@@ -52,10 +54,8 @@ public sealed class StartAndStopTests(LocalEngine engine)
                 ct
             );
 
-            using var caller = new System.Net.Sockets.TcpClient();
-            await Assert.ThrowsAsync<System.Net.Sockets.SocketException>(() =>
-                caller.ConnectAsync("127.0.0.1", port, ct).AsTask()
-            );
+            using var caller = new TcpClient();
+            await Assert.ThrowsAsync<SocketException>(() => caller.ConnectAsync("127.0.0.1", port, ct).AsTask());
         }
         finally
         {
@@ -83,7 +83,7 @@ public sealed class StartAndStopTests(LocalEngine engine)
 
         var (exitCode, _) = await server.TerminateAsync(ct);
 
-        Assert.Equal(System.Net.WebSockets.WebSocketMessageType.Binary, begun.MessageType);
+        Assert.Equal(WebSocketMessageType.Binary, begun.MessageType);
         Assert.Equal(0, exitCode);
     }
 

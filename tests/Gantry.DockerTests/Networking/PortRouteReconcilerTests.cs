@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text;
 using Gantry.DockerTests.Testing;
 using Gantry.Tests.Testing;
 using Gantry.Worker.Networking;
@@ -384,7 +385,7 @@ public sealed class PortRouteReconcilerTests(WebReplicas web) : IClassFixture<We
         {
             await client.SendAsync("x"u8.ToArray(), SocketFlags.None, timeout.Token);
             var length = await client.ReceiveAsync(buffer, SocketFlags.None, timeout.Token);
-            return System.Text.Encoding.ASCII.GetString(buffer, 0, length).Trim();
+            return Encoding.ASCII.GetString(buffer, 0, length).Trim();
         }
         catch (Exception ex) when (ex is SocketException or OperationCanceledException)
         {

@@ -1,3 +1,4 @@
+using System.Text;
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
@@ -80,9 +81,9 @@ public sealed class RealProbesTests(LocalEngine local) : IAsyncDisposable
     {
         var exec = await local.Engine.Execs.CreateAsync(container, new(["ps"]), Ct);
         await using var session = await local.Engine.Execs.StartAsync(exec, tty: false, Ct);
-        var text = new System.Text.StringBuilder();
+        var text = new StringBuilder();
         await foreach (var frame in session.ReadOutputAsync(Ct))
-            text.Append(System.Text.Encoding.UTF8.GetString(frame.Bytes.Span));
+            text.Append(Encoding.UTF8.GetString(frame.Bytes.Span));
         return text.ToString();
     }
 }

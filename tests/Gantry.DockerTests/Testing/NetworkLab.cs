@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Security.Cryptography;
 
 namespace Gantry.DockerTests.Testing;
 
@@ -223,5 +224,5 @@ internal sealed class NetworkLab : IAsyncDisposable
         return new IPAddress(bytes);
     }
 
-    private static byte[] RandomBytes(int count) => System.Security.Cryptography.RandomNumberGenerator.GetBytes(count);
+    private static byte[] RandomBytes(int count) => RandomNumberGenerator.GetBytes(count);
 }

@@ -1,3 +1,5 @@
+using System.Text.RegularExpressions;
+
 namespace Gantry.Tests.Architecture;
 
 /// <summary>
@@ -54,6 +56,6 @@ public sealed partial class FlowTests
     // Member names that the documents mention without their type.
     private static readonly HashSet<string> Known = ["LostAt", "RestartGrace"];
 
-    [System.Text.RegularExpressions.GeneratedRegex(@"`([A-Z][a-z]+[A-Z][A-Za-z]+)(?:\.[A-Za-z]+)?`")]
-    private static partial System.Text.RegularExpressions.Regex TypeName();
+    [GeneratedRegex(@"`([A-Z][a-z]+[A-Z][A-Za-z]+)(?:\.[A-Za-z]+)?`")]
+    private static partial Regex TypeName();
 }

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 using Gantry.Model.Stacks;
 
@@ -147,7 +148,7 @@ internal static class ComposeBombs
     {
         var text = new StringBuilder("x-0: &a0 [lol, lol, lol, lol, lol, lol, lol, lol, lol]\n");
         for (var i = 1; i < 12; i++)
-            text.Append(System.Globalization.CultureInfo.InvariantCulture, $"x-{i}: &a{i} [")
+            text.Append(CultureInfo.InvariantCulture, $"x-{i}: &a{i} [")
                 .Insert(text.Length, $"*a{i - 1}, ", 9)
                 .Append("]\n");
         return text.ToString();

@@ -1,4 +1,5 @@
 using System.Security.Authentication;
+using System.Security.Cryptography;
 using Gantry.Manager.Changes;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -196,13 +197,11 @@ public sealed class JoinTests
     {
         await using var rig = await LinkRig.StartAsync();
         var token = await rig.CreateTokenAsync();
-        using var key = System.Security.Cryptography.ECDsa.Create(
-            System.Security.Cryptography.ECCurve.NamedCurves.nistP256
-        );
+        using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var forged = new System.Security.Cryptography.X509Certificates.CertificateRequest(
             "CN=manager, OU=managers, O=gantry",
             key,
-            System.Security.Cryptography.HashAlgorithmName.SHA256
+            HashAlgorithmName.SHA256
         );
         var request = new JoinRequest(
             token.Id,

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Text;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
@@ -70,7 +71,7 @@ internal static class CertificateCommands
                 return ExitCode.Ok;
 
                 async Task<string> ReadAsync(string description, Option<string> file) =>
-                    System.Text.Encoding.UTF8.GetString(
+                    Encoding.UTF8.GetString(
                         await ComposeProjectFileReader.ReadBytesAsync(
                             description,
                             context.Get(file)!,

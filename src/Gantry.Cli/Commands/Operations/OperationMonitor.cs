@@ -1,3 +1,4 @@
+using System.Globalization;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
@@ -110,7 +111,7 @@ internal sealed class OperationMonitor(CommandContext context, int batch)
         if (change.Item is { } operation)
             Apply(operation);
         else
-            _operations.Remove(int.Parse(change.Id, System.Globalization.CultureInfo.InvariantCulture));
+            _operations.Remove(int.Parse(change.Id, CultureInfo.InvariantCulture));
     }
 
     private void Apply(NodeOperationItem operation)

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Security.Cryptography;
+using System.Text;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
@@ -162,7 +163,7 @@ internal static class SecretCommands
 
     private static byte[] GenerateValue(int length) =>
         length is > 0 and <= 1_000
-            ? System.Text.Encoding.ASCII.GetBytes(
+            ? Encoding.ASCII.GetBytes(
                 RandomNumberGenerator.GetString(
                     "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789",
                     length

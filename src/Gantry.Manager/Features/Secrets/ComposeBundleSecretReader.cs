@@ -1,3 +1,4 @@
+using System.Text;
 using Gantry.Manager.Crypto;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
@@ -58,12 +59,10 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher)
         (byte[]?, string) ReadValue(string? file, string? variable, string? content)
         {
             if (content is not null)
-                return (System.Text.Encoding.UTF8.GetBytes(content), "");
+                return (Encoding.UTF8.GetBytes(content), "");
             if (variable is not null)
                 return (
-                    bundle.Variables.TryGetValue(variable, out var value)
-                        ? System.Text.Encoding.UTF8.GetBytes(value)
-                        : null,
+                    bundle.Variables.TryGetValue(variable, out var value) ? Encoding.UTF8.GetBytes(value) : null,
                     $"the environment variable {variable} is not set"
                 );
             return (FindFile(bundle, file)?.GetBytes(), $"the file {file} was not uploaded");

@@ -113,7 +113,5 @@ internal static class GantryObjectLabels
 
     /// <summary>Null for a container without a valid task id.</summary>
     public static TaskId? FindTaskId(IReadOnlyDictionary<string, string> labels, string label = Task) =>
-        labels.TryGetValue(label, out var text) && Gantry.Model.Ids.RandomId.TryParse(text, out var id)
-            ? new TaskId(id)
-            : null;
+        labels.TryGetValue(label, out var text) && RandomId.TryParse(text, out var id) ? new TaskId(id) : null;
 }

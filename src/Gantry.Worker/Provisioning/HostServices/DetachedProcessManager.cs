@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
+using System.Text;
 using Gantry.Model.Files;
 
 namespace Gantry.Worker.Provisioning.HostServices;
@@ -32,7 +33,7 @@ internal sealed partial class DetachedProcessManager(string folder, TimeProvider
         using var process = Process.Start(
             HostProgram.CreateStartInfo("/bin/sh", ["-c", Redirect, "sh", GetLogPath(service.Name), .. service.Command])
         )!;
-        DurableFile.Write(GetPidPath(service.Name), System.Text.Encoding.ASCII.GetBytes(Identify(process.Id) ?? ""));
+        DurableFile.Write(GetPidPath(service.Name), Encoding.ASCII.GetBytes(Identify(process.Id) ?? ""));
     }
 
     public Task ReloadAsync(string name, CancellationToken ct)

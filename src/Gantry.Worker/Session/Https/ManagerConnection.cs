@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Security.Authentication;
+using System.Text;
 using System.Text.Json;
 using Gantry.Model.Managers;
 using Gantry.Model.Wire;
@@ -62,7 +63,7 @@ internal sealed class ManagerConnection : IDisposable
         await using var text = await response.Content.ReadAsStreamAsync(ct);
         var bytes = new byte[max];
         var length = await text.ReadAtLeastAsync(bytes, bytes.Length, throwOnEndOfStream: false, ct);
-        return (System.Text.Encoding.ASCII.GetString(bytes, 0, length), GetHeader(response, header));
+        return (Encoding.ASCII.GetString(bytes, 0, length), GetHeader(response, header));
     }
 
     /// <returns>Null if the manager does not have the object.</returns>

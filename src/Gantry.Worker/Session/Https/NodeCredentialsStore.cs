@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using System.Text.Json;
 using Gantry.Model.Files;
 using Gantry.Model.Ids;
 using Gantry.Model.Wire;
@@ -49,8 +50,7 @@ internal sealed class NodeCredentialsStore(string path)
         {
             return CreateCredentials(ReadResponse(), File.ReadAllText(GetPath(KeyFile)));
         }
-        catch (Exception ex)
-            when (ex is System.Text.Json.JsonException or CryptographicException or FileNotFoundException)
+        catch (Exception ex) when (ex is JsonException or CryptographicException or FileNotFoundException)
         {
             throw new InvalidDataException(
                 $"Cannot read the identity of this node in {Path}: {ex.Message} Move {JoinResponseFile} away, and join again with a new token.",

@@ -68,11 +68,7 @@ public sealed class DockerFlagTests
     public async Task Self_is_the_node_that_answers(string line, string call)
     {
         await using var server = new ScriptedServer();
-        var other = Canned.Node("w2") with
-        {
-            Id = Gantry.Model.Ids.NodeId.Parse("mmmmmmmmmmmmmmmm"),
-            IsCurrent = false,
-        };
+        var other = Canned.Node("w2") with { Id = NodeId.Parse("mmmmmmmmmmmmmmmm"), IsCurrent = false };
         server.Json(
             "GET /v1/nodes",
             Canned.List(other, Canned.Node("node-1")),

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
+using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
 
 namespace Gantry.Tests.Cli.Commands;
@@ -116,7 +117,7 @@ public sealed class WatchOptionTests
     public async Task A_missing_target_is_reported_and_the_others_are_watched()
     {
         await using var server = new ScriptedServer();
-        var other = Canned.Service("db") with { Id = Gantry.Model.Ids.ServiceId.Parse("tttttttttttttttt") };
+        var other = Canned.Service("db") with { Id = ServiceId.Parse("tttttttttttttttt") };
         ScriptWatch(
             server,
             "GET /v1/services",

@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Text;
+using System.Text.Json;
 using Gantry.Model.Api;
 
 namespace Gantry.Tests.Cli.Output;
@@ -25,12 +27,12 @@ public sealed class ClosedOutputTests
         await using var server = new ScriptedServer();
         server.On("GET /v1/stacks", async (_, stream, ct) =>
         {
-            var list = System.Text.Json.JsonSerializer.Serialize(
+            var list = JsonSerializer.Serialize(
                 Canned.List(Canned.Stack("shop")),
                 ApiJsonContext.Default.ListResponseStackItem
             );
             await stream.WriteAsync(
-                System.Text.Encoding.UTF8.GetBytes(
+                Encoding.UTF8.GetBytes(
                     $"HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\nevent: list\ndata: {list}\n\n"
                 ),
                 ct

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -111,7 +112,7 @@ public sealed class FilterOptionTests
         server.Events(
             "GET /v1/events?limit=10000",
             "event: list\ndata: {\"items\":[],\"revision\":\"1.1\"}\n\n",
-            $"event: change\nid: 1.8\ndata: {System.Text.Json.JsonSerializer.Serialize(new WatchEvent<EventItem>("put", "1.8", "1.8", OfTask), ApiJsonContext.Default.WatchEventEventItem)}\n\n"
+            $"event: change\nid: 1.8\ndata: {JsonSerializer.Serialize(new WatchEvent<EventItem>("put", "1.8", "1.8", OfTask), ApiJsonContext.Default.WatchEventEventItem)}\n\n"
         );
 
         var result = await new CliRun(server).RunAsync(

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Gantry.Model.Api;
 using Gantry.Model.Tasks;
 
@@ -331,9 +332,9 @@ public sealed class ReadOutputTests
         await using var server = new ScriptedServer();
         server.Events(
             "GET /v1/stacks",
-            $"event: list\ndata: {System.Text.Json.JsonSerializer.Serialize(Canned.List(Canned.Stack("shop")), ApiJsonContext.Default.ListResponseStackItem)}\n\n",
-            $"event: change\nid: 1.8\ndata: {System.Text.Json.JsonSerializer.Serialize(new WatchEvent<StackItem>("put", "blog", "1.8", Canned.Stack("blog")), ApiJsonContext.Default.WatchEventStackItem)}\n\n",
-            $"event: change\nid: 1.9\ndata: {System.Text.Json.JsonSerializer.Serialize(new WatchEvent<StackItem>("removed", "shop", "1.9", null), ApiJsonContext.Default.WatchEventStackItem)}\n\n"
+            $"event: list\ndata: {JsonSerializer.Serialize(Canned.List(Canned.Stack("shop")), ApiJsonContext.Default.ListResponseStackItem)}\n\n",
+            $"event: change\nid: 1.8\ndata: {JsonSerializer.Serialize(new WatchEvent<StackItem>("put", "blog", "1.8", Canned.Stack("blog")), ApiJsonContext.Default.WatchEventStackItem)}\n\n",
+            $"event: change\nid: 1.9\ndata: {JsonSerializer.Serialize(new WatchEvent<StackItem>("removed", "shop", "1.9", null), ApiJsonContext.Default.WatchEventStackItem)}\n\n"
         );
         var run = new CliRun(server);
 
@@ -358,7 +359,7 @@ public sealed class ReadOutputTests
             ["shop", "blog", "shop"],
             json.Out.TrimEnd('\n')
                 .Split('\n')
-                .Select(l => System.Text.Json.JsonDocument.Parse(l).RootElement.GetProperty("id").GetString()!)
+                .Select(l => JsonDocument.Parse(l).RootElement.GetProperty("id").GetString()!)
         );
     }
 

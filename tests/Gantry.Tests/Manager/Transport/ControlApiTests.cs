@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
@@ -157,7 +158,7 @@ public sealed class ControlApiTests
         await DeployShopAsync(rig);
         var revision = rig.Store.Current.Revision;
         var body = hasBody
-            ? System.Text.Json.JsonSerializer.Serialize(
+            ? JsonSerializer.Serialize(
                 ApiRig.Compose(Web.Replace("web:1", "web:2", StringComparison.Ordinal)),
                 ApiJsonContext.Default.DeployRequest
             )

@@ -1,3 +1,4 @@
+using System.Text;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Worker.Probes;
@@ -128,7 +129,7 @@ public sealed class ProbeHistoryTests
     {
         var output = ProbeResult.CreateFailed(new string('ü', 5000)).Output;
 
-        Assert.InRange(System.Text.Encoding.UTF8.GetByteCount(output), 4000, ProbeResult.OutputLimitBytes);
+        Assert.InRange(Encoding.UTF8.GetByteCount(output), 4000, ProbeResult.OutputLimitBytes);
         Assert.DoesNotContain('\uFFFD', output);
     }
 

@@ -1,4 +1,5 @@
 using System.Net;
+using System.Text.Json;
 using Gantry.Model.Networks;
 using Gantry.Model.Wire;
 using Gantry.Worker.Dns;
@@ -134,7 +135,7 @@ public sealed class WorkerStateFilesTests : IDisposable
     private static string Format(ServiceDiscoveryState? state) =>
         state is null
             ? "nothing"
-            : System.Text.Json.JsonSerializer.Serialize(
+            : JsonSerializer.Serialize(
                 StoredServiceDiscoveryState.From(state),
                 WorkerStateJsonContext.Default.StoredServiceDiscoveryState
             );

@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
@@ -318,7 +319,7 @@ public sealed class DeployTests
         var text =
             "HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n"
             + Canned.ChangeEvent(Canned.Progress(DeploymentState.Running, 1), 1);
-        await stream.WriteAsync(System.Text.Encoding.UTF8.GetBytes(text), ct);
+        await stream.WriteAsync(Encoding.UTF8.GetBytes(text), ct);
         await Task.Delay(Timeout.InfiniteTimeSpan, TimeProvider.System, ct);
     }
 

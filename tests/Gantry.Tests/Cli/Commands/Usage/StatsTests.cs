@@ -1,3 +1,4 @@
+using System.Text;
 using System.Text.Json;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
@@ -89,7 +90,7 @@ public sealed class StatsTests
                 ApiJsonContext.Default.ListResponseServiceResourceUsage
             );
             await stream.WriteAsync(
-                System.Text.Encoding.ASCII.GetBytes(
+                Encoding.ASCII.GetBytes(
                     $"HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nContent-Length: {json.Length}\r\n\r\n"
                 ),
                 ct

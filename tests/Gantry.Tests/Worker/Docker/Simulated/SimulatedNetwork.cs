@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
@@ -77,7 +78,7 @@ internal sealed class SimulatedNetwork(string id, CreateNetworkRequest body, IPN
 
     private static uint ToNumber(IPAddress address) =>
         address.AddressFamily == AddressFamily.InterNetwork
-            ? System.Buffers.Binary.BinaryPrimitives.ReadUInt32BigEndian(address.GetAddressBytes())
+            ? BinaryPrimitives.ReadUInt32BigEndian(address.GetAddressBytes())
             : throw new NotSupportedException(
                 $"The simulated engine only supports IPv4, but {address} is not an IPv4 address."
             );
