@@ -96,7 +96,13 @@ internal sealed class Snapshot
 
     /// <summary>Services with a task that needs a node, by stack and name.</summary>
     public IEnumerable<Service> WaitingServices =>
-        Tables.TaskIndex.Waiting.Select(key => Find(key.Id)).OfType<Service>();
+        Tables
+            .TaskIndex.ByService.Where(group => group.Value.Waiting > 0)
+            .Select(group => Find(group.Key))
+            .OfType<Service>()
+            .OrderBy(service => service.Stack, StringComparer.Ordinal)
+            .ThenBy(service => service.Name, StringComparer.Ordinal)
+            .ThenBy(service => service.Id);
 
     public IEnumerable<Service> GetServices(string stack) => Tables.ServicesByStack.GetGroup(stack);
 

@@ -5,14 +5,12 @@ using Gantry.Model.Tasks;
 namespace Gantry.Manager.State.Tables;
 
 /// <summary>Tasks by service and by node. A group stays the same object until one of its tasks changes.</summary>
-/// <param name="Waiting">The services with a task that needs a node.</param>
 internal sealed record TaskIndex(
     ImmutableDictionary<ServiceId, TaskGroup> ByService,
-    ImmutableDictionary<NodeId, TaskGroup> ByNode,
-    ImmutableSortedSet<ServiceSortKey> Waiting
+    ImmutableDictionary<NodeId, TaskGroup> ByNode
 )
 {
-    public static readonly TaskIndex Empty = new([], [], []);
+    public static readonly TaskIndex Empty = new([], []);
 
     /// <param name="old">The indexed state; null when the task is new.</param>
     /// <param name="task">The new state, or null if the task was removed.</param>
@@ -26,15 +24,11 @@ internal sealed record TaskIndex(
 
     public TaskGroup GetGroup(NodeId node) => ByNode.GetValueOrDefault(node) ?? TaskGroup.ById;
 
-    private TaskIndex Update(ServiceTask task, Func<TaskGroup, TaskGroup> change)
-    {
-        var (service, key) = (change(GetGroup(task.ServiceId)), ServiceSortKey.FromTask(task));
-        return new TaskIndex(
-            Set(ByService, task.ServiceId, service),
-            task.NodeId is { } node ? Set(ByNode, node, change(GetGroup(node))) : ByNode,
-            service.Waiting > 0 ? Waiting.Add(key) : Waiting.Remove(key)
+    private TaskIndex Update(ServiceTask task, Func<TaskGroup, TaskGroup> change) =>
+        new(
+            Set(ByService, task.ServiceId, change(GetGroup(task.ServiceId))),
+            task.NodeId is { } node ? Set(ByNode, node, change(GetGroup(node))) : ByNode
         );
-    }
 
     private static ImmutableDictionary<TKey, TaskGroup> Set<TKey>(
         ImmutableDictionary<TKey, TaskGroup> groups,
