@@ -12,13 +12,12 @@ namespace Gantry.Manager.Orchestration.Reconcile;
 /// </summary>
 internal static class ExclusiveResourceHandover
 {
-    public static bool IsNeededBy(Snapshot state, Service service) =>
-        service.Container is var container
-        && (
-            container.HostPorts.Count > 0
-            || container.Networks.Any(n =>
-                n.Ipv4Address is not null || n.Ipv6Address is not null || GetSubnet(state, n) is not null
-            )
+    public static bool IsNeededBy(Snapshot state, Service service) => ClaimsAny(state, service.Container);
+
+    private static bool ClaimsAny(Snapshot state, ContainerSpec container) =>
+        container.HostPorts.Count > 0
+        || container.Networks.Any(n =>
+            n.Ipv4Address is not null || n.Ipv6Address is not null || GetSubnet(state, n) is not null
         );
 
     /// <returns>
@@ -67,7 +66,8 @@ internal static class ExclusiveResourceHandover
     /// Whether a task with these containers holds a resource that the newest file gives to another service or network.
     /// </summary>
     public static bool IsHeldBy(Snapshot state, Service service, ContainerSpec held) =>
-        state
+        ClaimsAny(state, held)
+        && state
             .GetServices(service.Stack)
             .Any(other =>
                 !other.IsRemoved
