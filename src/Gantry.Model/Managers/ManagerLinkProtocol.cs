@@ -9,6 +9,11 @@ public static class ManagerLinkProtocol
     /// <summary>Marks a request that a follower forwards: the client's IP address, or <c>local</c> for its socket.</summary>
     public const string ForwardedForHeader = "Gantry-Forwarded-For";
 
+    /// <summary>
+    /// On a forwarded request for the server's status: the checks of the follower's machine as a query string, from name to problem.
+    /// </summary>
+    public const string FollowerChecksHeader = "Gantry-Follower-Checks";
+
     /// <summary>Marks a response of status 503: the request is for the leader, and was not processed.</summary>
     public const string NotLeaderHeader = "Gantry-Not-Leader";
 

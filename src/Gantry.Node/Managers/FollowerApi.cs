@@ -5,6 +5,7 @@ using Gantry.Manager.Features.Users;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Managers;
 using Gantry.Nodes.Http;
 using Gantry.Nodes.Replication;
 using Gantry.Nodes.Workers;
@@ -23,7 +24,7 @@ internal sealed class FollowerApi : IAsyncDisposable
     private readonly LeaderProxy _proxy;
     private readonly Meter _metrics;
     private readonly Func<Task<ReadOnlyCopy>> _openCopy;
-    private readonly Func<ServerStatus> _readOwnStatus;
+    private readonly Func<IReadOnlyList<ServerSelfCheckResult>> _checkMachine;
     private readonly SemaphoreSlim _copyLock = new(1);
     private ReadOnlyCopy? _copy;
     private long _copyIndex;
@@ -43,17 +44,7 @@ internal sealed class FollowerApi : IAsyncDisposable
                 Silence,
                 CancellationToken.None
             );
-        _readOwnStatus = () =>
-            new ServerStatus(
-                node.Version,
-                replica.Client.Credentials.ClusterId,
-                replica.Client.Credentials.Name,
-                Revision: "",
-                host.StartedAt,
-                EngineVersion: "",
-                "etcd",
-                ServerSelfChecks.RunOnMachine(node.Worker.Components, node.DataDirectory)
-            );
+        _checkMachine = () => ServerSelfChecks.RunOnMachine(node.Worker.Components, node.DataDirectory);
         var status = new ServerRuntimeStatus(
             node.Version,
             "etcd",
@@ -64,7 +55,7 @@ internal sealed class FollowerApi : IAsyncDisposable
                     ServerSelfChecks.RunOnFollower(
                         replica.Tracker.Leader is null ? CreateNoLeader().Message : null,
                         replica.Etcd.Status,
-                        node.DataDirectory
+                        _checkMachine()
                     )
                 )
         )
@@ -87,12 +78,14 @@ internal sealed class FollowerApi : IAsyncDisposable
     public async Task<bool> TryServeAsync(HttpContext http)
     {
         var tracker = _replica.Tracker;
+        if (http.Request.Path == ClusterApi.GetServer.Path)
+            http.Request.Headers[ManagerLinkProtocol.FollowerChecksHeader] = QueryString
+                .Create(_checkMachine().Select(check => KeyValuePair.Create(check.Name, check.Problem)))
+                .Value;
 
         // A worker's certificate cannot be passed on, and a second hop could form a loop.
         if (ForwardedRequest.IsClaimed(http) || http.Request.Path.Value?.Split('/') is ["", "v1", "link", _, _, ..])
             await ForwardedRequest.RejectAsync(http, $"Manager {_replica.Client.Credentials.Name} is not the leader.");
-        else if (HasLeader && FindUnhealthyStatus(http) is { } status)
-            await ApiRouteTable.WriteAsync(http, status);
         else if (tracker.Leader is { } leader)
             return await _proxy.TryForwardAsync(http, leader);
         else if (tracker.Silence < tracker.MaxWait)
@@ -111,15 +104,6 @@ internal sealed class FollowerApi : IAsyncDisposable
         _proxy.Dispose();
         _metrics.Dispose();
         await Telemetry.DisposeAsync();
-    }
-
-    // `gantry health` on the socket asks about this machine, of which the leader's answer says nothing.
-    private ServerStatus? FindUnhealthyStatus(HttpContext http)
-    {
-        if (http.Request.Path != ClusterApi.GetServer.Path || !RequestAuthenticator.IsLocalAdministrator(http))
-            return null;
-        var status = _readOwnStatus();
-        return status.Checks.Any(check => check.Problem is not null) ? status : null;
     }
 
     private ApiProblemException CreateNoLeader() =>

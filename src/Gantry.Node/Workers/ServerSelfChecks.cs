@@ -32,13 +32,8 @@ internal static class ServerSelfChecks
     public static IReadOnlyList<ServerSelfCheckResult> RunOnFollower(
         string? leaderProblem,
         EtcdMemberStatus etcd,
-        string dataDirectory
-    ) =>
-        [
-            new("data directory", FindDiskProblem(dataDirectory)),
-            new("store", etcd.Problem),
-            new("leader", leaderProblem),
-        ];
+        IReadOnlyList<ServerSelfCheckResult> machine
+    ) => [.. machine, new("store", etcd.Problem), new("leader", leaderProblem)];
 
     /// <summary>The checks of a follower's own machine. They ignore the short silence of a failover.</summary>
     public static IReadOnlyList<ServerSelfCheckResult> RunOnMachine(WorkerComponents? worker, string dataDirectory) =>

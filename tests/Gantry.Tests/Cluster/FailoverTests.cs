@@ -118,18 +118,20 @@ public sealed class FailoverTests
         Assert.Contains("lost their quorum", failed.Error, StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task A_follower_whose_engine_is_down_is_not_healthy()
+    [Theory]
+    [InlineData("one")]
+    [InlineData("three")]
+    public async Task Only_the_manager_whose_engine_is_down_is_unhealthy(string name)
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
-        await cluster.RunAsync("health", on: cluster["three"]);
+        await cluster.RunAsync("health", on: cluster[name]);
 
-        cluster["three"].Engine.GoDown(withContainers: true);
+        cluster[name].Engine.GoDown(withContainers: true);
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
 
         Assert.Contains(
             "unhealthy: engine",
-            (await cluster.RunAsync("health", ExitCode.Error, on: cluster["three"])).Out,
+            (await cluster.RunAsync("health", ExitCode.Error, on: cluster[name])).Out,
             StringComparison.Ordinal
         );
         await cluster.RunAsync("health", on: cluster["two"]);
