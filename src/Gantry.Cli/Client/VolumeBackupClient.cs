@@ -67,7 +67,7 @@ internal sealed class VolumeBackupClient(ApiClient api)
             throw new CliException(
                 ExitCode.Unreachable,
                 $"Restoring volume {volume} failed: {ex.Message}",
-                "Check the nodes with 'gantry node ls', then retry. The volume is only changed after the complete backup has been received.",
+                "Check the nodes with 'gantry node ls', then retry. The volume may be partly restored; if so, no task starts on it, and 'gantry volume ls' says so.",
                 ex
             );
         }
