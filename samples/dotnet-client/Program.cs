@@ -21,9 +21,19 @@ using var http = new HttpClient(new SocketsHttpHandler { SslOptions = { Certific
 };
 http.DefaultRequestHeaders.Authorization = new("Bearer", Environment.GetEnvironmentVariable("GANTRY_TOKEN"));
 
-await foreach (var update in new GantryClient(http, TimeProvider.System).WatchAsync(ServiceApi.List))
+var client = new GantryClient(http, TimeProvider.System);
+while (true)
 {
-    foreach (var service in update.Items)
-        Console.WriteLine($"{service.FullName}: {service.InService} of {service.Wanted} ready");
+    try
+    {
+        await foreach (var update in client.WatchAsync(ServiceApi.List))
+        {
+            foreach (var service in update.Items)
+                Console.WriteLine($"{service.FullName}: {service.InService} of {service.Wanted} ready");
+        }
+    }
+    catch (IOException)
+    {
+        // The leader has changed. A new watch starts with the whole list.
+    }
 }
-return 0;

@@ -73,6 +73,7 @@ public class GantryClient(HttpClient http, TimeProvider time)
     }
 
     /// <summary>Yields the whole list, then each change, until the connection ends.</summary>
+    /// <exception cref="IOException">The connection broke, as at a change of leader. Watch again.</exception>
     /// <inheritdoc cref="CallAsync" path="/exception"/>
     public async IAsyncEnumerable<ListUpdate<T>> WatchAsync<T>(
         ApiRequest<ListResponse<T>> list,
