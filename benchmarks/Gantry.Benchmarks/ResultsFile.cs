@@ -44,11 +44,13 @@ internal sealed class ResultsFile(string path, TimeProvider time)
             | What | Peer | Gantry needs |
             |---|---|---|
             """;
-        var rows = costs.Select(row => $"| {row.Comparison.What} | {row.Comparison.Peer} | {row.Cost:0.00} × |");
+        var rows = costs.Select(row => $"| {row.Comparison.What} | {row.Comparison.Peer} | {FormatCost(row.Cost)} × |");
         var rest = (await File.ReadAllLinesAsync(path, ct)).SkipWhile(line => line != FiguresHeading);
         await File.WriteAllLinesAsync(path, [header, .. rows, "", .. rest], ct);
         await File.WriteAllTextAsync(Path.Combine(Path.GetDirectoryName(path)!, ChartFile), DrawChart(costs), ct);
     }
+
+    private static string FormatCost(double cost) => cost < 0.01 ? "under 0.01" : $"{cost:0.00}";
 
     private static string DrawChart(List<(Comparison Comparison, double Cost)> costs)
     {
@@ -63,7 +65,7 @@ internal sealed class ResultsFile(string path, TimeProvider time)
                       <rect width="{Math.Max(1, row.Cost * unit):0}" height="18" fill="{(
                         row.Cost <= 1 ? "#1f77b4" : "#d95f02"
                     )}"/>
-                      <text x="{(row.Cost * unit) + 6:0}" y="14">{row.Cost:0.00} ×</text>
+                      <text x="{(row.Cost * unit) + 6:0}" y="14">{FormatCost(row.Cost)} ×</text>
                     </g>
                     """
         );

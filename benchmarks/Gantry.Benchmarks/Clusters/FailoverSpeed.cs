@@ -89,6 +89,9 @@ internal static class FailoverSpeed
             foreach (var failure in clients.Failures)
                 Console.WriteLine($"   {failure}");
             leader.Start();
+
+            // The others may list it as reachable before it listens, and the next round sends requests to it.
+            await cluster.WaitForManagersAsync(leader, Managers);
         }
 
         return (
