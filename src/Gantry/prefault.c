@@ -1,5 +1,5 @@
-// Linked into the native executable on Linux. At every start, the .NET runtime unpacks some 24 MB of type data into
-// zero-initialized memory. Asking the kernel for those pages in one call, instead of with 6,000 page faults, shortens
+// Linked into the native executable on Linux. At every start, the .NET runtime unpacks some 33 MB of type data into
+// zero-initialized memory. Asking the kernel for those pages in one call, instead of with 8,000 page faults, shortens
 // every command by a third. See benchmarks/PROFILES.md.
 #include <stdint.h>
 #include <sys/mman.h>
