@@ -1,11 +1,10 @@
 using System.Diagnostics;
 using System.Net;
-using System.Net.Http.Json;
 using System.Net.Sockets;
-using System.Text.Json.Serialization.Metadata;
 using System.Text.RegularExpressions;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Testing;
-using Gantry.Model.Api;
 using Gantry.Model.Stacks;
 using Gantry.Worker.Networking;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -102,7 +101,7 @@ internal sealed partial class BenchServer : IAsyncDisposable
         try
         {
             await server.WaitUntilAsync(server.IsReadyAsync, ct);
-            server.ClusterId = (await server.GetAsync("/v1/system", ApiJsonContext.Default.ServerStatus, ct)).ClusterId;
+            server.ClusterId = (await server.CallAsync(ClusterApi.GetServer, ct)).ClusterId;
             return server;
         }
         catch
@@ -115,8 +114,8 @@ internal sealed partial class BenchServer : IAsyncDisposable
     /// <summary>Returns the administrator's token.</summary>
     public string ReadToken() => TokenLine().Match(File.ReadAllText(ConfigPath)).Groups[1].Value;
 
-    public async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken ct) =>
-        await Http.GetFromJsonAsync(path, type, ct) ?? throw new InvalidOperationException($"{path} answered nothing.");
+    public Task<T> CallAsync<T>(ApiRequest<T> request, CancellationToken ct) =>
+        new GantryClient(Http, _time).CallAsync(request, ct);
 
     public async Task DeployAsync(string stack, string compose, CancellationToken ct)
     {
@@ -124,25 +123,15 @@ internal sealed partial class BenchServer : IAsyncDisposable
         {
             ProjectDirectory = "/project",
         };
-        using var response = await Http.PutAsJsonAsync(
-            $"/v1/stacks/{stack}",
-            new DeployRequest(bundle),
-            ApiJsonContext.Default.DeployRequest,
-            ct
-        );
-        response.EnsureSuccessStatusCode();
+        await CallAsync(StackApi.Deploy.Bind(stack, new(bundle)), ct);
     }
 
     /// <summary>Removes the stack and waits until it is gone.</summary>
     public async Task RemoveAsync(string stack, CancellationToken ct)
     {
-        using (var response = await Http.DeleteAsync($"/v1/stacks/{stack}", ct))
-            response.EnsureSuccessStatusCode();
+        await CallAsync(StackApi.Remove.Bind(stack), ct);
         await WaitUntilAsync(
-            async token =>
-                (await GetAsync("/v1/stacks", ApiJsonContext.Default.ListResponseStackItem, token)).Items.All(s =>
-                    s.Name != stack
-                ),
+            async token => (await CallAsync(StackApi.List, token)).Items.All(s => s.Name != stack),
             ct
         );
     }
@@ -194,14 +183,13 @@ internal sealed partial class BenchServer : IAsyncDisposable
         {
             if (AnsweredAfter == TimeSpan.Zero)
             {
-                await GetAsync("/v1/system", ApiJsonContext.Default.ServerStatus, ct);
+                await CallAsync(ClusterApi.GetServer, ct);
                 AnsweredAfter = _time.GetElapsedTime(_begin);
             }
 
-            return (await GetAsync("/v1/nodes", ApiJsonContext.Default.ListResponseNodeItem, ct)).Items
-                is [{ State: Model.Nodes.NodeState.Ready }];
+            return (await CallAsync(NodeApi.List, ct)).Items is [{ State: Model.Nodes.NodeState.Ready }];
         }
-        catch (HttpRequestException)
+        catch (ApiException)
         {
             // It does not listen yet.
             return _process.HasExited

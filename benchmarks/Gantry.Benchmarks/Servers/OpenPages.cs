@@ -1,9 +1,8 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Http.Json;
 using System.Text;
-using Gantry.Model.Api;
+using Gantry.Client.Routes;
 using Gantry.Model.Users;
 
 namespace Gantry.Benchmarks.Servers;
@@ -38,10 +37,7 @@ internal static class OpenPages
         await using var server = await BenchServer.StartAsync(run, ct);
         await server.DeployAsync(Stack, Compose(), ct);
         await server.WaitUntilAsync(
-            async timeout =>
-                (
-                    await server.GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, timeout)
-                ).Items.Sum(s => s.InService) == Services,
+            async timeout => (await server.CallAsync(ServiceApi.List, timeout)).Items.Sum(s => s.InService) == Services,
             ct
         );
         var token = await CreateTokenAsync(server, ct);
@@ -93,21 +89,13 @@ internal static class OpenPages
 
     private static async Task<string> CreateTokenAsync(BenchServer server, CancellationToken ct)
     {
-        using var user = await server.Http.PutAsJsonAsync(
-            "/v1/users/reader",
-            new PutUserRequest([new RoleGrant(Role.Viewer)], Password: "correct horse battery"),
-            ApiJsonContext.Default.PutUserRequest,
+        await server.CallAsync(
+            UserApi.Put.Bind("reader", new([new(Role.Viewer)], Password: "correct horse battery")),
             ct
         );
-        user.EnsureSuccessStatusCode();
-        using var created = await server.Http.PostAsJsonAsync(
-            "/v1/credentials",
-            new CreateCredentialRequest(CredentialKind.Token, "pages", "reader"),
-            ApiJsonContext.Default.CreateCredentialRequest,
-            ct
-        );
-        created.EnsureSuccessStatusCode();
-        return (await created.Content.ReadFromJsonAsync(ApiJsonContext.Default.NewCredential, ct))!.Text;
+        return (
+            await server.CallAsync(UserApi.CreateCredential.Bind(new(CredentialKind.Token, "pages", "reader")), ct)
+        ).Text;
     }
 
     private static async Task<Page> OpenAsync(BenchServer server, string token, CancellationToken ct)

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
-using Gantry.Model.Api;
+using Gantry.Client.Routes;
 using Gantry.Model.Deployments;
 
 namespace Gantry.Benchmarks.Servers;
@@ -87,15 +87,8 @@ internal static class ReleaseSpeed
         );
         await server.WaitUntilAsync(
             async token =>
-                (
-                    await server.GetAsync(
-                        $"/v1/deployments?stack={Stack}",
-                        ApiJsonContext.Default.ListResponseDeployment,
-                        token
-                    )
-                )
-                    .Items[0]
-                    .State != DeploymentState.Running,
+                (await server.CallAsync(DeploymentApi.List.WithQuery("stack", Stack), token)).Items[0].State
+                != DeploymentState.Running,
             ct
         );
         return TimeProvider.System.GetElapsedTime(begin);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Gantry.Client.Routes;
 using Gantry.DockerTests.Testing;
 
 namespace Gantry.Benchmarks.Servers;
@@ -37,7 +38,7 @@ internal static class ServerUnderStrain
         await server.DeployAsync(Stack, Burst, ct);
         await server.WaitUntilAsync(
             async token =>
-                (await server.Http.GetStringAsync("/v1/tasks", token)).Contains(
+                (await server.Http.GetStringAsync(TaskApi.List.Path, token)).Contains(
                     $"{Stack}_one.5000",
                     StringComparison.Ordinal
                 ),
@@ -51,7 +52,7 @@ internal static class ServerUnderStrain
         var keptEmpty = ReadMegabytes(server, "RssAnon") - before;
 
         using var watch = await server.Http.GetAsync(
-            "/v1/tasks?watch=true",
+            TaskApi.List.WithQuery("watch", true).Path,
             HttpCompletionOption.ResponseHeadersRead,
             ct
         );

@@ -1,8 +1,7 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net.Http.Json;
 using System.Text;
-using Gantry.Model.Api;
+using Gantry.Client.Routes;
 using Gantry.Model.Nodes;
 
 namespace Gantry.Benchmarks.Servers;
@@ -61,21 +60,13 @@ internal static class SessionScale
         async Task ReadAsync()
         {
             for (var i = 0; i < Reads; i++)
-                await server.GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, ct);
+                await server.CallAsync(ServiceApi.List, ct);
         }
     }
 
     // The server's own node has a real engine.
-    private static async Task PrepareAsync(BenchServer server, CancellationToken ct)
-    {
-        using var drain = await server.Http.PostAsJsonAsync(
-            "/v1/nodes/bench/update",
-            new NodeUpdateRequest { Availability = NodeAvailability.Drain },
-            ApiJsonContext.Default.NodeUpdateRequest,
-            ct
-        );
-        drain.EnsureSuccessStatusCode();
-    }
+    private static async Task PrepareAsync(BenchServer server, CancellationToken ct) =>
+        await server.CallAsync(NodeApi.Update.Bind("bench", new(NodeAvailability.Drain)), ct);
 
     private static string BuildCompose(int version)
     {
@@ -90,10 +81,7 @@ internal static class SessionScale
 
     private static async Task WaitUntilRunningAsync(BenchServer server, int tasks, CancellationToken ct) =>
         await server.WaitUntilAsync(
-            async token =>
-                (
-                    await server.GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, token)
-                ).Items.Sum(s => s.InService) == tasks,
+            async token => (await server.CallAsync(ServiceApi.List, token)).Items.Sum(s => s.InService) == tasks,
             ct
         );
 }

@@ -1,5 +1,4 @@
-using System.Net.Http.Json;
-using Gantry.Model.Api;
+using Gantry.Client.Routes;
 using Gantry.Model.Nodes;
 
 namespace Gantry.Benchmarks.Servers;
@@ -57,15 +56,7 @@ internal sealed class WorkerFleet : IAsyncDisposable
 
     private static async Task<EncodedJoinToken> CreateTokenAsync(BenchServer server, int uses, CancellationToken ct)
     {
-        using var response = await server.Http.PostAsJsonAsync(
-            "/v1/join-tokens",
-            new CreateJoinTokenRequest(NodeRole.Worker, Uses: uses),
-            ApiJsonContext.Default.CreateJoinTokenRequest,
-            ct
-        );
-        response.EnsureSuccessStatusCode();
-        var created = await response.Content.ReadFromJsonAsync(ApiJsonContext.Default.NewJoinToken, ct)
-            ?? throw new InvalidOperationException("No token came.");
+        var created = await server.CallAsync(NodeApi.CreateJoinToken.Bind(new(NodeRole.Worker, Uses: uses)), ct);
         return EncodedJoinToken.TryParse(created.Text, out var token)
             ? token
             : throw new InvalidOperationException("The Cannot read token.");

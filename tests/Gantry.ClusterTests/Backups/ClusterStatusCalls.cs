@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Testing;
 using Gantry.Model.Api;
 
@@ -31,7 +32,7 @@ internal static class ClusterStatusCalls
             var (status, _) = await Eventually.FindAsync(
                 async token =>
                 {
-                    json = await server.Api.GetTextAsync("/v1/cluster/status", token);
+                    json = await server.Api.GetTextAsync(ClusterApi.GetStatus, token);
                     return
                         JsonSerializer.Deserialize(json, ApiJsonContext.Default.ClusterStatus) is { } read
                         && condition(read)

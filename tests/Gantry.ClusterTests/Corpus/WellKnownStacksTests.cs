@@ -1,5 +1,7 @@
 using System.Globalization;
 using System.Text.Json;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Testing;
 using Gantry.Compose;
 using Gantry.Manager.State;
@@ -205,10 +207,12 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
     private async Task<string> ListsAsync()
     {
         var lists = new List<string>();
-        foreach (var list in new[] { "stacks", "services", "tasks", "networks", "volumes" })
+        foreach (
+            var list in (ApiRequest[])[StackApi.List, ServiceApi.List, TaskApi.List, NetworkApi.List, VolumeApi.List]
+        )
         {
-            using var listed = JsonDocument.Parse(await host.Server.Api.GetTextAsync($"/v1/{list}", Ct));
-            lists.Add($"{listed.RootElement.GetProperty("items").GetArrayLength()} {list}");
+            using var listed = JsonDocument.Parse(await host.Server.Api.GetTextAsync(list, Ct));
+            lists.Add($"{listed.RootElement.GetProperty("items").GetArrayLength()} {Path.GetFileName(list.Path)}");
         }
 
         return string.Join('\n', lists);

@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Testing;
 using Gantry.Tests.Testing;
 
@@ -36,7 +37,7 @@ public sealed class JobKillTests(SharedServer shared) : IClassFixture<SharedServ
         await _server.Api.DeployAsync(stack, compose, ct);
         await _server.WaitUntilAsync(
             async token =>
-                (await _server.Api.GetTextAsync($"/v1/services/{stack}_count/runs", token)).Contains(
+                (await _server.Api.GetTextAsync(JobApi.ListRuns.Bind($"{stack}_count"), token)).Contains(
                     "\"succeeded\":3",
                     StringComparison.Ordinal
                 ),

@@ -2,6 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 
@@ -105,7 +106,7 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
         );
         await server.WaitUntilAsync(
             async ct =>
-                (await server.Api.GetTextAsync("/v1/events?type=request.refused", ct)).Contains(
+                (await server.Api.GetTextAsync(EventApi.List.WithQuery("type", "request.refused"), ct)).Contains(
                     "/exec",
                     StringComparison.Ordinal
                 ),

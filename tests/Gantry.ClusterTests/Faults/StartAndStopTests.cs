@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using System.Net.WebSockets;
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 
@@ -74,8 +75,11 @@ public sealed class StartAndStopTests(LocalEngine engine)
             Composes.Shell("while true; do echo line; sleep 0.1; done", "stop_signal: SIGKILL"),
             ct
         );
-        using var watch = await server.Api.OpenAsync("/v1/tasks?watch=true", ct);
-        using var logs = await server.Api.OpenAsync($"/v1/services/{stack}_main/logs?follow=true", ct);
+        using var watch = await server.Api.OpenAsync(TaskApi.List.WithQuery("watch", true), ct);
+        using var logs = await server.Api.OpenAsync(
+            ServiceApi.ReadLogs.Bind($"{stack}_main").WithQuery("follow", true),
+            ct
+        );
         using var lines = new StreamReader(await logs.Content.ReadAsStreamAsync(ct));
         await lines.ReadLineAsync(ct);
         using var command = await server.Api.ExecAsync($"{stack}_main.1", ["sh", "-c", "echo begun; sleep 600"], ct);

@@ -1,4 +1,5 @@
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Testing;
 using Microsoft.Playwright;
 
@@ -232,7 +233,7 @@ public sealed class PageActionTests
         await Page.Locator(".log-debug").GetByText("cache is cold").WaitForAsync();
 
         async Task<int> WrittenAsync(CancellationToken ct) =>
-            (await Server.Api.GetTextAsync("/v1/services/shop_web/logs", ct)).Count(c => c == '\n');
+            (await Server.Api.GetTextAsync(ServiceApi.ReadLogs.Bind("shop_web"), ct)).Count(c => c == '\n');
     }
 
     private async Task UseNodesAsync()

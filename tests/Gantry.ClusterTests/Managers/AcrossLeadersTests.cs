@@ -1,8 +1,7 @@
-using System.Text.Json;
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
-using Gantry.Model.Api;
 using Microsoft.Playwright;
 
 namespace Gantry.ClusterTests.Managers;
@@ -109,11 +108,8 @@ public sealed class AcrossLeadersTests
 
         await File.WriteAllTextAsync(done, "", Ct);
         Assert.Equal("", string.Concat(await Task.WhenAll(clients)));
-        var status = JsonSerializer.Deserialize(
-            await m1.Api.GetTextAsync("/v1/cluster/upgrade", Ct),
-            ApiJsonContext.Default.UpgradeStatus
-        );
-        Assert.Equal(["m2", "m3", "m1"], status?.Upgrade?.Upgraded ?? []);
+        var status = await m1.Api.GetAsync(ClusterApi.GetUpgrade, Ct);
+        Assert.Equal(["m2", "m3", "m1"], status.Upgrade?.Upgraded ?? []);
         foreach (var node in cluster.Nodes)
             await HostTool.RunAsync(Ct, "cmp", $"{m1.Folder}/gantry", $"/proc/{node.Process.Id}/exe");
         Assert.Equal(before, await cluster.ListContainersAsync("app"));

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
 using Gantry.Model.Api;
@@ -107,7 +108,7 @@ public sealed class HighAvailabilityTests
         (await survivor.Admin.RunAsync(Ct, "cluster", "recover", "--yes")).Expect(ExitCode.Error);
 
         await Task.WhenAll(lost.Select(node => node.Process.KillAsync(Ct)));
-        using (var stale = await survivor.Api.OpenAsync("/v1/services", Ct))
+        using (var stale = await survivor.Api.OpenAsync(ServiceApi.List, Ct))
         {
             Assert.Contains("app_main", await stale.Content.ReadAsStringAsync(Ct), StringComparison.Ordinal);
             Assert.True(stale.Headers.Contains(FailoverProtocol.StaleHeader));

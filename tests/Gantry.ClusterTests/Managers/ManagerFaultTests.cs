@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Tasks;
@@ -131,7 +132,7 @@ public sealed class ManagerFaultTests
         await cluster.RunAsync(former, "gantry node update --label-add value=old m1");
         using var client = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         await client.ConnectAsync(new UnixDomainSocketEndPoint(former.SocketPath), Ct);
-        await former.Api.GetTextAsync("/v1/nodes/m1", Ct);
+        await former.Api.GetTextAsync(NodeApi.Get.Bind("m1"), Ct);
 
         await former.Process.FreezeAsync(Ct);
         await cluster.WaitUntilAsync(

@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
 using Gantry.Model.Api;
@@ -99,7 +100,7 @@ internal sealed class ManagerNode : IAsyncDisposable
         try
         {
             return JsonSerializer.Deserialize(
-                await Api.GetTextAsync("/v1/cluster/status", ct),
+                await Api.GetTextAsync(ClusterApi.GetStatus, ct),
                 ApiJsonContext.Default.ClusterStatus
             );
         }

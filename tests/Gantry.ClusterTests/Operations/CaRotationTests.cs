@@ -1,4 +1,4 @@
-using System.Text.Json;
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
 using Gantry.Model.Api;
@@ -65,8 +65,8 @@ public sealed class CaRotationTests
             ct
         );
 
-    private static async Task<CaItem> CaAsync(LabCluster cluster, CancellationToken ct) =>
-        JsonSerializer.Deserialize(await cluster.Server.Api.GetTextAsync("/v1/ca", ct), ApiJsonContext.Default.CaItem)!;
+    private static Task<CaItem> CaAsync(LabCluster cluster, CancellationToken ct) =>
+        cluster.Server.Api.GetAsync(ClusterApi.GetCa, ct);
 
     private static Task<CommandOutcome> RunGantryAsync(
         LabCluster cluster,

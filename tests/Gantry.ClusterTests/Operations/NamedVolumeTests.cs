@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 
@@ -220,7 +221,7 @@ public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<Shared
     /// <returns>Returns the API's entry for the stack's volume, or an empty string if it is not listed.</returns>
     private async Task<string> VolumesAsync(string stack)
     {
-        using var list = JsonDocument.Parse(await _server.Api.GetTextAsync("/v1/volumes", Ct));
+        using var list = JsonDocument.Parse(await _server.Api.GetTextAsync(VolumeApi.List, Ct));
         return string.Concat(
             list.RootElement.GetProperty("items")
                 .EnumerateArray()

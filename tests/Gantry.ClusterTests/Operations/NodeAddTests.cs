@@ -1,4 +1,5 @@
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
@@ -140,7 +141,7 @@ public sealed class NodeAddTests
         );
         Assert.Contains(
             "\"items\":[]",
-            await cluster.Server.Api.GetTextAsync("/v1/join-tokens", ct),
+            await cluster.Server.Api.GetTextAsync(NodeApi.ListJoinTokens, ct),
             StringComparison.Ordinal
         );
     }

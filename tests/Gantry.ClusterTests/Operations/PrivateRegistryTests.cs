@@ -1,4 +1,6 @@
 using System.Text;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 
@@ -63,18 +65,18 @@ public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<Sh
         var container = (await Server.Cluster.GetRunningAsync(_stack, Ct)).Single();
         AssertUnreadable("docker inspect", await HostTool.RunAsync(Ct, "docker", "inspect", container.Id, Image("v1")));
         foreach (
-            var path in (string[])
+            var request in (ApiRequest[])
                 [
-                    "/v1/registries",
-                    $"/v1/stacks/{_stack}",
-                    "/v1/services",
-                    "/v1/tasks?all=true",
-                    "/v1/deployments",
-                    "/v1/events",
-                    "/v1/nodes",
+                    RegistryLoginApi.List,
+                    StackApi.Get.Bind(_stack),
+                    ServiceApi.List,
+                    TaskApi.List.WithQuery("all", true),
+                    DeploymentApi.List,
+                    EventApi.List,
+                    NodeApi.List,
                 ]
         )
-            AssertUnreadable(path, await Server.Api.GetTextAsync(path, Ct));
+            AssertUnreadable(request.Path, await Server.Api.GetTextAsync(request, Ct));
         AssertUnreadable("the log", Server.Log);
         Assert.Equal("", await HoldersOfPasswordAsync(Server.DataDirectory));
 

@@ -1,7 +1,6 @@
-using System.Text.Json;
 using Gantry.Cli.Client;
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Testing;
-using Gantry.Model.Api;
 
 namespace Gantry.ClusterTests.Operations;
 
@@ -82,10 +81,7 @@ public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<Share
                 "--password-stdin"
             )
         ).ExpectSuccess();
-        var ca = JsonSerializer.Deserialize(
-            await _server.Api.GetTextAsync("/v1/ca", ct),
-            ApiJsonContext.Default.CaItem
-        )!;
+        var ca = await _server.Api.GetAsync(ClusterApi.GetCa, ct);
 
         (
             await typing.RunAsync(

@@ -1,9 +1,9 @@
 using System.Net;
 using System.Net.Http.Headers;
-using System.Net.Http.Json;
 using System.Net.WebSockets;
 using System.Text.Json;
-using System.Text.Json.Serialization.Metadata;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
@@ -18,9 +18,11 @@ namespace Gantry.ClusterTests.Testing;
 /// </summary>
 internal sealed class ServerApi(string socketPath) : IDisposable
 {
+    private const string Origin = "http://gantry";
+
     private readonly HttpClient _http = new(UnixSocketHttp.CreateHandler(socketPath))
     {
-        BaseAddress = new Uri("http://gantry"),
+        BaseAddress = new Uri(Origin),
         Timeout = Eventually.WaitTimeout,
     };
 
@@ -28,15 +30,15 @@ internal sealed class ServerApi(string socketPath) : IDisposable
     public void PreferMinimalResponses() => _http.DefaultRequestHeaders.Add("Prefer", "return=minimal");
 
     /// <summary>Opens a streaming response.</summary>
-    public Task<HttpResponseMessage> OpenAsync(string path, CancellationToken ct) =>
-        _http.GetAsync(path, HttpCompletionOption.ResponseHeadersRead, ct);
+    public Task<HttpResponseMessage> OpenAsync(ApiRequest request, CancellationToken ct) =>
+        _http.SendAsync(request.ToMessage(Origin), HttpCompletionOption.ResponseHeadersRead, ct);
 
     /// <summary>Starts a command in a task's container without waiting for it to exit.</summary>
     public async Task<WebSocket> ExecAsync(string task, IReadOnlyList<string> command, CancellationToken ct)
     {
         var socket = new ClientWebSocket();
-        socket.Options.AddSubProtocol("gantry.exec.v1");
-        await socket.ConnectAsync(new Uri($"ws://gantry/v1/tasks/{task}/exec"), _http, ct);
+        socket.Options.AddSubProtocol(TaskApi.ExecProtocol);
+        await socket.ConnectAsync(new Uri($"ws://gantry{TaskApi.Exec.Bind(task).Path}"), _http, ct);
         var start = JsonSerializer.SerializeToUtf8Bytes(
             new ExecControlMessage(Start: new ExecRequest(command)),
             ApiJsonContext.Default.ExecControlMessage
@@ -45,55 +47,42 @@ internal sealed class ServerApi(string socketPath) : IDisposable
         return socket;
     }
 
-    public Task<ServerStatus> GetStatusAsync(CancellationToken ct) =>
-        GetAsync("/v1/system", ApiJsonContext.Default.ServerStatus, ct);
+    public Task<ServerStatus> GetStatusAsync(CancellationToken ct) => GetAsync(ClusterApi.GetServer, ct);
 
-    public Task<ListResponse<NodeItem>> GetNodesAsync(CancellationToken ct) =>
-        GetAsync("/v1/nodes", ApiJsonContext.Default.ListResponseNodeItem, ct);
+    public Task<ListResponse<NodeItem>> GetNodesAsync(CancellationToken ct) => GetAsync(NodeApi.List, ct);
 
-    public Task<ListResponse<StackItem>> GetStacksAsync(CancellationToken ct) =>
-        GetAsync("/v1/stacks", ApiJsonContext.Default.ListResponseStackItem, ct);
+    public Task<ListResponse<StackItem>> GetStacksAsync(CancellationToken ct) => GetAsync(StackApi.List, ct);
 
     /// <returns>Empty if the stack was removed. The server-side filter would return 404 instead.</returns>
     public async Task<IReadOnlyList<ServiceItem>> GetServicesAsync(string stack, CancellationToken ct) =>
-        [
-            .. (await GetAsync("/v1/services", ApiJsonContext.Default.ListResponseServiceItem, ct)).Items.Where(s =>
-                s.Stack == stack
-            ),
-        ];
+        [.. (await GetAsync(ServiceApi.List, ct)).Items.Where(s => s.Stack == stack)];
 
     /// <param name="all">Whether to include tasks that ended long ago.</param>
     /// <returns>As <see cref="GetServicesAsync"/>.</returns>
     public async Task<IReadOnlyList<TaskItem>> GetTasksAsync(string? stack, bool all, CancellationToken ct) =>
         [
-            .. (
-                await GetAsync(
-                    $"/v1/tasks?all={(all ? "true" : "false")}",
-                    ApiJsonContext.Default.ListResponseTaskItem,
-                    ct
-                )
-            ).Items.Where(t => stack is null || t.Stack == stack),
+            .. (await GetAsync(TaskApi.List.WithQuery("all", all), ct)).Items.Where(t =>
+                stack is null || t.Stack == stack
+            ),
         ];
 
     /// <param name="job">Full name of the service.</param>
     public async Task<JobItem> JobAsync(string job, CancellationToken ct) =>
-        (await GetAsync("/v1/jobs", ApiJsonContext.Default.ListResponseJobItem, ct)).Items.Single(j =>
-            j.FullName == job
-        );
+        (await GetAsync(JobApi.List, ct)).Items.Single(j => j.FullName == job);
 
     /// <param name="job">Full name of the service.</param>
     public async Task<IReadOnlyList<JobRun>> GetRunsAsync(string job, CancellationToken ct) =>
-        (await GetAsync($"/v1/services/{job}/runs", ApiJsonContext.Default.ListResponseJobRun, ct)).Items;
+        (await GetAsync(JobApi.ListRuns.Bind(job), ct)).Items;
 
     public async Task<IReadOnlyList<EventItem>> GetNodeEventsAsync(CancellationToken ct) =>
         [
-            .. (await GetAsync("/v1/events?limit=500", ApiJsonContext.Default.ListResponseEventItem, ct)).Items.Where(
-                e => e.Event.Type.StartsWith("node.", StringComparison.Ordinal)
+            .. (await GetAsync(EventApi.List.WithQuery("limit", 500), ct)).Items.Where(e =>
+                e.Event.Type.StartsWith("node.", StringComparison.Ordinal)
             ),
         ];
 
     public Task<Deployment> DeploymentAsync(DeploymentId id, CancellationToken ct) =>
-        GetAsync($"/v1/deployments/{id}", ApiJsonContext.Default.Deployment, ct);
+        GetAsync(DeploymentApi.Get.Bind($"{id}"), ct);
 
     public Task<ChangeResult> TryDeployAsync(
         string stack,
@@ -106,13 +95,7 @@ internal sealed class ServerApi(string socketPath) : IDisposable
         {
             ProjectDirectory = "/project",
         };
-        var request = new HttpRequestMessage(HttpMethod.Put, $"/v1/stacks/{stack}")
-        {
-            Content = JsonContent.Create(new DeployRequest(bundle), ApiJsonContext.Default.DeployRequest),
-        };
-        if (seen is not null)
-            request.Headers.IfMatch.Add(seen);
-        return ChangeAsync(request, ct);
+        return ChangeAsync(StackApi.Deploy.Bind(stack, new(bundle)).ExpectETag(seen?.Tag), ct);
     }
 
     public async Task<StackChangeResponse> DeployAsync(string stack, string compose, CancellationToken ct)
@@ -124,29 +107,23 @@ internal sealed class ServerApi(string socketPath) : IDisposable
 
     public async Task<EntityTagHeaderValue> TagAsync(string stack, CancellationToken ct)
     {
-        using var response = await OpenAsync($"/v1/stacks/{stack}", ct);
+        using var response = await OpenAsync(StackApi.Get.Bind(stack), ct);
         return response.EnsureSuccessStatusCode().Headers.ETag
             ?? throw new InvalidOperationException($"Stack {stack} has no ETag.");
     }
 
     public Task<ChangeResult> TryRemoveAsync(string stack, CancellationToken ct) =>
-        ChangeAsync(new HttpRequestMessage(HttpMethod.Delete, $"/v1/stacks/{stack}"), ct);
+        ChangeAsync(StackApi.Remove.Bind(stack), ct);
 
     public async Task ScaleAsync(string service, int replicas, CancellationToken ct)
     {
-        var result = await ChangeAsync(
-            new HttpRequestMessage(HttpMethod.Post, $"/v1/services/{service}/scale")
-            {
-                Content = JsonContent.Create(new ScaleRequest(replicas), ApiJsonContext.Default.ScaleRequest),
-            },
-            ct
-        );
+        var result = await ChangeAsync(ServiceApi.Scale.Bind(service, new(replicas)), ct);
         Assert.True(result.IsAccepted, Describe(result.Problem));
     }
 
-    /// <returns>Returns the raw response body.</returns>
-    public Task<string> GetTextAsync(string path, CancellationToken ct) =>
-        _http.GetStringAsync(new Uri(path, UriKind.Relative), ct);
+    /// <summary>Returns the body of the response to a GET.</summary>
+    public Task<string> GetTextAsync(ApiRequest request, CancellationToken ct) =>
+        _http.GetStringAsync(new Uri(request.Path, UriKind.Relative), ct);
 
     public void Dispose() => _http.Dispose();
 
@@ -155,20 +132,21 @@ internal sealed class ServerApi(string socketPath) : IDisposable
             ? "no problem"
             : $"{problem.Status} {problem.Code}: {problem.Detail} {string.Join(" ", problem.Problems ?? [])}";
 
-    private async Task<T> GetAsync<T>(string path, JsonTypeInfo<T> type, CancellationToken ct)
+    public async Task<T> GetAsync<T>(ApiRequest<T> request, CancellationToken ct)
     {
+        var path = request.Path;
         using var response = await _http.GetAsync(new Uri(path, UriKind.Relative), ct);
         var text = await response.Content.ReadAsStringAsync(ct);
         if (response.StatusCode != HttpStatusCode.OK)
             throw new InvalidOperationException($"GET {path} was answered with {(int)response.StatusCode}: {text}");
-        return JsonSerializer.Deserialize(text, type)
+        return JsonSerializer.Deserialize(text, ApiJsonContext.Get<T>())
             ?? throw new InvalidOperationException($"GET {path} was answered with null.");
     }
 
-    private async Task<ChangeResult> ChangeAsync(HttpRequestMessage request, CancellationToken ct)
+    private async Task<ChangeResult> ChangeAsync(ApiRequest request, CancellationToken ct)
     {
-        using var sent = request;
-        using var response = await _http.SendAsync(request, ct);
+        using var message = request.ToMessage(Origin);
+        using var response = await _http.SendAsync(message, ct);
         var text = await response.Content.ReadAsStringAsync(ct);
         return response.StatusCode is HttpStatusCode.OK or HttpStatusCode.Accepted
             ? new ChangeResult(

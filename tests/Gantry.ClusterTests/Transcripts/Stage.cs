@@ -1,6 +1,8 @@
 using System.Globalization;
 using System.Runtime.CompilerServices;
 using System.Text.RegularExpressions;
+using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 
@@ -10,13 +12,13 @@ namespace Gantry.ClusterTests.Transcripts;
 internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IAsyncDisposable
 {
     // All ids that a command may show. Events remember those of what was removed.
-    private static readonly string[] ListsWithIds =
+    private static readonly ApiRequest[] ListsWithIds =
     [
-        "nodes",
-        "services",
-        "tasks?all=true",
-        "deployments",
-        "events?limit=500",
+        NodeApi.List,
+        ServiceApi.List,
+        TaskApi.List.WithQuery("all", true),
+        DeploymentApi.List,
+        EventApi.List.WithQuery("limit", 500),
     ];
 
     public static async Task<Stage> OpenAsync(LocalEngine engine, bool hasTerminal, CancellationToken ct)
@@ -71,9 +73,7 @@ internal sealed partial class Stage(ServerProcess server, bool hasTerminal) : IA
     {
         var reported = hasTerminal ? await client.OnTerminalAsync(line, ct) : await client.OnPipesAsync(line, ct);
         foreach (var list in ListsWithIds)
-            clock.KnowIds(
-                QuotedId().Matches(await server.Api.GetTextAsync($"/v1/{list}", ct)).Select(m => m.Groups[1].Value)
-            );
+            clock.KnowIds(QuotedId().Matches(await server.Api.GetTextAsync(list, ct)).Select(m => m.Groups[1].Value));
         return reported with { Out = clock.Normalize(reported.Out), Error = clock.Normalize(reported.Error) };
     }
 

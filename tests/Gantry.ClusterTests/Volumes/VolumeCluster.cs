@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Gantry.Client.Routes;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
 using Gantry.Model.Api;
@@ -85,7 +86,7 @@ public sealed class VolumeCluster : IAsyncLifetime
 
     internal async Task<VolumeItem> InspectAsync(string volume) =>
         JsonSerializer.Deserialize(
-            await Cluster.Server.Api.GetTextAsync($"/v1/volumes/{volume}", Ct),
+            await Cluster.Server.Api.GetTextAsync(VolumeApi.Get.Bind(volume), Ct),
             ApiJsonContext.Default.VolumeItem
         )!;
 

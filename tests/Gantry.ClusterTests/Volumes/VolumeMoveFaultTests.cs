@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Volumes;
 
@@ -127,7 +128,7 @@ public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<Volu
                 && (await lab.Cluster.Server.Api.GetNodesAsync(Ct)).Items.All(n =>
                     n is { State: Model.Nodes.NodeState.Ready, Problem: null }
                 )
-                && (await lab.Cluster.Server.Api.GetTextAsync("/v1/volume-uses", Ct)).Contains(
+                && (await lab.Cluster.Server.Api.GetTextAsync(VolumeApi.GetDiskUsage, Ct)).Contains(
                     "\"missing\":[]",
                     StringComparison.Ordinal
                 ),

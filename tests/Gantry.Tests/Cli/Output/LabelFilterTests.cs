@@ -1,5 +1,5 @@
-using System.Text.Json;
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Tests.Manager.Transport;
 using Gantry.Tests.Testing;
@@ -129,11 +129,7 @@ public sealed class LabelFilterTests : IAsyncLifetime
             ResolveImage = ImageTagResolutionMode.Never,
         };
 
-        using var response = await _rig.SendAsync(
-            HttpMethod.Put,
-            "/v1/stacks/shop",
-            JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest)
-        );
+        using var response = await _rig.SendAsync(StackApi.Deploy.Bind("shop", request));
 
         Assert.Equal("ann\n", await RunAsync("registry ls --filter label=tier=web --format {{.Username}}"));
     }

@@ -1,6 +1,6 @@
 using System.Net;
-using System.Text.Json;
 using System.Text.RegularExpressions;
+using Gantry.Client.Routes;
 using Gantry.Compose;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
@@ -33,11 +33,7 @@ public sealed partial class CorpusPlanTests(ITestOutputHelper output)
         {
             accepted++;
             var request = ApiRig.Compose("") with { Bundle = file.Bundle, Sources = ListSources(file.Bundle) };
-            using var response = await rig.SendAsync(
-                HttpMethod.Put,
-                "/v1/stacks/stack?dryRun=true",
-                JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest)
-            );
+            using var response = await rig.SendAsync(StackApi.Deploy.Bind("stack", request).AsDryRun());
             if (response.StatusCode is HttpStatusCode.OK)
             {
                 planned++;

@@ -1,6 +1,5 @@
 using System.Net;
 using System.Net.Http.Json;
-using System.Text.Json;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Dispatch;
@@ -9,6 +8,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
+using Gantry.Model.Users;
 using Gantry.Model.Volumes;
 using Gantry.Tests.Manager.Features.Users;
 using Gantry.Tests.Manager.Transport;
@@ -190,15 +190,7 @@ public sealed class StackHostPrivilegeDetectorTests
             }
         )
         {
-            (
-                await rig.SendAsync(
-                    HttpMethod.Put,
-                    "/v1/users/dora",
-                    JsonSerializer.Serialize(change, ApiJsonContext.Default.PutUserRequest)
-                )
-            )
-                .EnsureSuccessStatusCode()
-                .Dispose();
+            await rig.CallAsync(UserApi.Put.Bind("dora", change));
             using var response = await PutAsync(rig, compose, "?dryRun=true", dora);
             Assert.Equal(expected, response.StatusCode);
         }
@@ -226,19 +218,9 @@ public sealed class StackHostPrivilegeDetectorTests
     )
     {
         await using var rig = await ApiRig.StartAsync();
-        (
-            await rig.SendAsync(
-                HttpMethod.Put,
-                "/v1/groups/devs",
-                $$"""{"roles":["deployer:shop"],"allowRules":["{{rule}}"]}"""
-            )
-        )
-            .EnsureSuccessStatusCode()
-            .Dispose();
+        await rig.CallAsync(UserApi.PutGroup.Bind("devs", new([new(Role.Deployer, "shop")], AllowRules: [rule])));
         var dora = ("Authorization", await UserTests.CreateTokenAsync(rig, "dora", "viewer:shop"));
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", """{"groups":["devs"]}"""))
-            .EnsureSuccessStatusCode()
-            .Dispose();
+        await rig.CallAsync(UserApi.Put.Bind("dora", new(Groups: ["devs"])));
 
         using var response = await PutAsync(
             rig,
@@ -382,11 +364,7 @@ public sealed class StackHostPrivilegeDetectorTests
             HttpMethod.Get,
             $"/v1/images/digest?name={Uri.EscapeDataString(image)}"
         );
-        using var updated = await rig.SendAsync(
-            HttpMethod.Post,
-            "/v1/services/shop_web/update?dryRun=true",
-            $$"""{"image":"{{image}}"}"""
-        );
+        using var updated = await rig.SendAsync(ServiceApi.Update.Bind("shop_web", new(Image: image)).AsDryRun());
 
         Assert.All([requested, updated], response =>
             Assert.Equal(isAllowed ? HttpStatusCode.OK : HttpStatusCode.Forbidden, response.StatusCode)
@@ -423,11 +401,7 @@ public sealed class StackHostPrivilegeDetectorTests
                 },
         };
 
-        using var response = await rig.SendAsync(
-            HttpMethod.Put,
-            "/v1/stacks/shop?dryRun=true",
-            JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest)
-        );
+        using var response = await rig.SendAsync(StackApi.Deploy.Bind("shop", request).AsDryRun());
 
         Assert.Equal(expected, response.StatusCode);
     }
@@ -454,7 +428,7 @@ public sealed class StackHostPrivilegeDetectorTests
         }
 
         rig.Rights = AccessLevel.Operate;
-        using var allowed = await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/rollback");
+        using var allowed = await rig.SendAsync(StackApi.RollBack.Bind("shop"));
         Assert.Equal(HttpStatusCode.Accepted, allowed.StatusCode);
     }
 
@@ -617,7 +591,7 @@ public sealed class StackHostPrivilegeDetectorTests
         }
 
         rig.Rights = AccessLevel.Write;
-        using var denied = await rig.SendAsync(HttpMethod.Post, "/v1/services/web/rollback");
+        using var denied = await rig.SendAsync(ServiceApi.RollBack.Bind("web"));
 
         Assert.Equal(HttpStatusCode.Forbidden, denied.StatusCode);
     }
@@ -637,14 +611,10 @@ public sealed class StackHostPrivilegeDetectorTests
     {
         await using var rig = await ApiRig.StartAsync();
         var dora = ("Authorization", await UserTests.CreateTokenAsync(rig, "dora", "deployer"));
-        (await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"runAsNonRoot":true}"""))
-            .EnsureSuccessStatusCode()
-            .Dispose();
+        await rig.CallAsync(ClusterApi.Update.Bind(new(RunAsNonRoot: true)));
 
         using var response = await PutAsync(rig, Web(setting), "?dryRun=true", dora);
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", """{"allowAdd":["user=root"]}"""))
-            .EnsureSuccessStatusCode()
-            .Dispose();
+        await rig.CallAsync(UserApi.Put.Bind("dora", new(AllowAdd: ["user=root"])));
         using var allowed = await PutAsync(rig, Web(setting), "?dryRun=true", dora);
 
         Assert.Equal(
@@ -662,9 +632,7 @@ public sealed class StackHostPrivilegeDetectorTests
             .EnsureSuccessStatusCode()
             .Dispose();
         await rig.WhenInServiceAsync("shop", 2);
-        (await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"runAsNonRoot":true}"""))
-            .EnsureSuccessStatusCode()
-            .Dispose();
+        await rig.CallAsync(ClusterApi.Update.Bind(new(RunAsNonRoot: true)));
         rig.Rights = AccessLevel.Write;
 
         using var response = await PutAsync(
@@ -708,11 +676,6 @@ public sealed class StackHostPrivilegeDetectorTests
             Variables = new Dictionary<string, string> { ["HOME"] = "/home/ann" },
             ProjectDirectory = "/project",
         };
-        return rig.SendAsync(
-            HttpMethod.Put,
-            $"/v1/stacks/shop{query}",
-            JsonSerializer.Serialize(request with { Bundle = bundle }, ApiJsonContext.Default.DeployRequest),
-            headers
-        );
+        return rig.DeployAsync("shop", request with { Bundle = bundle }, query, headers);
     }
 }

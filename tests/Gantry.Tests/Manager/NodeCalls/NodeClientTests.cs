@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Client.Routes;
 using Gantry.Model.Nodes;
 using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
@@ -16,14 +17,10 @@ public sealed class NodeClientTests
         await using var rig = await ApiRig.StartAsync();
         rig.Worker = _ => Stream.Null;
 
-        using var response = await rig.SendAsync(
-            HttpMethod.Put,
-            "/v1/registries/r.example",
-            """{"username":"ann","password":"x"}"""
-        );
+        using var response = await rig.SendAsync(RegistryLoginApi.Put.Bind("r.example", new("ann", "x")));
 
         Assert.False(response.IsSuccessStatusCode);
-        using var stored = await rig.SendAsync(HttpMethod.Get, "/v1/registries/r.example");
+        using var stored = await rig.SendAsync(RegistryLoginApi.Get.Bind("r.example"));
         Assert.Equal(HttpStatusCode.NotFound, stored.StatusCode);
     }
 

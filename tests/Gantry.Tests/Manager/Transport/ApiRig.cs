@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using Gantry.Client;
+using Gantry.Client.Routes;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
@@ -116,13 +117,19 @@ internal sealed class ApiRig : IAsyncDisposable
         string compose,
         string query = "",
         params (string Name, string Value)[] headers
-    ) =>
-        SendAsync(
-            HttpMethod.Put,
-            $"/v1/stacks/{stack}{query}",
-            JsonSerializer.Serialize(Compose(compose), ApiJsonContext.Default.DeployRequest),
-            headers
-        );
+    ) => DeployAsync(stack, Compose(compose), query, headers);
+
+    /// <param name="query">Empty, or starts with <c>?</c>.</param>
+    public Task<HttpResponseMessage> DeployAsync(
+        string stack,
+        DeployRequest body,
+        string query = "",
+        params (string Name, string Value)[] headers
+    )
+    {
+        var request = StackApi.Deploy.Bind(stack, body);
+        return SendAsync(request with { Path = request.Path + query }, headers);
+    }
 
     public async Task<string> GetETagAsync(string path)
     {
@@ -130,6 +137,14 @@ internal sealed class ApiRig : IAsyncDisposable
         return read.Headers.ETag!.Tag;
     }
 
+    /// <summary>Sends a request once, and returns its response whatever the status.</summary>
+    public async Task<HttpResponseMessage> SendAsync(ApiRequest request, params (string Name, string Value)[] headers)
+    {
+        using var message = (request with { Headers = [.. request.Headers, .. headers] }).ToMessage("http://localhost");
+        return await Http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, Ct);
+    }
+
+    /// <summary>For tests of the wire format, and for requests that the declared routes cannot express.</summary>
     public async Task<HttpResponseMessage> SendAsync(
         HttpMethod method,
         string path,

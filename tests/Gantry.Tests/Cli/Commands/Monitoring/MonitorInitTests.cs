@@ -1,4 +1,5 @@
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Manager.Features.Users;
 using Gantry.Model.Api;
 using Gantry.Tests.Manager.Transport;
@@ -93,7 +94,7 @@ public sealed class MonitorInitTests : IAsyncLifetime
         const string Other =
             $$"""{"kind":"token","name":"other","user":"{{MonitorStatus.User}}","lifeSeconds":60000000}""";
         (await _rig.SendAsync(HttpMethod.Post, "/v1/credentials", Other)).EnsureSuccessStatusCode().Dispose();
-        (await _rig.SendAsync(HttpMethod.Delete, $"/v1/credentials/{revoked}")).EnsureSuccessStatusCode().Dispose();
+        await _rig.CallAsync(UserApi.RevokeCredential.Bind($"{revoked}"));
 
         await InitAsync("a");
 

@@ -1,6 +1,5 @@
-using System.Text.Json;
 using Gantry.Cli.Output;
-using Gantry.Model.Api;
+using Gantry.Client.Routes;
 using Gantry.Model.Stacks;
 using Gantry.Tests.Manager.Transport;
 
@@ -43,15 +42,7 @@ public sealed class ServiceUpdateTests
         {
             Origin = StackOrigin.Service,
         };
-        (
-            await rig.SendAsync(
-                HttpMethod.Put,
-                "/v1/stacks/app",
-                JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest)
-            )
-        )
-            .EnsureSuccessStatusCode()
-            .Dispose();
+        await rig.CallAsync(StackApi.Deploy.Bind("app", request));
         await rig.WaitUntilFinishedAsync();
 
         var result = await RunAsync(rig, "service update app -d --no-resolve-image --label-add tier=web");

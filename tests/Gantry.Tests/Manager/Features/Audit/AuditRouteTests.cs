@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
@@ -16,9 +17,9 @@ public sealed class AuditRouteTests
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
         rig.Rights = AccessLevel.Read;
-        (await rig.SendAsync(HttpMethod.Get, "/v1/audit")).Dispose();
+        (await rig.SendAsync(AuditApi.List)).Dispose();
         rig.Rights = AccessLevel.Admin;
-        (await rig.SendAsync(HttpMethod.Post, "/v1/login", """{"user":"my-password","password":"wrong"}""")).Dispose();
+        (await rig.SendAsync(LoginApi.LogIn.Bind(new("my-password", "wrong")))).Dispose();
         for (
             var seen = rig.Store.Current.Revision;
             (await ListAsync("refused=true")).Count < 2;

@@ -116,9 +116,7 @@ public sealed class AutoscaleTests : IAsyncLifetime
         await DeployAsync("max: 4, cpu: 0.5");
         await MeasureAsync(cores: 2);
 
-        (await _rig.SendAsync(HttpMethod.Post, "/v1/services/shop_web/scale", """{"replicas":1}"""))
-            .EnsureSuccessStatusCode()
-            .Dispose();
+        await _rig.CallAsync(ServiceApi.Scale.Bind("shop_web", new(1)));
         await _rig.WaitUntilFinishedAsync();
         Assert.Equal(1, await MeasureAsync(cores: 2));
 

@@ -136,9 +136,7 @@ public sealed class CaTests
     {
         await using var rig = await ApiRig.StartAsync();
         var seen = await rig.GetETagAsync("/v1/ca");
-        (await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"rebalance":"auto"}"""))
-            .EnsureSuccessStatusCode()
-            .Dispose();
+        await rig.CallAsync(ClusterApi.Update.Bind(new(Rebalance: RebalanceMode.Auto)));
 
         using var stale = await rig.SendAsync(HttpMethod.Post, Rotate, "{}", ("If-Match", seen));
         rig.Rights = AccessLevel.Write;

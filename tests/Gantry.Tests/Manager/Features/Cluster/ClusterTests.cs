@@ -41,11 +41,7 @@ public sealed class ClusterTests
         await rig.DeployShopAsync();
         Assert.Single(Assert.Single(rig.Store.Current.Networks).Problems);
 
-        using var response = await rig.SendAsync(
-            HttpMethod.Post,
-            "/v1/cluster/update",
-            """{"addressPool":"172.20.0.0/14"}"""
-        );
+        using var response = await rig.SendAsync(ClusterApi.Update.Bind(new(AddressPool: "172.20.0.0/14")));
 
         response.EnsureSuccessStatusCode();
         // This must happen immediately, before the full reconciliation that runs every 30 s.
@@ -54,7 +50,7 @@ public sealed class ClusterTests
                 state.Networks.All(n => n.Problems.Count == 0 && n.Subnets.Values.SequenceEqual(["172.20.0.0/25"])),
             seconds: 15
         );
-        using var events = await rig.SendAsync(HttpMethod.Get, "/v1/events");
+        using var events = await rig.SendAsync(EventApi.List);
         Assert.Contains(
             " changed the cluster settings: address pool 172.20.0.0/14.",
             await events.Content.ReadAsStringAsync(Ct),
@@ -78,7 +74,7 @@ public sealed class ClusterTests
             TimeSpan.FromHours(12),
             (await ApiRig.ReadAsync(response, ApiJsonContext.Default.ClusterItem)).NodeCertificateLife
         );
-        using var events = await rig.SendAsync(HttpMethod.Get, "/v1/events");
+        using var events = await rig.SendAsync(EventApi.List);
         Assert.Contains(
             " changed the cluster settings: node certificate lifetime 12 h.",
             await events.Content.ReadAsStringAsync(Ct),
@@ -153,11 +149,7 @@ public sealed class ClusterTests
         await using var rig = await ApiRig.StartAsync();
         await ChangeNodeAsync(rig, n => n with { Index = 4 });
 
-        using var response = await rig.SendAsync(
-            HttpMethod.Post,
-            "/v1/cluster/update",
-            """{"addressPool":"10.0.0.0/16"}"""
-        );
+        using var response = await rig.SendAsync(ClusterApi.Update.Bind(new(AddressPool: "10.0.0.0/16")));
 
         var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
         Assert.Matches(@"10\.0\.0\.0/16 .* 3 nodes .*/18 .* 5\b", problem.Detail);
@@ -193,13 +185,8 @@ public sealed class ClusterTests
         await using var rig = await ApiRig.StartAsync();
         var seen = ("If-Match", await rig.GetETagAsync("/v1/cluster"));
 
-        using var first = await rig.SendAsync(HttpMethod.Post, "/v1/cluster/update", """{"strategy":"epvm"}""", seen);
-        using var second = await rig.SendAsync(
-            HttpMethod.Post,
-            "/v1/cluster/update",
-            """{"strategy":"binpack"}""",
-            seen
-        );
+        using var first = await rig.SendAsync(ClusterApi.Update.Bind(new(Strategy: SchedulingStrategy.Epvm)), seen);
+        using var second = await rig.SendAsync(ClusterApi.Update.Bind(new(Strategy: SchedulingStrategy.Binpack)), seen);
 
         Assert.Equal((HttpStatusCode.OK, HttpStatusCode.PreconditionFailed), (first.StatusCode, second.StatusCode));
         Assert.Equal(SchedulingStrategy.Epvm, rig.Store.Current.Settings.Scheduling);

@@ -23,9 +23,7 @@ public sealed class ResolveImageTests
     {
         await using var rig = await StartAsync(One);
         foreach (var host in (string[])["docker.io", "r.example"])
-            (await rig.SendAsync(HttpMethod.Put, $"/v1/registries/{host}", """{"username":"stored","password":"p"}"""))
-                .EnsureSuccessStatusCode()
-                .Dispose();
+            await rig.CallAsync(RegistryLoginApi.Put.Bind(host, new("stored", "p")));
         _requested.Clear();
         var duplicate = Compose.Replace(
             "}}",
@@ -252,11 +250,7 @@ public sealed class ResolveImageTests
     }
 
     private static Task<HttpResponseMessage> PutAsync(ApiRig rig, DeployRequest request, string query = "") =>
-        rig.SendAsync(
-            HttpMethod.Put,
-            $"/v1/stacks/shop{query}",
-            JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest)
-        );
+        rig.DeployAsync("shop", request, query);
 
     private static async Task<IEnumerable<string?>> IdentitiesAsync(ApiRig rig) =>
         (await rig.CallAsync(ImageApi.List)).Items.Select(i => i.Identity);

@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Tests.Manager.Transport;
 
@@ -17,29 +18,16 @@ public sealed class FinishedCommandTests
         ).Dispose();
         await rig.WaitUntilFinishedAsync();
 
-        using var started = await rig.SendAsync(
-            HttpMethod.Post,
-            "/v1/services/shop_web/run-once",
-            """{"command":["true"]}"""
-        );
+        using var started = await rig.SendAsync(JobApi.RunOnce.Bind("shop_web", new(["true"])));
         var run = await ApiRig.ReadAsync(started, ApiJsonContext.Default.JobRun);
         await rig.WaitUntilAsync(state => state.FindRun(run.ServiceId, run.Number) is { HasFinished: true });
 
         var json = ApiJsonContext.Default;
-        Assert.Equal(
-            ["web"],
-            (await rig.GetAsync("/v1/services", json.ListResponseServiceItem)).Items.Select(s => s.Name)
-        );
-        Assert.Equal(
-            ["web"],
-            (await rig.GetAsync("/v1/tasks", json.ListResponseTaskItem)).Items.Select(t => t.Service)
-        );
-        Assert.Equal(
-            ["shop_web"],
-            Assert.Single((await rig.GetAsync("/v1/volumes", json.ListResponseVolumeItem)).Items).UsedBy
-        );
-        Assert.Equal(1, (await rig.GetAsync("/v1/stacks/shop", json.StackItem)).Services);
-        Assert.Single((await rig.GetAsync($"/v1/tasks?service={run.ServiceId}", json.ListResponseTaskItem)).Items);
-        Assert.Single((await rig.GetAsync("/v1/jobs", json.ListResponseJobItem)).Items);
+        Assert.Equal(["web"], (await rig.CallAsync(ServiceApi.List)).Items.Select(s => s.Name));
+        Assert.Equal(["web"], (await rig.CallAsync(TaskApi.List)).Items.Select(t => t.Service));
+        Assert.Equal(["shop_web"], Assert.Single((await rig.CallAsync(VolumeApi.List)).Items).UsedBy);
+        Assert.Equal(1, (await rig.CallAsync(StackApi.Get.Bind("shop"))).Services);
+        Assert.Single((await rig.CallAsync(TaskApi.List.WithQuery("service", $"{run.ServiceId}"))).Items);
+        Assert.Single((await rig.CallAsync(JobApi.List)).Items);
     }
 }

@@ -28,7 +28,7 @@ public sealed class NodeLifeTests
     {
         await using var rig = await StartAsync(state, availability);
 
-        using var response = await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n2");
+        using var response = await rig.SendAsync(NodeApi.Remove.Bind("n2"));
 
         Assert.Equal("n2", (await ApiRig.ReadAsync(response, ApiJsonContext.Default.NodeItem)).Name);
         Assert.Null(rig.Store.Current.Find(Other));
@@ -43,7 +43,7 @@ public sealed class NodeLifeTests
     {
         await using var rig = await StartAsync(NodeState.Ready, NodeAvailability.Active);
 
-        using var response = await rig.SendAsync(HttpMethod.Delete, $"/v1/nodes/{node}");
+        using var response = await rig.SendAsync(NodeApi.Remove.Bind(node));
 
         Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
         var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);
@@ -56,12 +56,12 @@ public sealed class NodeLifeTests
     public async Task Removing_a_node_replaces_its_tasks_and_frees_its_allocations()
     {
         await using var rig = await StartAsync(NodeState.Ready, NodeAvailability.Active);
-        (await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n1/update", """{"availability":"pause"}""")).Dispose();
+        (await rig.SendAsync(NodeApi.Update.Bind("n1", new(Availability: NodeAvailability.Pause)))).Dispose();
         (await rig.DeployAsync("shop", "services: {web: {image: web:1}}")).Dispose();
         await rig.WhenInServiceAsync("shop", 1);
-        (await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n1/update", """{"availability":"active"}""")).Dispose();
+        (await rig.SendAsync(NodeApi.Update.Bind("n1", new(Availability: NodeAvailability.Active)))).Dispose();
 
-        (await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n2?force=true")).EnsureSuccessStatusCode().Dispose();
+        await rig.CallAsync(NodeApi.Remove.Bind("n2").WithQuery("force", true));
 
         await rig.WaitUntilAsync(state =>
             state.Tasks.Any(t => t.IsInService && state.Find(t.NodeId!.Value)?.Name == "n1")
@@ -88,8 +88,8 @@ public sealed class NodeLifeTests
             Ct
         );
 
-        using var response = await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n2");
-        using var forced = await rig.SendAsync(HttpMethod.Delete, "/v1/nodes/n2?force=true");
+        using var response = await rig.SendAsync(NodeApi.Remove.Bind("n2"));
+        using var forced = await rig.SendAsync(NodeApi.Remove.Bind("n2").WithQuery("force", true));
 
         Assert.StartsWith(
             "Node n2 has the only copy of the data of volume shop_data:",
@@ -111,7 +111,7 @@ public sealed class NodeLifeTests
     {
         await using var rig = await StartAsync(state, NodeAvailability.Active, problem);
 
-        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n2/declare-lost");
+        using var response = await rig.SendAsync(NodeApi.DeclareLost.Bind("n2"));
 
         Assert.Equal(NodeState.Down, (await ApiRig.ReadAsync(response, ApiJsonContext.Default.NodeItem)).State);
         var reported = (await EventsAsync(rig)).Where(e => e.Type == EventType.NodeDown).Select(e => e.Message);
@@ -129,7 +129,7 @@ public sealed class NodeLifeTests
     {
         await using var rig = await StartAsync(state, NodeAvailability.Active);
 
-        using var response = await rig.SendAsync(HttpMethod.Post, "/v1/nodes/n2/declare-lost");
+        using var response = await rig.SendAsync(NodeApi.DeclareLost.Bind("n2"));
 
         Assert.Equal(HttpStatusCode.UnprocessableEntity, response.StatusCode);
         Assert.StartsWith(

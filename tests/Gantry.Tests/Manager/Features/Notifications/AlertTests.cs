@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Client.Routes;
 using Gantry.Manager.Features.Notifications;
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
@@ -170,7 +171,7 @@ public sealed class AlertTests : IAsyncLifetime
     [Fact]
     public async Task The_URL_of_a_channel_is_never_returned()
     {
-        using var response = await _rig.SendAsync(HttpMethod.Get, "/v1/notifications");
+        using var response = await _rig.SendAsync(NotificationApi.ListChannels);
 
         var text = await ReadAsync(response);
         Assert.Contains("example.test", text, StringComparison.Ordinal);

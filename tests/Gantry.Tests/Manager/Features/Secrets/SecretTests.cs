@@ -1,6 +1,5 @@
 using System.Net;
 using System.Text;
-using System.Text.Json;
 using Gantry.Client.Routes;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Model.Api;
@@ -92,7 +91,7 @@ public sealed class SecretTests
         (await rig.DeployAsync("shop", Users)).EnsureSuccessStatusCode().Dispose();
         await rig.WhenInServiceAsync("shop", 1);
 
-        using (var response = await rig.SendAsync(HttpMethod.Post, "/v1/secrets/key/rollback", "{}"))
+        using (var response = await rig.SendAsync(SecretApi.RollBack(SecretKind.Secret).Bind("key", new())))
             Assert.Equal(
                 (3, 1),
                 await ApiRig.ReadAsync(response, ApiJsonContext.Default.SecretItem) is var item
@@ -135,15 +134,7 @@ public sealed class SecretTests
             {
                 ProjectDirectory = "/srv/shop",
             };
-            (
-                await rig.SendAsync(
-                    HttpMethod.Put,
-                    "/v1/stacks/shop",
-                    JsonSerializer.Serialize(new DeployRequest(bundle), ApiJsonContext.Default.DeployRequest)
-                )
-            )
-                .EnsureSuccessStatusCode()
-                .Dispose();
+            await rig.CallAsync(StackApi.Deploy.Bind("shop", new DeployRequest(bundle)));
         }
 
         Assert.Equal(2, rig.Store.Current.FindSecret(SecretKind.Secret, "shop_users")?.Version);
@@ -163,7 +154,7 @@ public sealed class SecretTests
         await SetAsync(rig, "configs", "two");
         await rig.WaitUntilFinishedAsync();
 
-        (await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/redeploy")).EnsureSuccessStatusCode().Dispose();
+        await rig.CallAsync(StackApi.Redeploy.Bind("shop"));
         await rig.WaitUntilFinishedAsync();
         Assert.Equal(2, (await ReadAsync(rig, "configs")).Version);
 
@@ -209,7 +200,7 @@ public sealed class SecretTests
         Assert.Equal(("1", false), await PruneAsync(rig, "spare", all: false));
         Assert.Equal(("2", true), await PruneAsync(rig, "spare", all: true));
         Assert.Equal(["key"], rig.Store.Current.Secrets.Select(s => s.Name));
-        using var unknown = await rig.SendAsync(HttpMethod.Post, "/v1/secrets/spare/prune", "{}");
+        using var unknown = await rig.SendAsync(SecretApi.Prune(SecretKind.Secret).Bind("spare", new()));
         Assert.Equal(HttpStatusCode.NotFound, unknown.StatusCode);
     }
 
@@ -255,7 +246,7 @@ public sealed class SecretTests
         await rig.WhenInServiceAsync("shop", 1);
 
         using var missing = await rig.SendAsync(HttpMethod.Put, "/v1/configs/key", Body("{{secret \"none\"}}"));
-        using var back = await rig.SendAsync(HttpMethod.Post, "/v1/configs/key/rollback", "{}");
+        using var back = await rig.SendAsync(SecretApi.RollBack(SecretKind.Config).Bind("key", new()));
         Assert.Equal(
             (HttpStatusCode.UnprocessableEntity, HttpStatusCode.UnprocessableEntity),
             (missing.StatusCode, back.StatusCode)

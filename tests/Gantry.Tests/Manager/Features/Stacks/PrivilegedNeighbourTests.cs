@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
@@ -93,7 +94,7 @@ public sealed class PrivilegedNeighbourTests
             return new MemoryStream();
         };
 
-        (await rig.SendAsync(HttpMethod.Get, "/v1/volumes/shop_data/archive")).Dispose();
+        (await rig.SendAsync(VolumeApi.BackUp.Bind("shop_data"))).Dispose();
 
         Assert.Equal(isDeployer, mustBePlain);
     }

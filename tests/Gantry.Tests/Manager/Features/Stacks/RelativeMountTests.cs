@@ -1,5 +1,5 @@
 using System.Net;
-using System.Text.Json;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 using Gantry.Tests.Manager.Transport;
@@ -24,9 +24,8 @@ public sealed class RelativeMountTests
         await using var rig = await ApiRig.StartAsync();
         var request = ApiRig.Compose($"services: {{web: {{image: a, volumes: [{mount}]}}}}");
         var bundle = request.Bundle with { Variables = new Dictionary<string, string> { ["HOME"] = "/home/ann" } };
-        var body = JsonSerializer.Serialize(request with { Bundle = bundle }, ApiJsonContext.Default.DeployRequest);
 
-        using var response = await rig.SendAsync(HttpMethod.Put, $"/v1/stacks/shop{query}", body);
+        using var response = await rig.DeployAsync("shop", request with { Bundle = bundle }, query);
 
         var text = await response
             .EnsureSuccessStatusCode()
@@ -97,11 +96,7 @@ public sealed class RelativeMountTests
 
     private static async Task<bool> TryDeployAsync(ApiRig rig, string stack, DeployRequest request)
     {
-        using var response = await rig.SendAsync(
-            HttpMethod.Put,
-            $"/v1/stacks/{stack}",
-            JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest)
-        );
+        using var response = await rig.SendAsync(StackApi.Deploy.Bind(stack, request));
         Assert.NotEqual(HttpStatusCode.InternalServerError, response.StatusCode);
         return response.IsSuccessStatusCode;
     }

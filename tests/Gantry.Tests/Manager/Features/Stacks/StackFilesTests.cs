@@ -1,5 +1,4 @@
 using System.Net;
-using System.Text.Json;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Model.Api;
@@ -100,7 +99,7 @@ public sealed class StackFilesTests
         await rig.DeployShopAsync();
         rig.Rights = AccessLevel.Read;
 
-        using var response = await rig.SendAsync(HttpMethod.Get, "/v1/stacks/shop/files");
+        using var response = await rig.SendAsync(StackApi.GetFiles.Bind("shop"));
 
         Assert.Equal(HttpStatusCode.Forbidden, response.StatusCode);
     }
@@ -141,7 +140,7 @@ public sealed class StackFilesTests
         var digest = $"sha256:{new string('2', 64)}";
         rig.Worker = command => ScriptedWorker.ResolveImages(command, digest);
 
-        (await rig.SendAsync(HttpMethod.Post, "/v1/stacks/shop/redeploy")).EnsureSuccessStatusCode().Dispose();
+        await rig.CallAsync(StackApi.Redeploy.Bind("shop"));
         (await PutAsync(rig, ApiRig.Compose("services: {web: {image: web:1}}") with { KeepsFiles = true }))
             .EnsureSuccessStatusCode()
             .Dispose();
@@ -179,9 +178,5 @@ public sealed class StackFilesTests
     }
 
     private static Task<HttpResponseMessage> PutAsync(ApiRig rig, DeployRequest request) =>
-        rig.SendAsync(
-            HttpMethod.Put,
-            "/v1/stacks/shop",
-            JsonSerializer.Serialize(request, ApiJsonContext.Default.DeployRequest)
-        );
+        rig.SendAsync(StackApi.Deploy.Bind("shop", request));
 }

@@ -72,7 +72,7 @@ public sealed class TaskFilterTests
     {
         await using var rig = await ApiRig.StartAsync();
         await rig.DeployShopAsync();
-        (await rig.SendAsync(HttpMethod.Post, "/v1/services/web/restart")).EnsureSuccessStatusCode().Dispose();
+        await rig.CallAsync(ServiceApi.Restart.Bind("web"));
         await rig.WaitUntilFinishedAsync();
 
         var current = await rig.CallAsync(TaskApi.List.WithQuery("service", "web"));

@@ -51,7 +51,7 @@ public sealed class UsageRouteTests
     {
         await using var rig = await ApiRig.StartAsync();
 
-        using var response = await rig.SendAsync(HttpMethod.Get, $"/v1/usage?last={last}");
+        using var response = await rig.SendAsync(MonitorApi.GetClusterUsage.WithQuery("last", last));
 
         Assert.Equal(HttpStatusCode.BadRequest, response.StatusCode);
         var problem = await ApiRig.ReadAsync(response, ApiJsonContext.Default.ApiProblem);

@@ -79,38 +79,21 @@ public sealed class UserTests
         await GetTextAsync(rig, "/v1/usage", dora, HttpStatusCode.Forbidden);
         await GetTextAsync(rig, "/v1/services/web/usage", dora, HttpStatusCode.OK);
 
-        using var own = await rig.SendAsync(
-            HttpMethod.Post,
-            "/v1/services/web/scale",
-            """{"replicas":2}""",
-            ("Authorization", dora)
-        );
+        using var own = await rig.SendAsync(ServiceApi.Scale.Bind("web", new(2)), ("Authorization", dora));
         Assert.Equal(HttpStatusCode.Accepted, own.StatusCode);
-        using var other = await rig.SendAsync(
-            HttpMethod.Post,
-            $"/v1/services/{theirs.Id}/scale",
-            """{"replicas":2}""",
-            ("Authorization", dora)
-        );
+        using var other = await rig.SendAsync(ServiceApi.Scale.Bind($"{theirs.Id}", new(2)), ("Authorization", dora));
         Assert.Equal(HttpStatusCode.NotFound, other.StatusCode);
         using var privileged = await rig.SendAsync(
-            HttpMethod.Put,
-            "/v1/stacks/shop",
-            JsonSerializer.Serialize(
-                ApiRig.Compose("services: {web: {image: web:1, privileged: true}}"),
-                ApiJsonContext.Default.DeployRequest
-            ),
+            StackApi.Deploy.Bind("shop", ApiRig.Compose("services: {web: {image: web:1, privileged: true}}")),
             ("Authorization", dora)
         );
         Assert.Equal(HttpStatusCode.Forbidden, privileged.StatusCode);
         using var foreign = await rig.SendAsync(
-            HttpMethod.Put,
-            "/v1/stacks/shop",
-            JsonSerializer.Serialize(
+            StackApi.Deploy.Bind(
+                "shop",
                 ApiRig.Compose(
                     "services: {web: {image: web:1, volumes: ['d:/d']}}\nvolumes: {d: {external: true, name: shop-annex_d}}"
-                ),
-                ApiJsonContext.Default.DeployRequest
+                )
             ),
             ("Authorization", dora)
         );
@@ -121,12 +104,8 @@ public sealed class UserTests
     public async Task Roles_list_their_users_and_permitted_routes()
     {
         await using var rig = await ApiRig.StartAsync();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/groups/oncall", """{"roles":["operator"]}"""))
-            .EnsureSuccessStatusCode()
-            .Dispose();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/dora", """{"roles":["deployer:shop"],"groups":["oncall"]}"""))
-            .EnsureSuccessStatusCode()
-            .Dispose();
+        await rig.CallAsync(UserApi.PutGroup.Bind("oncall", new([new(Role.Operator)])));
+        await rig.CallAsync(UserApi.Put.Bind("dora", new(Roles: [new(Role.Deployer, "shop")], Groups: ["oncall"])));
 
         var roles = (await rig.CallAsync(UserApi.ListRoles)).Items.ToDictionary(r => r.Name);
 
@@ -145,7 +124,7 @@ public sealed class UserTests
         Assert.Equal(Role.Deployer, roles[Role.Admin].Actions.Single(a => a.Route == "PUT /v1/stacks/{name}").Since);
         Assert.DoesNotContain(roles[Role.Viewer].Actions, a => a.Route == "PUT /v1/stacks/{name}");
         Assert.Equal(Role.Operator, (await rig.CallAsync(UserApi.GetRole.Bind("operator"))).Name);
-        using var unknown = await rig.SendAsync(HttpMethod.Get, "/v1/roles/king");
+        using var unknown = await rig.SendAsync(UserApi.GetRole.Bind("king"));
         Assert.Equal(HttpStatusCode.NotFound, unknown.StatusCode);
     }
 
@@ -177,12 +156,7 @@ public sealed class UserTests
                 await GetTextAsync(rig, $"/v1/{path}", dora, HttpStatusCode.OK),
                 StringComparison.Ordinal
             );
-        using var own = await rig.SendAsync(
-            HttpMethod.Post,
-            "/v1/services/web/scale",
-            """{"replicas":2}""",
-            ("Authorization", dora)
-        );
+        using var own = await rig.SendAsync(ServiceApi.Scale.Bind("web", new(2)), ("Authorization", dora));
         Assert.Equal(HttpStatusCode.Accepted, own.StatusCode);
 
         // Responses for existing and nonexistent objects differ only in the name.
@@ -225,9 +199,7 @@ public sealed class UserTests
     {
         await using var rig = await ApiRig.StartAsync();
         rig.Worker = ScriptedWorker.AcceptLogins;
-        (await rig.SendAsync(HttpMethod.Put, "/v1/registries/r.example", """{"username":"ann","password":"x"}"""))
-            .EnsureSuccessStatusCode()
-            .Dispose();
+        await rig.CallAsync(RegistryLoginApi.Put.Bind("r.example", new("ann", "x")));
         await rig.Store.UpdateAsync(
             tx =>
                 tx.Put(
@@ -339,11 +311,9 @@ public sealed class UserTests
         var theirs = rig.Store.Current.Credentials.Single(c => c.User == "ana").Id;
 
         var listed = await GetTextAsync(rig, "/v1/credentials", olga.Item2, HttpStatusCode.OK);
-        using var revoked = await rig.SendAsync(HttpMethod.Delete, $"/v1/credentials/{theirs}", null, olga);
+        using var revoked = await rig.SendAsync(UserApi.RevokeCredential.Bind($"{theirs}"), olga);
         using var created = await rig.SendAsync(
-            HttpMethod.Post,
-            "/v1/credentials",
-            """{"kind":"token","name":"mine","user":"ana"}""",
+            UserApi.CreateCredential.Bind(new(CredentialKind.Token, "mine", User: "ana")),
             olga
         );
 
@@ -360,7 +330,7 @@ public sealed class UserTests
     {
         await using var rig = await ApiRig.StartAsync();
         var olga = await CreateTokenAsync(rig, "olga", "operator");
-        using var before = await rig.SendAsync(HttpMethod.Get, "/v1/nodes", null, ("Authorization", olga));
+        using var before = await rig.SendAsync(NodeApi.List, ("Authorization", olga));
         Assert.Equal(HttpStatusCode.OK, before.StatusCode);
 
         await rig.Store.UpdateAsync(
@@ -374,7 +344,7 @@ public sealed class UserTests
             Ct
         );
 
-        using var after = await rig.SendAsync(HttpMethod.Get, "/v1/nodes", null, ("Authorization", olga));
+        using var after = await rig.SendAsync(NodeApi.List, ("Authorization", olga));
         Assert.Equal(HttpStatusCode.Unauthorized, after.StatusCode);
     }
 
@@ -382,15 +352,11 @@ public sealed class UserTests
     public async Task A_user_inherits_group_permissions()
     {
         await using var rig = await ApiRig.StartAsync();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/groups/ops", """{"roles":["operator"]}"""))
-            .EnsureSuccessStatusCode()
-            .Dispose();
+        await rig.CallAsync(UserApi.PutGroup.Bind("ops", new([new(Role.Operator)])));
         var olga = await CreateTokenAsync(rig, "olga", "viewer");
         Assert.Equal(Role.Viewer, (await MeAsync(rig, olga)).Role);
 
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/olga", """{"roles":["viewer"],"groups":["ops"]}"""))
-            .EnsureSuccessStatusCode()
-            .Dispose();
+        await rig.CallAsync(UserApi.Put.Bind("olga", new(Roles: [new(Role.Viewer)], Groups: ["ops"])));
 
         Assert.Equal(Role.Operator, (await MeAsync(rig, olga)).Role);
     }
@@ -406,7 +372,7 @@ public sealed class UserTests
         using var more = await rig.SendAsync(HttpMethod.Post, "/v1/credentials", Wish, limited);
         Assert.Equal(HttpStatusCode.Forbidden, more.StatusCode);
         var others = rig.Store.Current.Credentials.First(c => c.Roles.Count == 0).Id;
-        using var revoked = await rig.SendAsync(HttpMethod.Delete, $"/v1/credentials/{others}", null, limited);
+        using var revoked = await rig.SendAsync(UserApi.RevokeCredential.Bind($"{others}"), limited);
         Assert.Equal(HttpStatusCode.Forbidden, revoked.StatusCode);
 
         using var full = await rig.SendAsync(
@@ -417,7 +383,7 @@ public sealed class UserTests
         );
         Assert.Equal(HttpStatusCode.OK, full.StatusCode);
         var own = rig.Store.Current.Credentials.Single(c => c.Roles.Count > 0).Id;
-        using var ended = await rig.SendAsync(HttpMethod.Delete, $"/v1/credentials/{own}", null, limited);
+        using var ended = await rig.SendAsync(UserApi.RevokeCredential.Bind($"{own}"), limited);
         Assert.Equal(HttpStatusCode.OK, ended.StatusCode);
     }
 
@@ -428,9 +394,7 @@ public sealed class UserTests
         await rig.DeployShopAsync();
         await CreateTokenAsync(rig, "ci", "deployer");
         using var created = await rig.SendAsync(
-            HttpMethod.Post,
-            "/v1/credentials",
-            """{"kind":"accessKey","name":"ci","user":"ci"}"""
+            UserApi.CreateCredential.Bind(new(CredentialKind.AccessKey, "ci", User: "ci"))
         );
         Assert.True(
             EncodedCredential.TryParse(
@@ -519,18 +483,16 @@ public sealed class UserTests
         await using var rig = await ApiRig.StartAsync();
         await CreateTokenAsync(rig, "ci", "viewer");
         using var created = await rig.SendAsync(
-            HttpMethod.Post,
-            "/v1/credentials",
-            """{"kind":"accessKey","name":"key","user":"ci"}"""
+            UserApi.CreateCredential.Bind(new(CredentialKind.AccessKey, "key", User: "ci"))
         );
         var text = (await ApiRig.ReadAsync(created, ApiJsonContext.Default.NewCredential)).Text;
         Assert.True(EncodedCredential.TryParse(text, out var key));
         var signedAt = TimeProvider.System.GetUtcNow().AddMinutes(minutesAhead);
         var header = ("Authorization", $"{RequestSignature.Sign(key, "GET", "/v1/stacks", [], signedAt)}");
-        using var first = await rig.SendAsync(HttpMethod.Get, "/v1/stacks", null, header);
+        using var first = await rig.SendAsync(StackApi.List, header);
 
         await rig.RestartApiAsync();
-        using var replay = await rig.SendAsync(HttpMethod.Get, "/v1/stacks", null, header);
+        using var replay = await rig.SendAsync(StackApi.List, header);
         var cli = new CliRun { Clock = TimeProvider.System, ["GANTRY_TOKEN"] = text };
 
         Assert.Equal((HttpStatusCode.OK, HttpStatusCode.Unauthorized), (first.StatusCode, replay.StatusCode));
@@ -542,11 +504,11 @@ public sealed class UserTests
     {
         await using var rig = await ApiRig.StartAsync();
         var vera = await CreateTokenAsync(rig, "vera", "viewer");
-        using var stream = await rig.SendAsync(HttpMethod.Get, "/v1/stacks?watch=true", null, ("Authorization", vera));
+        using var stream = await rig.SendAsync(StackApi.List.WithQuery("watch", true), ("Authorization", vera));
         var body = await stream.Content.ReadAsStreamAsync(Ct);
         Assert.True(await body.ReadAsync(new byte[1], Ct) > 0);
 
-        using var removed = await rig.SendAsync(HttpMethod.Delete, "/v1/users/vera");
+        using var removed = await rig.SendAsync(UserApi.Remove.Bind("vera"));
 
         Assert.Equal(HttpStatusCode.OK, removed.StatusCode);
         await Assert.ThrowsAnyAsync<IOException>(() => body.CopyToAsync(Stream.Null, Ct));
@@ -573,7 +535,7 @@ public sealed class UserTests
     public async Task The_first_user_needs_the_setup_code_and_gets_a_cookie_that_other_sites_cannot_use()
     {
         await using var rig = await ApiRig.StartAsync();
-        using var requested = await rig.SendAsync(HttpMethod.Post, "/v1/first-user-code");
+        using var requested = await rig.SendAsync(LoginApi.GetWebUiAccess);
         var code = (await ApiRig.ReadAsync(requested, ApiJsonContext.Default.WebUiAccessResponse)).Code;
         using var guessed = await LogInAsync(rig, new LoginRequest("ana", Password, "0000", Browser: true));
         Assert.Equal(HttpStatusCode.Unauthorized, guessed.StatusCode);
@@ -589,36 +551,19 @@ public sealed class UserTests
 
         var before = ("Cookie", cookie.Split(';')[0]);
         using var second = await rig.SendAsync(
-            HttpMethod.Post,
-            "/v1/login",
-            JsonSerializer.Serialize(
-                new LoginRequest("ana", Password, Browser: true),
-                ApiJsonContext.Default.LoginRequest
-            ),
+            LoginApi.LogIn.Bind(new LoginRequest("ana", Password, Browser: true)),
             before,
             ("Origin", "http://localhost")
         );
-        using var replaced = await rig.SendAsync(HttpMethod.Get, "/v1/me", null, before);
+        using var replaced = await rig.SendAsync(LoginApi.GetCaller, before);
         Assert.Equal(HttpStatusCode.Unauthorized, replaced.StatusCode);
 
         var session = ("Cookie", second.Headers.GetValues("Set-Cookie").Single().Split(';')[0]);
-        using var foreign = await rig.SendAsync(
-            HttpMethod.Post,
-            "/v1/logout",
-            null,
-            session,
-            ("Origin", "https://evil.test")
-        );
+        using var foreign = await rig.SendAsync(LoginApi.LogOut, session, ("Origin", "https://evil.test"));
         Assert.Equal(HttpStatusCode.Forbidden, foreign.StatusCode);
-        using var own = await rig.SendAsync(
-            HttpMethod.Post,
-            "/v1/logout",
-            null,
-            session,
-            ("Origin", "http://localhost")
-        );
+        using var own = await rig.SendAsync(LoginApi.LogOut, session, ("Origin", "http://localhost"));
         Assert.Equal(HttpStatusCode.NoContent, own.StatusCode);
-        using var over = await rig.SendAsync(HttpMethod.Get, "/v1/me", null, session);
+        using var over = await rig.SendAsync(LoginApi.GetCaller, session);
         Assert.Equal(HttpStatusCode.Unauthorized, over.StatusCode);
     }
 
@@ -627,12 +572,7 @@ public sealed class UserTests
     {
         await using var rig = await ApiRig.StartAsync();
         using var stored = await rig.SendAsync(
-            HttpMethod.Put,
-            "/v1/users/vera",
-            JsonSerializer.Serialize(
-                new PutUserRequest([new RoleGrant(Role.Viewer)], Password: Password),
-                ApiJsonContext.Default.PutUserRequest
-            )
+            UserApi.Put.Bind("vera", new PutUserRequest([new RoleGrant(Role.Viewer)], Password: Password))
         );
         Assert.Equal(HttpStatusCode.OK, stored.StatusCode);
         using var login = await LogInAsync(rig, new LoginRequest("vera", Password, Browser: true));
@@ -642,7 +582,7 @@ public sealed class UserTests
         Assert.Equal(HttpStatusCode.UnprocessableEntity, await ChangeAsync(Password, "short"));
         Assert.Equal(HttpStatusCode.OK, await ChangeAsync(Password, "new horse battery"));
 
-        using var over = await rig.SendAsync(HttpMethod.Get, "/v1/me", null, session);
+        using var over = await rig.SendAsync(LoginApi.GetCaller, session);
         using var old = await LogInAsync(rig, new LoginRequest("vera", Password));
         using var current = await LogInAsync(rig, new LoginRequest("vera", "new horse battery"));
         Assert.Equal(
@@ -653,12 +593,7 @@ public sealed class UserTests
         async Task<HttpStatusCode> ChangeAsync(string from, string to)
         {
             using var response = await rig.SendAsync(
-                HttpMethod.Post,
-                "/v1/me/password",
-                JsonSerializer.Serialize(
-                    new ChangePasswordRequest(from, to),
-                    ApiJsonContext.Default.ChangePasswordRequest
-                ),
+                LoginApi.ChangePassword.Bind(new ChangePasswordRequest(from, to)),
                 session,
                 ("Origin", "http://localhost")
             );
@@ -679,20 +614,16 @@ public sealed class UserTests
     )
     {
         await using var rig = await ApiRig.StartAsync();
-        using var group = await rig.SendAsync(HttpMethod.Put, "/v1/groups/team", """{"roles":["deployer:shop"]}""");
+        using var group = await rig.SendAsync(UserApi.PutGroup.Bind("team", new([new(Role.Deployer, "shop")])));
         using var user = await rig.SendAsync(
-            HttpMethod.Put,
-            "/v1/users/vera",
-            $$"""{"roles":["viewer"],"groups":["team"],"password":"{{Password}}"}"""
+            UserApi.Put.Bind("vera", new(Roles: [new(Role.Viewer)], Groups: ["team"], Password: Password))
         );
         using var login = await LogInAsync(rig, new LoginRequest("vera", Password, Browser: true));
 
         using var changed = await rig.SendAsync(HttpMethod.Put, path, change);
 
         using var currentUser = await rig.SendAsync(
-            HttpMethod.Get,
-            "/v1/me",
-            null,
+            LoginApi.GetCaller,
             ("Cookie", login.Headers.GetValues("Set-Cookie").Single().Split(';')[0])
         );
         Assert.Equal((HttpStatusCode.OK, expected), (changed.StatusCode, currentUser.StatusCode));
@@ -718,16 +649,13 @@ public sealed class UserTests
         )!;
 
     private static Task<HttpResponseMessage> LogInAsync(ApiRig rig, LoginRequest request) =>
-        rig.SendAsync(
-            HttpMethod.Post,
-            "/v1/login",
-            JsonSerializer.Serialize(request, ApiJsonContext.Default.LoginRequest)
-        );
+        rig.SendAsync(LoginApi.LogIn.Bind(request));
 
     /// <returns>The header with which requests come from a new user with this role.</returns>
     internal static async Task<string> CreateTokenAsync(ApiRig rig, string user, string role)
     {
-        using var created = await rig.SendAsync(HttpMethod.Put, $"/v1/users/{user}", $$"""{"roles":["{{role}}"]}""");
+        Assert.True(RoleGrant.TryParse(role, out var grant));
+        using var created = await rig.SendAsync(UserApi.Put.Bind(user, new([grant])));
         Assert.Equal(HttpStatusCode.OK, created.StatusCode);
         return await CreateTokenAsync(rig, user);
     }
@@ -735,11 +663,7 @@ public sealed class UserTests
     private static async Task<string> CreateTokenAsync(ApiRig rig, string user, params RoleGrant[] roles)
     {
         var request = new CreateCredentialRequest(CredentialKind.Token, "test", user, roles);
-        using var response = await rig.SendAsync(
-            HttpMethod.Post,
-            "/v1/credentials",
-            JsonSerializer.Serialize(request, ApiJsonContext.Default.CreateCredentialRequest)
-        );
+        using var response = await rig.SendAsync(UserApi.CreateCredential.Bind(request));
         return $"Bearer {(await ApiRig.ReadAsync(response, ApiJsonContext.Default.NewCredential)).Text}";
     }
 }

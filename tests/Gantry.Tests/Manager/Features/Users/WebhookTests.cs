@@ -1,7 +1,7 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
-using System.Text.Json;
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
@@ -105,13 +105,10 @@ public sealed class WebhookTests
 
     private static async Task<EncodedCredential> KeyAsync(ApiRig rig, string role)
     {
-        (await rig.SendAsync(HttpMethod.Put, "/v1/users/ci", $$"""{"roles":["{{role}}"]}"""))
-            .EnsureSuccessStatusCode()
-            .Dispose();
+        Assert.True(RoleGrant.TryParse(role, out var grant));
+        await rig.CallAsync(UserApi.Put.Bind("ci", new([grant])));
         using var created = await rig.SendAsync(
-            HttpMethod.Post,
-            "/v1/credentials",
-            """{"kind":"accessKey","name":"webhook","user":"ci"}"""
+            UserApi.CreateCredential.Bind(new(CredentialKind.AccessKey, "webhook", User: "ci"))
         );
         Assert.True(
             EncodedCredential.TryParse(
@@ -127,21 +124,15 @@ public sealed class WebhookTests
     {
         var rig = await ApiRig.StartAsync();
         rig.Worker = command => ScriptedWorker.ResolveImages(command, _newest);
-        (
-            await rig.SendAsync(
-                HttpMethod.Put,
-                "/v1/stacks/shop",
-                JsonSerializer.Serialize(
-                    ApiRig.Compose("services: {web: {image: 'r.example/web:1'}}") with
-                    {
-                        ResolveImage = ImageTagResolutionMode.Always,
-                    },
-                    ApiJsonContext.Default.DeployRequest
-                )
+        await rig.CallAsync(
+            StackApi.Deploy.Bind(
+                "shop",
+                ApiRig.Compose("services: {web: {image: 'r.example/web:1'}}") with
+                {
+                    ResolveImage = ImageTagResolutionMode.Always,
+                }
             )
-        )
-            .EnsureSuccessStatusCode()
-            .Dispose();
+        );
         await rig.WhenInServiceAsync("shop", 1);
         return rig;
     }

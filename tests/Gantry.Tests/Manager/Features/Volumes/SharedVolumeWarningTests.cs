@@ -1,3 +1,4 @@
+using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Tests.Manager.Transport;
 
@@ -11,9 +12,7 @@ public sealed class SharedVolumeWarningTests
     public async Task A_deploy_warns_if_another_stack_writes_to_its_volume(string mode, bool isWarned)
     {
         await using var rig = await ApiRig.StartAsync();
-        (await rig.SendAsync(HttpMethod.Post, "/v1/volumes", """{"name":"data"}"""))
-            .EnsureSuccessStatusCode()
-            .Dispose();
+        await rig.CallAsync(VolumeApi.Create.Bind(new("data")));
         (await rig.DeployAsync("one", Compose("rw"))).EnsureSuccessStatusCode().Dispose();
         await rig.WaitUntilAsync(state => state.GetServices("one").Any());
 

@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Client.Routes;
 using Gantry.Manager.Features.Volumes;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
@@ -23,7 +24,7 @@ public sealed class VolumeRouteTests
         (await rig.DeployAsync("shop", Web)).Dispose();
         await rig.WhenInServiceAsync("shop", 1);
 
-        using var removal = await rig.SendAsync(HttpMethod.Delete, "/v1/volumes/shop_data");
+        using var removal = await rig.SendAsync(VolumeApi.Remove.Bind("shop_data"));
 
         Assert.Equal(HttpStatusCode.UnprocessableEntity, removal.StatusCode);
         Assert.Contains(
@@ -66,8 +67,8 @@ public sealed class VolumeRouteTests
             Ct
         );
 
-        using var shown = await rig.SendAsync(HttpMethod.Get, "/v1/volumes/shop_data");
-        using var removal = await rig.SendAsync(HttpMethod.Delete, "/v1/volumes/shop_data?node=n2&dryRun=true");
+        using var shown = await rig.SendAsync(VolumeApi.Get.Bind("shop_data"));
+        using var removal = await rig.SendAsync(VolumeApi.Remove.Bind("shop_data").WithQuery("node", "n2").AsDryRun());
 
         Assert.Empty((await ApiRig.ReadAsync(shown, ApiJsonContext.Default.VolumeItem)).StaleNodes);
         Assert.Equal(HttpStatusCode.UnprocessableEntity, removal.StatusCode);
@@ -87,10 +88,10 @@ public sealed class VolumeRouteTests
             Problem = command is NodeCommand.RemoveVolume ? problem : "no",
         };
 
-        using var rejected = await rig.SendAsync(HttpMethod.Delete, "/v1/volumes/old_data");
+        using var rejected = await rig.SendAsync(VolumeApi.Remove.Bind("old_data"));
         problem = null;
-        using var removed = await rig.SendAsync(HttpMethod.Delete, "/v1/volumes/old_data");
-        using var again = await rig.SendAsync(HttpMethod.Delete, "/v1/volumes/old_data");
+        using var removed = await rig.SendAsync(VolumeApi.Remove.Bind("old_data"));
+        using var again = await rig.SendAsync(VolumeApi.Remove.Bind("old_data"));
 
         Assert.Equal(
             (HttpStatusCode.UnprocessableEntity, HttpStatusCode.OK, HttpStatusCode.NotFound),
@@ -121,9 +122,9 @@ public sealed class VolumeRouteTests
             Ct
         );
 
-        using var ambiguous = await rig.SendAsync(HttpMethod.Get, "/v1/volumes/old_data/archive");
-        using var away = await rig.SendAsync(HttpMethod.Get, "/v1/volumes/old_data/archive?node=n2");
-        using var unknown = await rig.SendAsync(HttpMethod.Get, "/v1/volumes/none/archive");
+        using var ambiguous = await rig.SendAsync(VolumeApi.BackUp.Bind("old_data"));
+        using var away = await rig.SendAsync(VolumeApi.BackUp.Bind("old_data").WithQuery("node", "n2"));
+        using var unknown = await rig.SendAsync(VolumeApi.BackUp.Bind("none"));
 
         Assert.Equal(
             (HttpStatusCode.Conflict, HttpStatusCode.ServiceUnavailable, HttpStatusCode.NotFound),
