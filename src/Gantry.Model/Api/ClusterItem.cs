@@ -26,7 +26,7 @@ public sealed record ClusterItem(
     public NodeTrafficEncryptionMode Mesh { get; init; } = NodeTrafficEncryptionMode.WireGuard;
 
     /// <summary>
-    /// Lifetime of a node's certificate; it is renewed after two thirds. Zero when the server is too old to report it.
+    /// Lifetime of a node's certificate; it is renewed after two thirds.
     /// </summary>
     public TimeSpan NodeCertificateLife { get; init; }
 

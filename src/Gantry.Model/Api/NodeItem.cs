@@ -38,7 +38,7 @@ public sealed record NodeItem(
         init => field = value ?? [];
     } = [];
 
-    /// <summary>The version of Gantry that it runs. Null if it is too old to report it.</summary>
+    /// <summary>The version of Gantry that it runs. Null until it has connected.</summary>
     public string? Version { get; init; }
 
     /// <summary>How many tasks may use each of its GPUs at the same time. Null: one.</summary>

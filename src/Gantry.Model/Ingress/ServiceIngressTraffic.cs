@@ -11,10 +11,10 @@ public sealed record ServiceIngressTraffic(string Service, long Requests, long F
     public static IReadOnlyList<double> BucketBounds { get; } =
     [0.001, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10];
 
-    /// <summary>The seconds from the first request until these totals were read. Null from an earlier version.</summary>
+    /// <summary>The seconds from the first request until these totals were read.</summary>
     public double? AgeSeconds { get; init; }
 
-    /// <summary>The requests by duration; each is in one bucket. Empty from an earlier version.</summary>
+    /// <summary>The requests by duration; each is in one bucket.</summary>
     public IReadOnlyList<DurationBucket> Buckets
     {
         get;

@@ -28,7 +28,7 @@ public sealed record Node(
     /// <summary>It was started with <c>--no-worker</c>, so its state stays unknown and it has no containers.</summary>
     public bool HasNoWorker { get; init; }
 
-    /// <summary>The version of Gantry that it runs. Null if it is too old to report it.</summary>
+    /// <summary>The version of Gantry that it runs. Null until it has connected.</summary>
     public string? Version { get; init; }
 
     /// <summary>A random value that changes at each start of its worker. Null until the worker has sent one.</summary>
@@ -118,7 +118,7 @@ public sealed record Node(
     } = [];
 
     /// <summary>
-    /// Null: it cannot encrypt traffic to other nodes, because WireGuard is missing or its worker is too old.
+    /// Null: it cannot encrypt traffic to other nodes, because WireGuard is missing.
     /// </summary>
     public WireGuardIdentity? Mesh { get; init; }
 

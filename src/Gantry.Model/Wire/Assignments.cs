@@ -42,6 +42,6 @@ public sealed record Assignments(
     /// </summary>
     public IReadOnlyList<string>? ImagesToKeep { get; init; }
 
-    /// <summary>The number of the store's revision that this message was built from; 0 from an older manager.</summary>
+    /// <summary>The number of the store's revision that this message was built from.</summary>
     public long Revision { get; init; }
 }

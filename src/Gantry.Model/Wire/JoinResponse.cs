@@ -15,9 +15,6 @@ public sealed record JoinResponse(
     IReadOnlyList<string> Managers
 )
 {
-    /// <summary>
-    /// When the certificate was issued, by the manager's clock; its validity starts earlier. Null when the manager is
-    /// too old to send it: use the start of validity.
-    /// </summary>
-    public DateTimeOffset? IssuedAt { get; init; }
+    /// <summary>When the certificate was issued, by the manager's clock. Its validity starts earlier.</summary>
+    public DateTimeOffset IssuedAt { get; init; }
 }

@@ -22,7 +22,7 @@ public sealed record MeshNode(NodeId Id, string Name, string Address, string Ran
         init => field = value ?? [];
     } = [];
 
-    /// <summary>The same for IPv6. Workers of earlier releases know only <see cref="Blocks"/>.</summary>
+    /// <summary>The same for IPv6.</summary>
     public IReadOnlyList<string> Ipv6Blocks
     {
         get;

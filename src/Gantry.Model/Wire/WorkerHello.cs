@@ -17,7 +17,7 @@ public sealed record WorkerHello(
 {
     /// <summary>
     /// A random value per process: if two processes connect for one node at the same time, two machines share a copied
-    /// data folder. Null when the worker is too old to send it.
+    /// data folder.
     /// </summary>
     public string? Process { get; init; }
 
@@ -30,6 +30,6 @@ public sealed record WorkerHello(
     /// <inheritdoc cref="Node.Version"/>
     public string? Version { get; init; }
 
-    /// <summary>Null if the worker has had no assignments, or is too old to remember.</summary>
+    /// <summary>Null if the worker has had no assignments.</summary>
     public FollowedRevision? Followed { get; init; }
 }

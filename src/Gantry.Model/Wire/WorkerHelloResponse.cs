@@ -5,7 +5,7 @@ namespace Gantry.Model.Wire;
 /// <param name="ClusterId">Set as a label on every engine object.</param>
 public sealed record WorkerHelloResponse(int Version, string ClusterId, string NodeName, long Term)
 {
-    /// <summary>The heartbeat interval. Zero when the manager is too old to send it: use the default.</summary>
+    /// <summary>The heartbeat interval; zero for the default.</summary>
     public TimeSpan HeartbeatEvery { get; init; }
 
     /// <summary>Whether the node was promoted, and is to send a <see cref="Model.Managers.ManagerJoinRequest"/>.</summary>

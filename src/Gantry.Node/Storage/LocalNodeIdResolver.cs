@@ -19,8 +19,8 @@ internal static class LocalNodeIdResolver
         if (text is { Length: > 0 })
             return Parse(text, GetPath(dataDirectory));
 
-        // A power loss could leave the file of earlier versions empty. The machine is still the same node: with another
-        // id, its volumes would seem to be on a node that is gone.
+        // A damaged file system can leave the file empty. The machine is still the same node: with another
+        // ID, its volumes would seem to be on a node that is gone.
         var registered = text is null ? null : FindManager(state);
         var id = registered?.Id ?? ids.CreateNodeId();
         Save(dataDirectory, id);

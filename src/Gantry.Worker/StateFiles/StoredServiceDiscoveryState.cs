@@ -13,7 +13,6 @@ internal sealed record StoredServiceDiscoveryState(
     [property: JsonPropertyName("askers")] IReadOnlyList<StoredDnsClientContainer> Clients
 )
 {
-    /// <summary>Null in files of earlier releases.</summary>
     public AssignedMesh? Mesh { get; init; }
 
     public static StoredServiceDiscoveryState From(ServiceDiscoveryState state) =>
@@ -87,11 +86,7 @@ internal sealed record StoredServiceDiscoveryState(
 }
 
 /// <summary>A <see cref="DnsClientContainer"/> as stored in the data folder.</summary>
-/// <param name="Servers">
-/// The container's own DNS servers, <c>address:port</c>; empty in files of earlier releases.
-/// </param>
-/// <param name="Stack">Null in files of earlier releases.</param>
-/// <param name="Service">Null in files of earlier releases.</param>
+/// <param name="Servers">The container's own DNS servers, <c>address:port</c>; null if it has none.</param>
 internal sealed record StoredDnsClientContainer(
     IReadOnlyList<string> Addresses,
     IReadOnlyList<string> Networks,

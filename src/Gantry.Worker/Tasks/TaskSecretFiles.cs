@@ -201,7 +201,7 @@ internal sealed partial class TaskSecretFiles(
         }
     }
 
-    // Not over files of an earlier release, which could no longer be removed. And only within a shared mount, as
+    // Not over existing files, which could no longer be removed. And only within a shared mount, as
     // systemd makes /run: below another one, such as a container's volume, the engine might not see it.
     private static bool CanMountOver(string folder) =>
         !Directory.EnumerateFileSystemEntries(folder).Any()

@@ -206,7 +206,7 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
         var nodes = await context.Api.CallAsync(NodeApi.List, ct);
         foreach (var node in nodes.Items)
         {
-            // Conditions are listed with the status of the cluster. An older server has none.
+            // Conditions are listed with the status of the cluster.
             if (node.Conditions.Count > 0)
                 continue;
             if (node is { State: NodeState.Ready, Problem: null })

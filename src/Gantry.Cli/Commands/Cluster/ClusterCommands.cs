@@ -220,13 +220,12 @@ internal static class ClusterCommands
         printer.WriteLine($"nodes: {cluster.Liveness}");
         printer.WriteLine($"rebalance {cluster.Rebalance.ToString().ToLowerInvariant()}");
         printer.WriteLine($"mesh {cluster.Mesh.ToString().ToLowerInvariant()}");
-        if (cluster.NodeCertificateLife > TimeSpan.Zero)
-            printer.WriteLine(
-                string.Create(
-                    CultureInfo.InvariantCulture,
-                    $"node certificates valid for {cluster.NodeCertificateLife.TotalDays:0.##} days"
-                )
-            );
+        printer.WriteLine(
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"node certificates valid for {cluster.NodeCertificateLife.TotalDays:0.##} days"
+            )
+        );
         if (cluster.ImageRateMbits > 0)
             printer.WriteLine($"image transfers at most {cluster.ImageRateMbits} Mbit/s");
         if (cluster.RegistryMaxBytes > 0)

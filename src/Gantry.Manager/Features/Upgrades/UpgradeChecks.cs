@@ -46,9 +46,7 @@ internal static class UpgradeChecks
         : null;
 
     private static string? CheckNode(Node node) =>
-        node.State != NodeState.Ready ? "It is not ready. Repair it, or remove it with 'gantry node rm'."
-        : node.Version is null ? "Its version of Gantry is too old for this command. Upgrade it by hand once."
-        : null;
+        node.State != NodeState.Ready ? "It is not ready. Repair it, or remove it with 'gantry node rm'." : null;
 
     private static string? CheckVersion(Node node, string version) =>
         ReleaseVersion.IsNewer(node.Version ?? "", version)

@@ -21,9 +21,7 @@ internal sealed record WireGuardKey(string Private, WireGuardIdentity Identity)
     public static async Task<WireGuardKey?> LoadAsync(string folder, int port, CancellationToken ct)
     {
         var path = Path.Combine(folder, FileName);
-
-        // A power cut during the first start of an earlier release may have left the file empty.
-        if (!File.Exists(path) || new FileInfo(path).Length == 0)
+        if (!File.Exists(path))
         {
             if (await SystemTool.TryRunAsync(Executable, ["genkey"], "", ct) is not { IsOk: true } created)
                 return null;

@@ -129,7 +129,7 @@ internal sealed class NodeCredentialsStore(string path)
             response.Managers
         )
         {
-            IssuedAt = response.IssuedAt ?? new DateTimeOffset(certificate.NotBefore.ToUniversalTime()),
+            IssuedAt = response.IssuedAt,
         };
     }
 

@@ -22,9 +22,8 @@ public sealed class UpgradeTests
 
     [Theory]
     [InlineData(NodeState.Down, "1.0.0", "not ready")]
-    [InlineData(NodeState.Ready, null, "too old")]
     [InlineData(NodeState.Ready, "1.10.0", "downgraded")]
-    public async Task A_node_that_cannot_be_upgraded_is_refused_by_name(NodeState state, string? version, string reason)
+    public async Task A_node_that_cannot_be_upgraded_is_refused_by_name(NodeState state, string version, string reason)
     {
         await using var rig = await ApiRig.StartAsync();
 
@@ -128,7 +127,7 @@ public sealed class UpgradeTests
 
     private static async Task<HttpResponseMessage> StartAsync(
         ApiRig rig,
-        string? version = "1.0.0",
+        string version = "1.0.0",
         NodeState state = NodeState.Ready,
         string query = ""
     )
