@@ -49,6 +49,13 @@ internal static class UpgradeTransitions
             QueueOperation(change, upgrade, node);
         else if (operation.State == NodeOperationState.Succeeded)
             CompleteNode(tx, upgrade, node, now);
+        else if (operation.State == NodeOperationState.Cancelled)
+            Fail(
+                tx,
+                upgrade,
+                $"{operation.Problem} Check the version of node {node.Name} with 'gantry node ls -o wide'.",
+                now
+            );
         else if (!operation.IsActive)
             Fail(tx, upgrade, $"Node {node.Name} failed. {operation.Problem}", now);
     }

@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.Features.Backups;
@@ -81,6 +82,27 @@ public sealed class UpgradeTests
             EndOperations(tx, NodeOperationState.Succeeded);
 
         Assert.Equal(["n3", "n2", "n1"], tx.State.GetAll<ClusterUpgrade>().Single().Upgraded);
+    }
+
+    [Fact]
+    public async Task Cancelling_the_operation_of_a_node_stops_the_upgrade()
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await rig.Store.UpdateAsync(
+            tx =>
+            {
+                PutUpgrade(tx);
+                Advance(tx);
+                Advance(tx);
+            },
+            TestContext.Current.CancellationToken
+        );
+
+        await rig.CallAsync(OperationApi.Cancel.Bind("1"));
+
+        var upgrade = Advance(rig.Store.Begin());
+        Assert.Empty(upgrade.Upgraded);
+        Assert.StartsWith("It was cancelled by user ann.", upgrade.Problem, StringComparison.Ordinal);
     }
 
     [Fact]
