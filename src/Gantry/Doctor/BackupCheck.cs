@@ -34,12 +34,14 @@ internal static class BackupCheck
                 $"It is overdue, probably behind another backup ({age}).",
                 "gantry cluster status"
             );
-        return backup.Schedule == BackupSettings.Off
-            ? DoctorCheck.Warn(
+        if (backup.Schedule == BackupSettings.Off)
+            return DoctorCheck.Warn(
                 name,
                 $"Scheduled backups are off ({age}).",
                 "gantry cluster backup configure --schedule @hourly"
-            )
+            );
+        return backup.LastSuccessAt is null
+            ? DoctorCheck.Warn(name, "There is none yet.", $"gantry cluster backup run {backup.Name}")
             : DoctorCheck.Pass(name, age);
     }
 }
