@@ -122,6 +122,14 @@ public sealed class PageActionTests
         Assert.Equal(401, await StatusAsync(token));
 
         await _browser.OpenAsync("settings?tab=users");
+        await Page.GetByLabel("User name").FillAsync("gil@example.test");
+        await Page.GetByLabel("Invite by email address").CheckAsync();
+        await Button("Create").ClickAsync();
+        await Page.GetByText("invited", new() { Exact = true }).WaitForAsync();
+        await Button("Remove gil@example.test").ClickAsync();
+        await ConfirmAsync("Remove");
+        await GoneAsync(Cell("deployer"));
+        await Page.GetByLabel("Invite by email address").UncheckAsync();
         await Page.GetByLabel("User name").FillAsync("ben");
         await Page.GetByLabel("Password").FillAsync(Password);
         await Button("Create").ClickAsync();
