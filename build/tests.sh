@@ -68,10 +68,11 @@ test_long() {
     fuzz)    GANTRY_FUZZ=200000 test_fast --filter-class '*FuzzTests' "${@:2}" ;;
     engines) test_engines "${@:2}" ;;
     stateful) test_stateful "${@:2}" ;;
+    clients) test_clients ;;
     vm)      test_vm ;;
     fresh)   exec tests/fresh-machine.sh "${@:2}" ;;
     '')
-      for run in fuzz faults stateful engines vm fresh; do ./dev test-long $run || failures+=("$run"); done
+      for run in fuzz faults stateful clients engines vm fresh; do ./dev test-long $run || failures+=("$run"); done
       [ ${#failures[@]} = 0 ] || die "These long runs failed: ${failures[*]}"
       ;;
     *) die "There is no long run '$1'. See ./dev help." ;;
@@ -82,6 +83,16 @@ test_stateful() {
   prepare_tests system
   build/sandbox.sh disk samples/stores/make-images --root-only
   GANTRY_LONG=1 test_cluster --filter-trait Tier=Stateful "$@"
+}
+
+test_clients() {
+  install_for system
+  fetch_tools core
+  build_project src/Gantry -p:BuildWebUi=false
+  # Outside the repository, whose build settings would apply to the generated code.
+  rm -rf "$cache/clients"
+  tests/api-clients.sh build "$cache/clients"
+  build/sandbox.sh engine tests/api-clients.sh run "$cache/clients"
 }
 
 test_faults() {
