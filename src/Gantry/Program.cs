@@ -28,9 +28,22 @@ internal static class Program
         var isSignalled = false;
         using var interrupt = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, Stop);
-        var exitCode = args is [UpgradeWatchdog.Argument, var timeout, .. var arguments]
-            ? await UpgradeWatchdog.RunAsync(timeout, arguments, ProcessLifetime.Stopping)
-            : await CommandLineRunner.RunAsync(args, environment, MachineCommands.AddTo, ProcessLifetime.Stopping);
+        var ct = ProcessLifetime.Stopping;
+        var exitCode = args switch
+        {
+            [UpgradeWatchdog.Argument, var timeout, .. var arguments] => await UpgradeWatchdog.RunAsync(
+                timeout,
+                arguments,
+                ct
+            ),
+            [PauseWatchdog.Argument, var socket, var timeout, .. var containers] => await PauseWatchdog.RunAsync(
+                socket,
+                timeout,
+                containers,
+                ct
+            ),
+            _ => await CommandLineRunner.RunAsync(args, environment, MachineCommands.AddTo, ct),
+        };
         return ProcessLifetime.Finish(exitCode);
 
         void Stop(PosixSignalContext signal)

@@ -34,11 +34,24 @@ public sealed class BackupSeries(IBackupStorage storage, string folder, string e
     /// <exception cref="BackupException">The storage has failed.</exception>
     public async Task<string> AddAsync(DateTimeOffset time, int keep, Func<Stream, Task> write, CancellationToken ct)
     {
-        var (added, existing) = (GetPath(time), (await ListAsync(ct)).ToList());
-        if (!existing.Contains(added))
-            await storage.WriteAsync(added, write, ct);
+        if (!await ContainsAsync(time, ct))
+            await WriteAsync(time, write, ct);
+        return await PruneAsync(time, keep, ct);
+    }
 
+    public async Task<bool> ContainsAsync(DateTimeOffset time, CancellationToken ct) =>
+        (await ListAsync(ct)).Contains(GetPath(time));
+
+    /// <summary>Writes a backup, or replaces the one of this time.</summary>
+    public Task WriteAsync(DateTimeOffset time, Func<Stream, Task> write, CancellationToken ct) =>
+        storage.WriteAsync(GetPath(time), write, ct);
+
+    /// <summary>Deletes the oldest backups, after the one of this time was written.</summary>
+    /// <inheritdoc cref="AddAsync"/>
+    public async Task<string> PruneAsync(DateTimeOffset time, int keep, CancellationToken ct)
+    {
         // The new backup does not have the latest name if the clock was set back.
+        var (added, existing) = (GetPath(time), await ListAsync(ct));
         foreach (var expired in existing.Where(path => path != added && !IsFromUndoneTime(path)).Skip(keep - 1))
             await storage.DeleteAsync(expired, ct);
         return storage.GetLocation(added);

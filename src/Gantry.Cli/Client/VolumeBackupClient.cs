@@ -14,12 +14,24 @@ internal sealed class VolumeBackupClient(ApiClient api)
     private const int BlockBytes = 128 * 1024;
 
     /// <param name="node">The node to read from, or null for the only node that has the volume.</param>
-    /// <param name="isPaused">Pauses the containers that use the volume during the backup.</param>
+    /// <param name="maxPause">How long the containers that use the volume may be paused; null for no pause.</param>
+    /// <param name="warn">Is told if they stay paused until the backup is stored.</param>
     /// <exception cref="CliException">The copy is missing or incomplete.</exception>
-    public async Task BackUpAsync(string volume, string? node, bool isPaused, Stream to, CancellationToken ct)
+    public async Task BackUpAsync(
+        string volume,
+        string? node,
+        TimeSpan? maxPause,
+        Action<string> warn,
+        Stream to,
+        CancellationToken ct
+    )
     {
-        var request = VolumeApi.BackUp.Bind(volume).WithQuery("node", node).WithQuery("pause", isPaused);
+        var request = VolumeApi.BackUp.Bind(volume).WithQuery("node", node);
+        if (maxPause is { } limit)
+            request = request.WithQuery("pause", true).WithQuery("maxPause", $"{limit.TotalMilliseconds:0}ms");
         await using var answer = await api.OpenAsync(request, ct);
+        if (answer.FindHeader(VolumeOperationResult.WarningHeader) is { } warning)
+            warn(Uri.UnescapeDataString(warning));
         try
         {
             await VolumeArchiveChecksum.VerifyAsync(answer.Body, to, ct);
@@ -28,7 +40,7 @@ internal sealed class VolumeBackupClient(ApiClient api)
         {
             throw new CliException(
                 ExitCode.Error,
-                $"The backup of volume {volume} is incomplete, because the connection was lost or Docker failed.",
+                $"The backup of volume {volume} is incomplete, because the connection was lost or Docker failed{(maxPause is null ? "" : ", or the pause ended early")}.",
                 "Check the nodes with 'gantry node ls', then retry.",
                 ex
             );

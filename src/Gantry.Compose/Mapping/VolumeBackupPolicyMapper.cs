@@ -13,6 +13,8 @@ internal static class VolumeBackupPolicyMapper
         {
             ["command"] = static (d, v) => d.Value = d.Value with { Command = GantryExtensionMapper.ReadCommand(v) },
             ["keep"] = static (d, v) => d.Value = d.Value with { Keep = v.ReadInt(min: 1) ?? d.Value.Keep },
+            ["max_pause"] = static (d, v) =>
+                d.Value = d.Value with { MaxPause = GantryExtensionMapper.ReadPositiveDuration(v) },
             ["pause"] = static (d, v) => d.Value = d.Value with { Pause = v.ReadBool() == true },
             ["schedule"] = static (d, v) => d.Value = d.Value with { Schedule = CronPolicyMapper.ReadSchedule(v) },
             ["timeout"] = static (d, v) =>
@@ -42,6 +44,20 @@ internal static class VolumeBackupPolicyMapper
                 "conflict",
                 $"{path} needs a service that keeps running, but this one is a job.",
                 "Move it to a service that mounts the same volume."
+            );
+        if (policy is { MaxPause: not null, Pause: false })
+            service.Scope.Log.AddError(
+                position,
+                "conflict",
+                $"{path}.max_pause has no effect without a pause.",
+                "Add `pause: true`, or remove it."
+            );
+        if (policy.MaxPause > VolumeBackupPolicy.LongestMaxPause)
+            service.Scope.Log.AddError(
+                position,
+                "conflict",
+                $"{path}.max_pause is longer than a day.",
+                "Use at most 24h."
             );
         if (policy.Volumes is [])
             service.Scope.Log.AddError(

@@ -68,6 +68,7 @@ internal static class GantryExtensionWriter
     private static JsonObject ToJson(VolumeBackupPolicy backup, StackSpec stack) =>
         new JsonObject { ["keep"] = backup.Keep, ["schedule"] = WriteText(backup.Schedule) }
             .Add("command", backup.Command is not null, () => WriteTexts(backup.Command!))
+            .Add("max_pause", backup.MaxPause is not null, () => WriteDuration(backup.MaxPause!.Value))
             .Add("pause", backup.Pause, () => true)
             .Add("timeout", backup.Timeout is not null, () => WriteDuration(backup.Timeout!.Value))
             .Add("timezone", backup.TimeZone is not null, () => WriteText(backup.TimeZone!))

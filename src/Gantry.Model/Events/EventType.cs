@@ -49,6 +49,7 @@ public static class EventType
     public const string VolumeMoveFailed = "volume.move_failed";
     public const string VolumeMoveStarted = "volume.move_started";
     public const string VolumeMoved = "volume.moved";
+    public const string VolumeLongPause = "volume.long_pause";
     public const string VolumeReset = "volume.reset";
     public const string VolumeStale = "volume.stale";
     public const string VolumeRemoved = "volume.removed";

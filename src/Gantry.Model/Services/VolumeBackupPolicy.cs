@@ -13,6 +13,8 @@ public sealed record VolumeBackupPolicy(
     public const int DefaultKeep = 7;
 
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromHours(4);
+    public static readonly TimeSpan DefaultMaxPause = TimeSpan.FromMinutes(5);
+    public static readonly TimeSpan LongestMaxPause = TimeSpan.FromDays(1);
 
     /// <summary>Runs in the container before its volumes are read, and must succeed. Null: nothing runs.</summary>
     public IReadOnlyList<string>? Command { get; init; }
@@ -20,8 +22,11 @@ public sealed record VolumeBackupPolicy(
     /// <summary>The full names or name templates of the volumes. Null: all volumes of the service.</summary>
     public IReadOnlyList<string>? Volumes { get; init; }
 
-    /// <summary>Pauses the containers that use a volume while it is read.</summary>
+    /// <summary>Pauses the containers that use the volumes, so that the backup shows one moment.</summary>
     public bool Pause { get; init; }
+
+    /// <summary>A longer pause is ended, and fails the backup. Null: <see cref="DefaultMaxPause"/>.</summary>
+    public TimeSpan? MaxPause { get; init; }
 
     /// <summary>The limit for one backup, including the command. Null: <see cref="DefaultTimeout"/>.</summary>
     public TimeSpan? Timeout { get; init; }

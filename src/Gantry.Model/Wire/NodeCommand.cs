@@ -26,7 +26,7 @@ namespace Gantry.Model.Wire;
 [JsonDerivedType(typeof(ListVolumes), "listVolumes")]
 [JsonDerivedType(typeof(InspectVolumes), "inspectVolumes")]
 [JsonDerivedType(typeof(RemoveVolume), "removeVolume")]
-[JsonDerivedType(typeof(SendVolume), "sendVolume")]
+[JsonDerivedType(typeof(SendVolumes), "sendVolumes")]
 [JsonDerivedType(typeof(ReceiveVolume), "receiveVolume")]
 [JsonDerivedType(typeof(SendVolumeCopy), "sendVolumeCopy")]
 [JsonDerivedType(typeof(ReceiveVolumeCopy), "receiveVolumeCopy")]
@@ -123,17 +123,22 @@ public abstract record NodeCommand
         public override TimeSpan GetTimeout() => DiskTimeout;
     }
 
-    /// <summary>The worker sends a <see cref="VolumeOperationResult"/>, then the content in blocks.</summary>
-    /// <param name="IsPaused">Pauses the containers that use the volume while it is read.</param>
+    /// <summary>
+    /// The worker sends a <see cref="VolumeOperationResult"/>, and then for each volume an archive in blocks and another
+    /// result. An archive is valid only if that result has no problem.
+    /// </summary>
+    /// <param name="MaxPause">
+    /// If set, the archives show one moment. For that, the containers that use the volumes are paused for at most this long.
+    /// </param>
     /// <param name="MustBePlain">
     /// Refuses a volume that Gantry did not create or that has driver options; see <see cref="Stack.PlainVolumes"/>.
     /// </param>
-    public sealed record SendVolume(string Name, bool IsPaused, bool MustBePlain) : StreamCommand;
+    public sealed record SendVolumes(IReadOnlyList<string> Names, TimeSpan? MaxPause, bool MustBePlain) : StreamCommand;
 
     /// <summary>The client sends the content in blocks; the worker ends with a <see cref="VolumeOperationResult"/>.</summary>
     /// <param name="Spec">How to create the volume if it is missing, and whether it is current on the node.</param>
     /// <param name="IsForced">Stops the tasks that use the volume, instead of refusing.</param>
-    /// <param name="MustBePlain">See <see cref="SendVolume.MustBePlain"/>.</param>
+    /// <param name="MustBePlain">See <see cref="SendVolumes.MustBePlain"/>.</param>
     public sealed record ReceiveVolume(VolumeSpec Spec, bool IsForced, bool MustBePlain) : StreamCommand;
 
     /// <summary>The source of a move, see <see cref="VolumeCopyPass"/>.</summary>

@@ -1,8 +1,5 @@
 namespace Gantry.Model.Wire;
 
-// A volume's content is sent as an archive in blocks. A backup begins with a result that reports whether the node can
-// read the volume. A restore ends with a result that reports whether the content was replaced.
-
 /// <summary>How an operation on a volume of a node ended.</summary>
 /// <param name="Problem">Why it failed; null when it did not.</param>
 public sealed record VolumeOperationResult(string? Problem = null)
@@ -18,4 +15,7 @@ public sealed record VolumeOperationResult(string? Problem = null)
 
     /// <summary>Name of the WebSocket sub-protocol over which clients restore volumes.</summary>
     public const string Protocol = "gantry.volume.v1";
+
+    /// <summary>The response header with the <see cref="Warning"/> of a backup, percent-encoded.</summary>
+    public const string WarningHeader = "Gantry-Warning";
 }

@@ -27,6 +27,10 @@ internal interface INodeProcess
     /// <param name="isHealthy">Whether all parts of the node run the current binary.</param>
     NodeUpgrader CreateUpgrader(Func<CancellationToken, Task<bool>> isHealthy);
 
+    /// <summary>Starts a process that resumes the containers after this time, or when this process dies.</summary>
+    /// <returns>Stops that process.</returns>
+    IDisposable? StartPauseWatchdog(IReadOnlyList<string> containers, TimeSpan timeout);
+
     /// <inheritdoc cref="ContainerExitWatcher.Watch"/>
     void WatchExit(int pid, Action onEnded);
 }

@@ -154,7 +154,19 @@ internal sealed class WorkerComponents : IDisposable
                     time
                 )
             ),
-            VolumeContents = new VolumeArchiver(engine, volumes, settings.DataDirectory, time),
+            VolumeContents = new VolumeArchiver(
+                engine,
+                volumes,
+                new ContainerPauser(
+                    engine,
+                    volumes,
+                    Path.Combine(settings.DataDirectory, "paused"),
+                    platform.Process.StartPauseWatchdog,
+                    time
+                ),
+                settings.DataDirectory,
+                time
+            ),
             Published = published,
             StartOnSeveralNetworks = dns.Starting.TrackAsync,
             HasProcess = container => usageReader.IsRunning(container.Pid, container.Id),

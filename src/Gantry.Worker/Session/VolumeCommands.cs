@@ -31,9 +31,7 @@ internal sealed class VolumeCommands(TaskRunnerContext context, TimeProvider tim
                     throw new NodeOperationException(problem);
             }
         );
-        table.AddStream<SendVolume>(
-            (send, stream, ct) => archiver.SendAsync(send.Name, send.IsPaused, send.MustBePlain, stream, ct)
-        );
+        table.AddStream<SendVolumes>(archiver.SendAsync);
         table.AddStream<ReceiveVolume>(
             (receive, stream, ct) =>
                 archiver.ReceiveAsync(receive.Spec, receive.IsForced, receive.MustBePlain, stream, ct)

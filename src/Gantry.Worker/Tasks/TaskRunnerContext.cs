@@ -34,7 +34,7 @@ internal sealed record TaskRunnerContext(
 
     public required ProjectMountProvisioner ProjectMounts { get; init; }
 
-    public VolumeArchiver VolumeContents { get; init; } = new(Engine, Volumes, Path.GetTempPath(), TimeProvider.System);
+    public required VolumeArchiver VolumeContents { get; init; }
 
     /// <summary>Set by the session. Null until this process has received assignments.</summary>
     public FollowedRevision? Followed { get; set; }

@@ -1,4 +1,5 @@
 using System.Formats.Tar;
+using Gantry.Model.Faults;
 using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
@@ -14,74 +15,37 @@ namespace Gantry.Worker.Volumes;
 /// mounted. So a helper container is created; that works for every driver, and needs no program in the image.
 /// </remarks>
 /// <param name="folder">The folder in which archives are verified before they replace a volume's content.</param>
-internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volumes, string folder, TimeProvider time)
+internal sealed class VolumeArchiver(
+    IEngine engine,
+    NodeVolumeProvisioner volumes,
+    ContainerPauser pauser,
+    string folder,
+    TimeProvider time
+)
 {
     private const string Parent = "/gantry";
     private const string NamePrefix = "gantry-transfer.";
     private const string ClusterLabel = "dev.gantry.transfer";
 
-    /// <summary>
-    /// Ids of the containers that are paused as long as the helper exists, so that another process can resume them.
-    /// </summary>
-    private const string PausedLabel = "dev.gantry.paused";
-
     private volatile bool _isClean;
 
-    /// <summary>Sends the content of a volume.</summary>
-    /// <param name="isPaused">Pauses the containers that use the volume during the transfer.</param>
-    /// <param name="mustBePlain">See <see cref="NodeCommand.SendVolume.MustBePlain"/>.</param>
-    public async Task SendAsync(string volume, bool isPaused, bool mustBePlain, Stream stream, CancellationToken ct)
+    /// <inheritdoc cref="NodeCommand.SendVolumes"/>
+    public async Task SendAsync(NodeCommand.SendVolumes command, Stream stream, CancellationToken ct)
     {
-        ChunkedStreamWriter? blocks = null;
-        var problem = await volumes.Transfers.TryRunAsync(volume, async () =>
+        var problem = await volumes.Transfers.TryRunAsync(command.Names, async () =>
         {
-            var found = await engine.Volumes.InspectAsync(volume, ct);
-            if (mustBePlain)
-                volumes.RequirePlain(found);
-            var local = VolumeFolder.Find(found) is { HasPlainData: true } plain ? plain : null;
-            if (local is not null && !isPaused)
-                await SendLocalAsync(local);
+            var found = await Task.WhenAll(command.Names.Select(name => engine.Volumes.InspectAsync(name, ct)));
+            if (command.MustBePlain)
+                Array.ForEach(found, volumes.RequirePlain);
+            if (command.MaxPause is { } limit)
+                await CleanUpAsync(() => SendPausedAsync(found, limit, stream, ct));
             else
-                await WithHelperAsync(
-                    volume,
-                    isReadOnly: true,
-                    isPaused,
-                    helper => local is null ? SendByEngineAsync(helper) : SendLocalAsync(local),
-                    ct
-                );
+                foreach (var volume in found)
+                    await SendArchiveAsync(seal => ReadAsync(volume, seal, ct), warning: null, stream, ct);
         });
 
-        // The user's command ends with the blocks, and the next one may follow at once: the volume must be free by
-        // then.
-        if (blocks is null)
-            await stream.WriteMessageAsync(new VolumeOperationResult(problem), ct);
-        else if (problem is null)
-            await blocks.EndAsync(ct);
-        else
-            throw new WorkerConnectionException(problem); // It is too late to send the reason, so the stream ends without its terminator.
-
-        async Task SendByEngineAsync(string helper)
-        {
-            await using var content = await engine.Containers.ReadFilesAsync(
-                helper,
-                $"{Parent}/{VolumeArchiveChecksum.Root}",
-                ct
-            );
-            await SealAsync(content);
-        }
-
-        async Task SendLocalAsync(VolumeFolder local)
-        {
-            using var root = local.OpenData();
-            await FolderTarWriter.PipeAsync(root, SealAsync, ct);
-        }
-
-        async Task SealAsync(Stream content)
-        {
-            await stream.WriteMessageAsync(new VolumeOperationResult(), ct);
-            blocks = new ChunkedStreamWriter(stream);
-            await VolumeArchiveChecksum.SealAsync(content, blocks, ct);
-        }
+        // The user's next command may follow this result at once, so the volumes must be free by now.
+        await stream.WriteMessageAsync(new VolumeOperationResult(problem), ct);
     }
 
     /// <summary>
@@ -91,7 +55,7 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
     /// <param name="isForced">
     /// Whether to request that tasks using the volume are stopped, instead of refusing the restore.
     /// </param>
-    /// <param name="mustBePlain">See <see cref="NodeCommand.SendVolume.MustBePlain"/>.</param>
+    /// <param name="mustBePlain">See <see cref="NodeCommand.SendVolumes.MustBePlain"/>.</param>
     public async Task ReceiveAsync(
         VolumeSpec spec,
         bool isForced,
@@ -139,7 +103,6 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
                 await WithHelperAsync(
                     volume,
                     isReadOnly: false,
-                    pausesUsers: false,
                     helper => ReplaceAsync(found, spec, () => WriteByEngineAsync(helper, volume, checkedFile, ct)),
                     ct
                 );
@@ -149,8 +112,8 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
     }
 
     /// <summary>
-    /// Cleans up after a transfer whose worker was killed or whose engine failed: resumes the paused containers and
-    /// makes the volume removable. Returns immediately if there is nothing to clean up.
+    /// Cleans up after a transfer whose worker was killed or whose engine failed: resumes the paused containers,
+    /// deletes partial copies and makes the volume removable. Returns immediately if there is nothing to clean up.
     /// </summary>
     /// <exception cref="EngineException">Recovery failed; retry later.</exception>
     public async Task RecoverAsync(CancellationToken ct)
@@ -160,6 +123,7 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
         _isClean = true;
         await CleanUpAsync(async () =>
         {
+            await pauser.RecoverAsync(ct);
             foreach (
                 var helper in await engine.Containers.ListAsync(
                     EngineObjectFilter.FromLabel($"{ClusterLabel}={volumes.ClusterId}"),
@@ -173,7 +137,128 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
             }
 
             await VolumeMoveTarget.RemoveAbandonedAsync(engine, volumes, ct);
+            await VolumeSnapshot.RemoveAbandonedAsync(engine, volumes, ct);
         });
+    }
+
+    /// <param name="read">Passes a tar archive to its argument.</param>
+    private static async Task SendArchiveAsync(
+        Func<Func<Stream, Task>, Task> read,
+        string? warning,
+        Stream stream,
+        CancellationToken ct
+    )
+    {
+        await stream.WriteMessageAsync(new VolumeOperationResult { Warning = warning }, ct);
+        var blocks = new ChunkedStreamWriter(stream);
+        try
+        {
+            await read(content => VolumeArchiveChecksum.SealAsync(content, blocks, ct));
+        }
+        finally
+        {
+            // The reason for a failure follows the blocks.
+            await blocks.EndAsync(ct);
+        }
+    }
+
+    private async Task SendPausedAsync(VolumeDetails[] found, TimeSpan limit, Stream stream, CancellationToken ct)
+    {
+        List<string> names = [.. found.Select(volume => volume.Name)];
+        if ((await pauser.ListWritersAsync(names, ct)).Count == 0)
+        {
+            await SendOriginalsAsync(warning: null, ct);
+            return;
+        }
+
+        var snapshots = new List<VolumeSnapshot>();
+        try
+        {
+            if (await TryStartSnapshotsAsync() is { } obstacle)
+            {
+                DeleteSnapshots();
+                var warning =
+                    $"The containers stay paused until the backup is stored, for at most {limit.TotalSeconds:0} s. {obstacle}";
+                await pauser.RunAsync(names, limit, paused => SendOriginalsAsync(warning, paused), ct);
+                return;
+            }
+
+            await pauser.RunAsync(names, limit, CompleteSnapshotsAsync, ct);
+            foreach (var snapshot in snapshots)
+                await SendArchiveAsync(
+                    seal => FolderTarWriter.PipeAsync(snapshot.Root, seal, ct),
+                    warning: null,
+                    stream,
+                    ct
+                );
+        }
+        finally
+        {
+            DeleteSnapshots();
+        }
+
+        async Task<string?> TryStartSnapshotsAsync()
+        {
+            try
+            {
+                foreach (var volume in found)
+                    snapshots.Add(await VolumeSnapshot.StartAsync(volume, volumes.ClusterId, time, ct));
+                return null;
+            }
+            catch (IOException ex)
+            {
+                return ex.Message;
+            }
+        }
+
+        async Task CompleteSnapshotsAsync(CancellationToken paused)
+        {
+            Failpoint.Hit("backup.paused");
+            await Task.WhenAll(snapshots.Select(snapshot => snapshot.CompleteAsync(paused)));
+            await pauser.ThrowIfWritableAsync(names, paused);
+        }
+
+        // Only the reading ends with the pause: a cancelled write would leave no way to send the reason.
+        async Task SendOriginalsAsync(string? warning, CancellationToken paused)
+        {
+            foreach (var volume in found)
+            {
+                await SendArchiveAsync(seal => ReadAsync(volume, seal, paused), warning, stream, ct);
+                await pauser.ThrowIfWritableAsync(names, paused);
+                paused.ThrowIfCancellationRequested();
+            }
+        }
+
+        void DeleteSnapshots()
+        {
+            snapshots.ForEach(snapshot => snapshot.Dispose());
+            snapshots.Clear();
+        }
+    }
+
+    private async Task ReadAsync(VolumeDetails volume, Func<Stream, Task> read, CancellationToken ct)
+    {
+        if (VolumeFolder.Find(volume) is { HasPlainData: true } local)
+        {
+            using var root = local.OpenData();
+            await FolderTarWriter.PipeAsync(root, read, ct);
+            return;
+        }
+
+        await WithHelperAsync(
+            volume.Name,
+            isReadOnly: true,
+            async helper =>
+            {
+                await using var content = await engine.Containers.ReadFilesAsync(
+                    helper,
+                    $"{Parent}/{VolumeArchiveChecksum.Root}",
+                    ct
+                );
+                await read(content);
+            },
+            ct
+        );
     }
 
     // The marker keeps tasks from starting on a part of the data, also if this process is killed.
@@ -250,21 +335,9 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
             );
     }
 
-    private async Task WithHelperAsync(
-        string volume,
-        bool isReadOnly,
-        bool pausesUsers,
-        Func<string, Task> work,
-        CancellationToken ct
-    )
+    private async Task WithHelperAsync(string volume, bool isReadOnly, Func<string, Task> work, CancellationToken ct)
     {
         await RemoveHelperAsync(volume, ct);
-        var paused = pausesUsers
-            ? (await volumes.ListRunningUsersAsync(volume, ct))
-                .Where(u => u.State != "paused")
-                .Select(u => u.Id)
-                .ToList()
-            : [];
         var images = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
         var image = images.MinBy(i => i.Size)?.Id
             ?? throw new InvalidDataException(
@@ -276,11 +349,7 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
             Entrypoint = [],
             Cmd = ["gantry-volume"],
             NetworkDisabled = true,
-            Labels = new Dictionary<string, string>
-            {
-                [ClusterLabel] = volumes.ClusterId,
-                [PausedLabel] = string.Join(',', paused),
-            },
+            Labels = new Dictionary<string, string> { [ClusterLabel] = volumes.ClusterId },
             HostConfig = new HostConfig
             {
                 NetworkMode = "none",
@@ -300,8 +369,6 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
         try
         {
             var created = await engine.Containers.CreateAsync($"{NamePrefix}{volume}", body, platform: null, ct);
-            foreach (var container in paused)
-                await engine.Containers.PauseAsync(container, ct);
             await work(created.Id);
         }
         finally
@@ -324,37 +391,11 @@ internal sealed class VolumeArchiver(IEngine engine, NodeVolumeProvisioner volum
         }
     }
 
-    /// <summary>
-    /// Resumes the paused containers before removing the helper: while the helper exists, recovery can still resume
-    /// them.
-    /// </summary>
     private async Task RemoveHelperAsync(string volume, CancellationToken ct)
-    {
-        await IgnoreMissingAsync(async () =>
-        {
-            var helper = await engine.Containers.InspectAsync($"{NamePrefix}{volume}", ct);
-            foreach (
-                var container in (helper.Config.Labels?.GetValueOrDefault(PausedLabel) ?? "").Split(
-                    ',',
-                    StringSplitOptions.RemoveEmptyEntries
-                )
-            )
-                await IgnoreMissingAsync(() => ResumeAsync(container, ct));
-            await engine.Containers.RemoveAsync(helper.Id, force: true, volumes: true, ct);
-        });
-    }
-
-    private async Task ResumeAsync(string container, CancellationToken ct)
-    {
-        if ((await engine.Containers.InspectAsync(container, ct)).State.Paused)
-            await engine.Containers.ResumeAsync(container, ct);
-    }
-
-    private static async Task IgnoreMissingAsync(Func<Task> work)
     {
         try
         {
-            await work();
+            await engine.Containers.RemoveAsync($"{NamePrefix}{volume}", force: true, volumes: true, ct);
         }
         catch (EngineException ex) when (ex.IsNotFound)
         {

@@ -35,7 +35,8 @@ internal static class VolumeInspector
             ? new ProjectVolume(folder).GetStatus(ct)
             : null;
 
-    private static VolumeDiskUsage Inspect(VolumeDetails volume, bool isMeasured, CancellationToken ct)
+    /// <summary>Blocks while it measures.</summary>
+    public static VolumeDiskUsage Inspect(VolumeDetails volume, bool isMeasured, CancellationToken ct)
     {
         if (!isMeasured || VolumeFolder.Find(volume) is not { HasPlainData: true } folder)
             return new VolumeDiskUsage(volume.Name, Bytes: -1, Containers: 0);

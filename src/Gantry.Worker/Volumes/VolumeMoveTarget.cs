@@ -113,7 +113,12 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
             var blocks = new ChunkedStreamReader(stream);
             isComplete = await BlockingStream.RunAsync(
                 blocks,
-                blocking => receiver.ReceivePass(new BinaryReader(blocking), ct),
+                blocking =>
+                {
+                    var isVerified = receiver.ReceivePass(new BinaryReader(blocking), ct);
+                    root.FlushFileSystem();
+                    return isVerified;
+                },
                 ct
             );
             await blocks.CopyToAsync(Stream.Null, ct);

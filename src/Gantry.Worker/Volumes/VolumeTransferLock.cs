@@ -9,13 +9,16 @@ internal sealed class VolumeTransferLock
     private readonly ConcurrentDictionary<string, bool> _busy = new();
 
     /// <returns>Why the work failed or did not start, for display; null if it succeeded.</returns>
-    public async Task<string?> TryRunAsync(string volume, Func<Task> work)
+    public Task<string?> TryRunAsync(string volume, Func<Task> work) => TryRunAsync([volume], work);
+
+    /// <inheritdoc cref="TryRunAsync(string, Func{Task})"/>
+    public async Task<string?> TryRunAsync(IReadOnlyList<string> volumes, Func<Task> work)
     {
         try
         {
-            return await RunIfIdleAsync(volume, work)
+            return await RunIfIdleAsync(volumes, work)
                 ? null
-                : $"Another backup, restore or move of volume {volume} is running on this node. Wait until it has finished, then retry.";
+                : $"Another backup, restore or move of volume {string.Join(" or ", volumes)} is running on this node. Wait until it has finished, then retry.";
         }
         catch (Exception ex)
             when (ex is EngineException or InvalidDataException or UnauthorizedAccessException or IOException)
@@ -25,18 +28,22 @@ internal sealed class VolumeTransferLock
     }
 
     /// <returns>False if the volume is busy: the work did not run.</returns>
-    public async Task<bool> RunIfIdleAsync(string volume, Func<Task> work)
+    public Task<bool> RunIfIdleAsync(string volume, Func<Task> work) => RunIfIdleAsync([volume], work);
+
+    private async Task<bool> RunIfIdleAsync(IReadOnlyList<string> volumes, Func<Task> work)
     {
-        if (!_busy.TryAdd(volume, true))
-            return false;
+        var locked = volumes.TakeWhile(volume => _busy.TryAdd(volume, true)).ToList();
         try
         {
+            if (locked.Count < volumes.Count)
+                return false;
             await work();
             return true;
         }
         finally
         {
-            _busy.TryRemove(volume, out _);
+            foreach (var volume in locked)
+                _busy.TryRemove(volume, out _);
         }
     }
 }

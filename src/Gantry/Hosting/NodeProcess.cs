@@ -119,6 +119,9 @@ internal sealed partial class NodeProcess(ServerSettings settings, CliEnvironmen
     public NodeUpgrader CreateUpgrader(Func<CancellationToken, Task<bool>> isHealthy) =>
         UpgradeWatchdog.CreateUpgrader(isHealthy, _time);
 
+    public IDisposable StartPauseWatchdog(IReadOnlyList<string> containers, TimeSpan timeout) =>
+        PauseWatchdog.Start(settings.Engine, containers, timeout);
+
     public void WatchExit(int pid, Action onEnded) => _exits.Watch(pid, onEnded);
 
     public void Dispose()

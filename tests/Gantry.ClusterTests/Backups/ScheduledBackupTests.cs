@@ -87,6 +87,48 @@ public sealed class ScheduledBackupTests(LocalEngine engine)
     }
 
     [Fact]
+    public async Task A_container_is_resumed_although_Gantry_is_killed_during_its_pause()
+    {
+        await using var server = await ServerProcess.StartAsync(engine, Ct);
+        var stack = RandomStack.CreateName("thaw");
+        await server.DeployAndWaitAsync(
+            stack,
+            """
+            services: {db: {image: busybox:1.36, command: sleep infinity, stop_signal: SIGKILL, volumes: [data:/d]}}
+            volumes: {data: {}}
+            """,
+            Ct
+        );
+        var container = Assert.Single(await server.Cluster.GetRunningAsync(stack, Ct)).Id;
+        var data = await HostTool.RunAsync(Ct, "docker", "volume", "inspect", "-f", "{{.Mountpoint}}", $"{stack}_data");
+        await server.TerminateAsync(Ct);
+        server.StartWithFailpoint("backup.paused");
+
+        await WaitAsync(
+            async () =>
+            {
+                await server.CreateAdmin().RunAsync(Ct, "volume", "backup", $"{stack}_data", "--pause");
+                return server.HasExited;
+            },
+            "the server has died in the pause"
+        );
+        await WaitAsync(
+            async () =>
+                await HostTool.RunAsync(Ct, "docker", "inspect", "-f", "{{.State.Status}}", container) == "running",
+            "the container runs again"
+        );
+
+        Assert.Single(ListSnapshots());
+        await server.StartAgainAsync(Ct);
+        await WaitAsync(() => Task.FromResult(ListSnapshots() is []), "the local copy is deleted");
+
+        string[] ListSnapshots() => Directory.GetDirectories(Path.GetDirectoryName(data)!, "gantry-snapshot*");
+
+        static Task WaitAsync(Func<Task<bool>> condition, string what) =>
+            Eventually.HoldsAsync(_ => condition(), Eventually.WaitTimeout, () => Task.FromResult(what), Ct);
+    }
+
+    [Fact]
     public async Task Each_rotation_of_the_CA_is_followed_by_a_backup()
     {
         await using var server = await ServerProcess.StartAsync(engine, Ct);

@@ -65,6 +65,19 @@ internal sealed class RealWorker : IAsyncDisposable
                     TimeProvider.System
                 )
             ),
+            VolumeContents = new VolumeArchiver(
+                engine,
+                volumes,
+                new ContainerPauser(
+                    engine,
+                    volumes,
+                    $"/run/gantry/paused/{_cluster}",
+                    (_, _) => null,
+                    TimeProvider.System
+                ),
+                Path.GetTempPath(),
+                TimeProvider.System
+            ),
             Files = new TaskSecretFiles($"/run/gantry/files/{_cluster}", (_, _, _, _) =>
                 Task.FromResult<SecretValue?>(null)
             ),

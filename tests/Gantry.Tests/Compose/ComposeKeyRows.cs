@@ -209,6 +209,11 @@ internal static class ComposeKeyRows
             "\"command\":[\"pg_dump\",\"shop\"]"
         ),
         ("services.*.x-gantry.backup.keep", "x-gantry: {backup: {keep: 3}}", "\"keep\":3"),
+        (
+            "services.*.x-gantry.backup.max_pause",
+            "x-gantry: {backup: {pause: true, max_pause: 30s}}",
+            "\"maxPause\":\"00:00:30\""
+        ),
         ("services.*.x-gantry.backup.pause", "x-gantry: {backup: {pause: true}}", "\"pause\":true"),
         (
             "services.*.x-gantry.backup.schedule",

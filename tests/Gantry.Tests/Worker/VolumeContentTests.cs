@@ -14,6 +14,8 @@ public sealed class VolumeContentTests : IAsyncDisposable
 {
     private const string Volume = "shop_data";
 
+    private static readonly TimeSpan MaxPause = TimeSpan.FromSeconds(30);
+
     private readonly WorkerNode _worker = new();
 
     public VolumeContentTests() => _worker.Engine.AddLocalImage("busybox:1", new SimulatedImage());
@@ -86,13 +88,18 @@ public sealed class VolumeContentTests : IAsyncDisposable
     {
         Assert.Null(await RestoreAsync(await CreateSealedArchiveAsync("a")));
         List<string> next = [];
-        using var stream = new WatchedStream(onEnd: async () => next = await SavedAsync());
+        var hasEnded = false;
+        using var stream = new WatchedStream(
+            onData: async () => next = hasEnded ? await SavedAsync() : [],
+            onEnd: () => hasEnded = true
+        );
 
-        await _worker.Node.VolumeContents.SendAsync(Volume, isPaused: false, mustBePlain: false, stream, Ct);
+        await SendAsync(stream);
 
         Assert.Equal(["volume/", "volume/a"], next);
     }
 
+    // This engine does not show its folders, so the worker cannot make a local copy.
     [Theory]
     [InlineData(false)]
     [InlineData(true)]
@@ -109,13 +116,48 @@ public sealed class VolumeContentTests : IAsyncDisposable
                 throw new IOException("The reader has left.");
         });
 
-        var failure = await Record.ExceptionAsync(() =>
-            _worker.Node.VolumeContents.SendAsync(Volume, isPaused: true, mustBePlain: false, stream, Ct)
-        );
+        var failure = await Record.ExceptionAsync(() => SendAsync(stream, MaxPause));
 
         Assert.Equal(readerLeaves, failure is not null);
         Assert.True(wasPaused);
         Assert.False(await IsPausedAsync(db));
+    }
+
+    [Fact]
+    public async Task A_pause_ends_at_its_limit_although_the_reader_hangs_and_the_backup_fails()
+    {
+        var db = await RunUserAsync();
+        var (hanging, resumed) = (new TaskCompletionSource(), new TaskCompletionSource());
+        _worker.Engine.Gate.Fault = call =>
+        {
+            if (call.Operation == "resume container")
+                resumed.SetResult();
+            return null;
+        };
+        using var stream = new WatchedStream(onData: () =>
+        {
+            hanging.TrySetResult();
+            return resumed.Task;
+        });
+
+        var sending = SendAsync(stream, MaxPause);
+        await hanging.Task;
+        _worker.Time.Advance(MaxPause);
+        await sending;
+
+        Assert.Contains("limit of 30 s", await stream.ReadProblemAsync(), StringComparison.Ordinal);
+        Assert.False(await IsPausedAsync(db));
+    }
+
+    [Fact]
+    public async Task A_backup_fails_if_somebody_else_ends_its_pause()
+    {
+        var db = await RunUserAsync();
+        using var stream = new WatchedStream(onData: () => ContainerPauser.ResumeAsync(_worker.Engine, [db], Ct));
+
+        await SendAsync(stream, MaxPause);
+
+        Assert.Contains("db was resumed", await stream.ReadProblemAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -127,18 +169,12 @@ public sealed class VolumeContentTests : IAsyncDisposable
                 ? SimulatedErrorFactory.ServerError(call, "the worker is killed here")
                 : null;
         using var stream = new WatchedStream();
-        await Assert.ThrowsAsync<WorkerConnectionException>(() =>
-            _worker.Node.VolumeContents.SendAsync(Volume, isPaused: true, mustBePlain: false, stream, Ct)
-        );
+        await SendAsync(stream, MaxPause);
+        Assert.Contains("killed here", await stream.ReadProblemAsync(), StringComparison.Ordinal);
         Assert.True(await IsPausedAsync(db));
         _worker.Engine.Gate.Fault = _ => null;
 
-        await new VolumeArchiver(
-            _worker.Engine,
-            _worker.Node.Volumes,
-            Path.GetTempPath(),
-            TimeProvider.System
-        ).RecoverAsync(Ct);
+        await _worker.CreateArchiver(_worker.Node.Volumes).RecoverAsync(Ct);
 
         Assert.False(await IsPausedAsync(db));
         Assert.Single(await _worker.Engine.Containers.ListAsync(EngineObjectFilter.None, all: true, Ct));
@@ -151,7 +187,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
         Assert.Null(await RestoreAsync(await CreateSealedArchiveAsync("a")));
         var (near, far) = DuplexStream.CreatePair();
 
-        var sending = _worker.Node.VolumeContents.SendAsync(Volume, isPaused: false, mustBePlain: true, far, Ct);
+        var sending = SendAsync(far, mustBePlain: true);
 
         Assert.NotNull((await near.ReadMessageAsync<VolumeOperationResult>(Ct)).Problem);
         await sending;
@@ -177,6 +213,9 @@ public sealed class VolumeContentTests : IAsyncDisposable
         await _worker.Engine.Containers.StartAsync(created.Id, Ct);
         return created.Id;
     }
+
+    private Task SendAsync(Stream stream, TimeSpan? maxPause = null, bool mustBePlain = false) =>
+        _worker.Node.VolumeContents.SendAsync(new([Volume], maxPause, mustBePlain), stream, Ct);
 
     private async Task<bool> IsPausedAsync(string container) =>
         (await _worker.Engine.Containers.InspectAsync(container, Ct)).State.Paused;
@@ -230,7 +269,7 @@ public sealed class VolumeContentTests : IAsyncDisposable
     private async Task<List<string>> SavedAsync()
     {
         var (near, far) = DuplexStream.CreatePair();
-        var sending = _worker.Node.VolumeContents.SendAsync(Volume, isPaused: false, mustBePlain: false, far, Ct);
+        var sending = SendAsync(far);
         Assert.Null((await near.ReadMessageAsync<VolumeOperationResult>(Ct)).Problem);
         using var archive = new MemoryStream();
         await VolumeArchiveChecksum.VerifyAsync(new ChunkedStreamReader(near), archive, Ct);
@@ -247,17 +286,30 @@ public sealed class VolumeContentTests : IAsyncDisposable
         return names;
     }
 
-    /// <summary>A backup destination that runs callbacks on data and at the end.</summary>
-    private sealed class WatchedStream(Func<Task>? onData = null, Func<Task>? onEnd = null) : UnseekableStream
+    /// <summary>A backup destination that runs callbacks on data and at the end of the archive.</summary>
+    private sealed class WatchedStream(Func<Task>? onData = null, Action? onEnd = null) : UnseekableStream
     {
+        private readonly List<byte> _written = [];
+
+        /// <summary>Returns the problem in the result that follows the archive.</summary>
+        public async Task<string?> ReadProblemAsync()
+        {
+            using var written = new MemoryStream([.. _written]);
+            await written.ReadMessageAsync<VolumeOperationResult>(Ct);
+            await new ChunkedStreamReader(written).CopyToAsync(Null, Ct);
+            return (await written.ReadMessageAsync<VolumeOperationResult>(Ct)).Problem;
+        }
+
         public override async ValueTask WriteAsync(
             ReadOnlyMemory<byte> buffer,
             CancellationToken cancellationToken = default
         )
         {
-            var isEnd = buffer.Span.SequenceEqual(new byte[sizeof(int)]);
-            if ((isEnd ? onEnd : onData) is { } action)
-                await action();
+            _written.AddRange(buffer.Span);
+            if (buffer.Span.SequenceEqual(new byte[sizeof(int)]))
+                onEnd?.Invoke();
+            else if (onData is not null)
+                await onData();
         }
 
         public override Task WriteAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) =>

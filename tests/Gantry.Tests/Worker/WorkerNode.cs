@@ -4,6 +4,7 @@ using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
+using Gantry.Tests.Manager.State;
 using Gantry.Tests.Testing;
 using Gantry.Tests.Worker.Docker.Simulated;
 using Gantry.Worker.Concurrency;
@@ -30,6 +31,7 @@ internal sealed class WorkerNode : IAsyncDisposable
     private readonly IdGenerator _ids = IdGenerator.CreateSeeded(7);
     private readonly CancellationTokenSource _stop = new();
     private readonly List<Task> _loops = [];
+    private readonly TemporaryFolder _pauses = new();
     private readonly string _files = $"/dev/shm/gantry-test-{IdGenerator.CreateSecure().CreateTaskId()}";
 
     public WorkerNode()
@@ -62,6 +64,7 @@ internal sealed class WorkerNode : IAsyncDisposable
                 volumes,
                 new ProjectTreeCache($"{_files}-trees", _ => Task.FromResult(Stream.Null), TimeProvider.System)
             ),
+            VolumeContents = CreateArchiver(volumes),
             Files = new TaskSecretFiles(_files, (kind, name, version, _) =>
                 Task.FromResult(
                     Secrets.GetValueOrDefault((kind, name, version)) is { } value ? new SecretValue(value) : null
@@ -203,6 +206,16 @@ internal sealed class WorkerNode : IAsyncDisposable
         }
     }
 
+    /// <summary>Creates the archiver of a worker that has just started on this node.</summary>
+    public VolumeArchiver CreateArchiver(NodeVolumeProvisioner volumes) =>
+        new(
+            Engine,
+            volumes,
+            new ContainerPauser(Engine, volumes, _pauses.Path, (_, _) => null, Time),
+            Path.GetTempPath(),
+            Time
+        );
+
     public async Task<IReadOnlyList<ContainerSummary>> GetContainersAsync() =>
         await Engine.Containers.ListAsync(EngineObjectFilter.None, all: true, Ct);
 
@@ -216,6 +229,7 @@ internal sealed class WorkerNode : IAsyncDisposable
         await _stop.CancelAsync();
         await RunnersEndedAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Tasks.StopAsync(CancellationToken.None);
+        _pauses.Dispose();
         Tasks.Dispose();
         Node.Networks.Dispose();
         Node.Probes.Dispose();

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Model.Services;
 using Gantry.Model.Wire;
 
 namespace Gantry.Cli.Commands.Volumes;
@@ -18,17 +19,27 @@ internal static class VolumeBackupCommands
         var node = shared.CreateNodeFilter("Node to read the volume from (default: the one with the current data)");
         var pause = new Option<bool>("--pause")
         {
-            Description = "Pause the containers that use the volume during the backup",
+            Description = "Pause the containers that use the volume briefly, so that the backup shows one moment",
         };
+        var maxPause = TextOption.Create(
+            "--max-pause",
+            "End a pause that takes longer, and fail (default 5m)",
+            "DURATION"
+        );
         var command = new Command(
             "backup",
             "Save the content of a volume as a tar file with a checksum. Files that are written during the backup may be incomplete; use --pause to prevent this. "
                 + "To back up a database, stop it first or use its own dump command"
         );
         return command
-            .With(volume, file, node, pause, endpoint, shared.Common.Silent)
+            .With(volume, file, node, pause, maxPause, endpoint, shared.Common.Silent)
             .WithAction(shared, async (context, ct) =>
             {
+                if (context.IsGiven(maxPause) && !context.Get(pause))
+                    throw CliException.CreateUsageError("--max-pause needs --pause.");
+                var limit = context.Get(maxPause) is { } text
+                    ? TimeOptionParser.Parse("--max-pause", text)
+                    : VolumeBackupPolicy.DefaultMaxPause;
                 var name = context.Get(volume);
                 var location = new BackupLocation(
                     context.Get(file) ?? $"{name}.tar",
@@ -40,7 +51,8 @@ internal static class VolumeBackupCommands
                         new VolumeBackupClient(context.Api).BackUpAsync(
                             name,
                             context.Get(node),
-                            context.Get(pause),
+                            context.Get(pause) ? limit : null,
+                            context.Printer.WriteWarning,
                             to,
                             ct
                         ),

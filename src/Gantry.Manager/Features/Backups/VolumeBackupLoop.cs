@@ -8,6 +8,7 @@ using Gantry.Model.Backups;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
+using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 using Microsoft.Extensions.Logging;
@@ -56,26 +57,29 @@ internal sealed class VolumeBackupLoop(
         var locations = new List<string>();
         foreach (var volumes in sources.Where(source => source.Task is not null).GroupBy(source => source.Task!))
         {
-            // Standard output is dropped: it may be the dump itself, which must not end up in an event.
-            if (
-                policy.Command is { } command
-                && await TaskCommandRunner.RunAsync(nodeClient, volumes.Key, command, Stream.Null, ct) is { } failure
-            )
-                throw new BackupException($"The backup command failed in {volumes.Key.Name}: {failure}");
-            foreach (var source in volumes)
-            {
-                var series = new BackupSeries(
+            var series = volumes
+                .Select(source => new BackupSeries(
                     storage,
                     $"{state.Settings.ClusterId}/{plan.Name}/{source.Folder}",
                     ".tar"
                 )
                 {
                     LastRestore = state.Settings.Restore,
-                };
-                locations.Add(
-                    await series.AddAsync(backupTime, plan.Keep, to => CopyAsync(state, source, policy, to, ct), ct)
+                })
+                .ToList();
+
+            // The volumes of a task belong together: a retry writes all of them again, and only a whole set displaces older ones.
+            if ((await Task.WhenAll(series.Select(volume => volume.ContainsAsync(backupTime, ct)))).Contains(false))
+                await SaveAsync(
+                    volumes.Key,
+                    policy,
+                    [.. volumes.Select(source => source.Volume)],
+                    series,
+                    backupTime,
+                    ct
                 );
-            }
+            foreach (var volume in series)
+                locations.Add(await volume.PruneAsync(backupTime, plan.Keep, ct));
         }
 
         return VolumeBackupSource.FindProblem(service, sources) is { } problem
@@ -83,23 +87,34 @@ internal sealed class VolumeBackupLoop(
             : locations;
     }
 
-    private async Task CopyAsync(
-        Snapshot state,
-        VolumeBackupSource source,
+    private async Task SaveAsync(
+        ServiceTask task,
         VolumeBackupPolicy policy,
-        Stream to,
+        List<string> volumes,
+        List<BackupSeries> series,
+        DateTimeOffset backupTime,
         CancellationToken ct
     )
     {
-        // The task already mounts the volume, so its deployer was allowed to read it.
-        var node = state.Find(source.Task!.NodeId!.Value)!;
-        await using var worker = await relay.OpenArchiveAsync(
-            node,
-            source.Volume,
-            policy.Pause,
-            mustBePlain: false,
-            ct
+        // Standard output is dropped: it may be the dump itself, which must not end up in an event.
+        if (
+            policy.Command is { } command
+            && await TaskCommandRunner.RunAsync(nodeClient, task, command, Stream.Null, ct) is { } failure
+        )
+            throw new BackupException($"The backup command failed in {task.Name}: {failure}");
+
+        // The task already mounts the volumes, so its deployer was allowed to read them.
+        var send = new NodeCommand.SendVolumes(
+            volumes,
+            policy.Pause ? policy.MaxPause ?? VolumeBackupPolicy.DefaultMaxPause : null,
+            MustBePlain: false
         );
-        await VolumeArchiveChecksum.VerifyAsync(new ChunkedStreamReader(worker), to, ct);
+        await using var archives = await relay.OpenArchivesAsync(task.NodeId!.Value, send, ct);
+        foreach (var volume in series)
+            await volume.WriteAsync(
+                backupTime,
+                to => archives.ReadNextAsync(archive => VolumeArchiveChecksum.VerifyAsync(archive, to, ct), ct),
+                ct
+            );
     }
 }

@@ -3,8 +3,10 @@ using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;
+using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
+using Gantry.Model.Services;
 using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Http;
 
@@ -24,51 +26,46 @@ internal sealed class VolumeBackupRelay(
         ApiProblemFactory.ThrowIfForbidden(
             http.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.InspectVolume(store.Current, volume))
         );
-        var (node, isPaused) = (
-            VolumeLocator.ToRead(store.Current, volume, http.GetQueryText("node")),
-            http.GetQueryFlag("pause")
-        );
-        await using var worker = await OpenArchiveAsync(node, volume, isPaused, MustBePlain(http, volume), ct);
+        var node = VolumeLocator.ToRead(store.Current, volume, http.GetQueryText("node"));
+        var command = new NodeCommand.SendVolumes([volume], ReadMaxPause(http), MustBePlain(http, volume));
+        await using var archives = await OpenArchivesAsync(node.Id, command, ct);
         http.Response.ContentType = "application/x-tar";
+        if (archives.Warning is { } warning)
+            http.Response.Headers[VolumeOperationResult.WarningHeader] = Uri.EscapeDataString(warning);
         try
         {
-            await new ChunkedStreamReader(worker).CopyToAsync(http.Response.Body, ct);
+            await archives.ReadNextAsync(archive => archive.CopyToAsync(http.Response.Body, ct), ct);
         }
-        catch (NodeOperationException)
+        catch (Exception ex) when (ex is NodeOperationException or ApiProblemException && http.Response.HasStarted)
         {
             // Aborted, not ended: the client sees that its copy is incomplete.
             http.Abort();
         }
     }
 
-    /// <summary>Asks a node for the content of a volume. Read the result with a <see cref="ChunkedStreamReader"/>.</summary>
-    /// <param name="mustBePlain">See <see cref="NodeCommand.SendVolume.MustBePlain"/>.</param>
-    /// <exception cref="ApiProblemException">The node refuses.</exception>
-    /// <exception cref="NodeOperationException">The node cannot be reached.</exception>
-    public async Task<Stream> OpenArchiveAsync(
-        Node node,
-        string volume,
-        bool isPaused,
-        bool mustBePlain,
+    /// <inheritdoc cref="VolumeArchiveReader.OpenAsync"/>
+    public async Task<VolumeArchiveReader> OpenArchivesAsync(
+        NodeId node,
+        NodeCommand.SendVolumes command,
         CancellationToken ct
     )
     {
-        var worker = await nodeClient.OpenTransferAsync(
-            node.Id,
-            new NodeCommand.SendVolume(volume, isPaused, mustBePlain),
-            ct
-        );
+        var archives = await VolumeArchiveReader.OpenAsync(nodeClient, node, command, ct);
         try
         {
-            var result = await worker.ReadMessageAsync<VolumeOperationResult>(ct);
-            if (result.Problem is { } problem)
-                throw ApiProblemFactory.CreateRefused($"Node {node.Name} cannot read volume {volume}: {problem}");
+            if (archives.Warning is { } warning)
+            {
+                var message =
+                    $"Backing up {string.Join(", ", command.Names)} on node {store.Current.GetNodeName(node)}. {warning}";
+                var paused = new ClusterEvent(time.GetUtcNow(), EventType.VolumeLongPause, message) { NodeId = node };
+                await store.UpdateAsync(tx => tx.AddEvent(paused), ct);
+            }
 
-            return worker;
+            return archives;
         }
         catch
         {
-            await worker.DisposeAsync();
+            await archives.DisposeAsync();
             throw;
         }
     }
@@ -119,6 +116,14 @@ internal sealed class VolumeBackupRelay(
             },
             ct
         );
+    }
+
+    private static TimeSpan? ReadMaxPause(HttpContext http)
+    {
+        var limit = http.GetQueryDuration("maxPause", TimeSpan.Zero, VolumeBackupPolicy.LongestMaxPause);
+        if (http.GetQueryFlag("pause"))
+            return limit ?? VolumeBackupPolicy.DefaultMaxPause;
+        return limit is null ? null : throw ApiProblemFactory.CreateInvalidRequest("'maxPause' needs 'pause=true'.");
     }
 
     // The node may have a volume of this name that it has not reported yet.

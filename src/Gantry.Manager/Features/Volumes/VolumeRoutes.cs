@@ -81,7 +81,11 @@ internal sealed class VolumeRoutes(
                 Query =
                 [
                     ("node", "Node to read the volume from (default: the one with the current data)."),
-                    ("pause", "If true, pauses the containers that use the volume while it is read."),
+                    (
+                        "pause",
+                        "If true, pauses the containers that use the volume, so that the archive shows one moment."
+                    ),
+                    ("maxPause", "Ends a pause that takes longer, and fails the request (default: 5m)."),
                 ],
             },
             backups.BackUpAsync

@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using Gantry.Model.Wire;
 
 namespace Gantry.Worker.Volumes.Files;
@@ -13,6 +14,10 @@ internal sealed class BlockingStream : UnseekableStream
     private readonly CancellationToken _ct;
 
     private BlockingStream(Stream stream, CancellationToken ct) => (_stream, _ct) = (stream, ct);
+
+    /// <summary>For a pipe between such work and its reader.</summary>
+    public static PipeOptions PipeOptions { get; } =
+        new(minimumSegmentSize: 1 << 17, pauseWriterThreshold: 1 << 21, resumeWriterThreshold: 1 << 20);
 
     /// <summary>
     /// Runs the work on a thread of its own, so that reading a large volume does not delay heartbeats and tasks. The

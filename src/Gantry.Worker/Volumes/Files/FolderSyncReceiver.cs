@@ -17,7 +17,7 @@ internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
     private SafeFileHandle OpenFile =>
         _file ?? throw new InvalidDataException("The sender sent a block without a file.");
 
-    /// <summary>Applies one pass, and returns when it is on the disk.</summary>
+    /// <summary>Applies one pass, without flushing it to the disk.</summary>
     /// <returns>True after the final pass: the copy is complete and verified.</returns>
     /// <exception cref="IOException">The folder cannot be written, or the stream ended early.</exception>
     /// <exception cref="InvalidDataException">The copy differs from the original.</exception>
@@ -33,7 +33,6 @@ internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
                 Apply(operation, reader);
         }
 
-        root.FlushFileSystem();
         return isVerified;
     }
 

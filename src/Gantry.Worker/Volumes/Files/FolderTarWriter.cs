@@ -20,9 +20,7 @@ internal sealed class FolderTarWriter(Stream archive)
     public static async Task PipeAsync(FolderHandle root, Func<Stream, Task> read, CancellationToken ct)
     {
         using var stop = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var pipe = new Pipe(
-            new PipeOptions(minimumSegmentSize: 1 << 17, pauseWriterThreshold: 1 << 21, resumeWriterThreshold: 1 << 20)
-        );
+        var pipe = new Pipe(BlockingStream.PipeOptions);
         var writing = WriteAsync();
         try
         {

@@ -62,6 +62,9 @@ internal sealed class SimulatedProcess(
             time
         );
 
+    // A simulated node that is killed still stops in order, and so ends its pauses.
+    public IDisposable? StartPauseWatchdog(IReadOnlyList<string> containers, TimeSpan timeout) => null;
+
     // Simulated containers have no processes. The engine's events report their exits.
     public void WatchExit(int pid, Action onEnded) { }
 

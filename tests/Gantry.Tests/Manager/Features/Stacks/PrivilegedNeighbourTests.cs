@@ -90,7 +90,7 @@ public sealed class PrivilegedNeighbourTests
         bool? mustBePlain = null;
         rig.Worker = request =>
         {
-            mustBePlain = ((NodeCommand.SendVolume)request).MustBePlain;
+            mustBePlain = ((NodeCommand.SendVolumes)request).MustBePlain;
             return new MemoryStream();
         };
 

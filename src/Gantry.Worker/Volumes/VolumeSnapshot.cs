@@ -1,0 +1,155 @@
+using System.IO.Pipelines;
+using Gantry.Model.Api;
+using Gantry.Model.Files;
+using Gantry.Worker.Docker;
+using Gantry.Worker.Docker.Wire;
+using Gantry.Worker.Volumes.Files;
+
+namespace Gantry.Worker.Volumes;
+
+/// <summary>
+/// A temporary copy of a volume. Most of it is made while the containers run, so that they need only a short pause.
+/// See decision 0060.
+/// </summary>
+/// <remarks>
+/// The copy is beside the volume's data. In a volume of its own, <c>docker volume prune</c> could delete it while it is read.
+/// </remarks>
+internal sealed class VolumeSnapshot : IDisposable
+{
+    /// <summary>A volume that changes faster than it is copied never has a short pass.</summary>
+    private const int MaxLivePasses = 3;
+
+    /// <summary>The containers go on writing for as long as the copy is uploaded.</summary>
+    private const long MaxHeadroomBytes = 10L << 30;
+
+    private static readonly TimeSpan ShortPass = TimeSpan.FromSeconds(1);
+
+    private readonly string _path;
+    private readonly FolderHandle _source;
+    private readonly FolderSyncSender _sender;
+    private readonly FolderSyncReceiver _receiver;
+
+    private VolumeSnapshot(VolumeFolder volume, string path, TimeProvider time)
+    {
+        (_path, _source) = (path, volume.OpenData());
+        Root = FolderHandle.Open(Directory.CreateDirectory(path).FullName);
+        (_sender, _receiver) = (new FolderSyncSender(_source, time), new FolderSyncReceiver(Root));
+    }
+
+    /// <summary>The copy. It is consistent only after <see cref="CompleteAsync"/>.</summary>
+    public FolderHandle Root { get; }
+
+    /// <summary>Copies a volume that is in use. The caller must hold its transfer lock.</summary>
+    /// <exception cref="IOException">The disk has no room for the copy, or cannot hold one of the files.</exception>
+    public static async Task<VolumeSnapshot> StartAsync(
+        VolumeDetails volume,
+        string clusterId,
+        TimeProvider time,
+        CancellationToken ct
+    )
+    {
+        if (VolumeFolder.Find(volume) is not { HasPlainData: true } folder)
+            throw new IOException($"Only Docker can read the files of volume {volume.Name}.");
+        var path = GetPath(folder, clusterId);
+        await BlockingStream.RunAsync(
+            Stream.Null,
+            _ =>
+            {
+                Delete(path);
+                ThrowIfNoRoom(volume, new DriveInfo(folder.DataPath), ct);
+            },
+            ct
+        );
+        var snapshot = new VolumeSnapshot(folder, path, time);
+        try
+        {
+            for (var pass = 1; pass <= MaxLivePasses; pass++)
+            {
+                var startedAt = time.GetTimestamp();
+                await snapshot.CopyAsync(isFinal: false, ct);
+                if (time.GetElapsedTime(startedAt) < ShortPass)
+                    break;
+            }
+
+            return snapshot;
+        }
+        catch
+        {
+            snapshot.Dispose();
+            throw;
+        }
+    }
+
+    /// <summary>Deletes the copies that a killed worker has left.</summary>
+    /// <exception cref="EngineException">The engine has failed; retry later.</exception>
+    public static async Task RemoveAbandonedAsync(IEngine engine, NodeVolumeProvisioner volumes, CancellationToken ct)
+    {
+        foreach (var volume in await engine.Volumes.ListAsync(EngineObjectFilter.None, ct))
+        {
+            if (
+                VolumeFolder.Find(volume) is { } folder
+                && GetPath(folder, volumes.ClusterId) is var path
+                && Directory.Exists(path)
+            )
+                await volumes.Transfers.TryRunAsync(volume.Name, () =>
+                    BlockingStream.RunAsync(Stream.Null, _ => Delete(path), ct)
+                );
+        }
+    }
+
+    /// <summary>Copies the last changes, and verifies the copy. Nothing may write to the volume meanwhile.</summary>
+    public Task CompleteAsync(CancellationToken ct) => CopyAsync(isFinal: true, ct);
+
+    /// <summary>Deletes the copy.</summary>
+    public void Dispose()
+    {
+        _receiver.Dispose();
+        _source.Dispose();
+        Root.Dispose();
+        Delete(_path);
+    }
+
+    // Several clusters can share an engine.
+    private static string GetPath(VolumeFolder volume, string clusterId) =>
+        Path.Combine(Path.GetDirectoryName(volume.DataPath)!, $"gantry-snapshot.{clusterId}");
+
+    private static void Delete(string path)
+    {
+        using var parent = FolderHandle.Open(Path.GetDirectoryName(path)!);
+        new FolderWriter(parent).Remove(Path.GetFileName(path));
+    }
+
+    private static void ThrowIfNoRoom(VolumeDetails volume, DriveInfo disk, CancellationToken ct)
+    {
+        var required =
+            VolumeInspector.Inspect(volume, isMeasured: true, ct).Bytes
+            + Math.Min(disk.TotalSize / 10, MaxHeadroomBytes);
+        if (disk.AvailableFreeSpace is var free && free < required)
+            throw new IOException(
+                $"A copy of volume {volume.Name} needs {ByteSizeFormatter.Format(required)} of free disk space, but there is only {ByteSizeFormatter.Format(free)}."
+            );
+    }
+
+    private async Task CopyAsync(bool isFinal, CancellationToken ct)
+    {
+        using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var (pipe, token) = (new Pipe(BlockingStream.PipeOptions), stopCts.Token);
+        var sending = BlockingStream.RunAsync(
+            new DiskReserveStream(pipe.Writer.AsStream(), new DriveInfo(_path), share: 1),
+            changes => _sender.SendPass(new BinaryWriter(changes), isFinal, token),
+            token
+        );
+        Task receiving = BlockingStream.RunAsync(
+            pipe.Reader.AsStream(),
+            changes => _receiver.ReceivePass(new BinaryReader(changes), token),
+            token
+        );
+        var first = await Task.WhenAny(sending, receiving);
+        if (!first.IsCompletedSuccessfully)
+            await stopCts.CancelAsync();
+        var both = Task.WhenAll(sending, receiving);
+        await both.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await first;
+        await both;
+    }
+}
