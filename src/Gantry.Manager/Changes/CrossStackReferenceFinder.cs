@@ -1,5 +1,6 @@
 using Gantry.Manager.State;
 using Gantry.Model.Images;
+using Gantry.Model.Ingress;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
@@ -54,6 +55,7 @@ internal static class CrossStackReferenceFinder
             from image in service.Container.GetImages()
             from privilege in InspectImage(stack.Name, service.Name, image)
             select privilege,
+            .. FindNewClaims(state, stack),
         ];
 
     /// <summary>Whoever runs an image can read it, so one below another stack's name in the registry counts too.</summary>
@@ -64,11 +66,73 @@ internal static class CrossStackReferenceFinder
             ? [Privilege.Create($"services.{service}.image: {image}", PrivilegeField.ExternalImages, repository)]
             : [];
 
-    // A stack that could take any free name would receive the value that an administrator later stores under it.
+    /// <summary>Finds the names, hosts and certificates of others that the stack would use for the first time.</summary>
+    private static IEnumerable<Privilege> FindNewClaims(Snapshot state, StackSpec stack)
+    {
+        var deployed = FindDeployed(state, stack.Name);
+        var (routes, known) = (GetRoutes(stack.Services), GetRoutes(deployed?.Services ?? []));
+        var foreignHosts = state
+            .Stacks.Where(other => other.Name != stack.Name)
+            .SelectMany(other => GetRoutes(FindDeployed(state, other.Name)?.Services ?? []))
+            .Select(route => route.Host);
+        return
+        [
+            .. from network in stack.Networks
+            where !network.External && !IsOwnName(state, stack.Name, network.Name)
+            where deployed?.Networks.Any(n => n.Name == network.Name && !n.External) != true
+            select Privilege.Create(
+                $"networks.{network.Name}: not named after the stack",
+                PrivilegeField.ExternalNetworks,
+                network.Name
+            ),
+            .. from volume in stack.Volumes
+            where !volume.External && !IsOwnName(state, stack.Name, volume.Name)
+            where deployed?.Volumes.Any(v => v.Name == volume.Name && !v.External) != true
+            select Privilege.Create(
+                $"volumes.{volume.Name}: not named after the stack",
+                PrivilegeField.ExternalVolumes,
+                volume.Name
+            ),
+            .. from host in routes.Select(route => route.Host).Except(known.Select(route => route.Host))
+            where foreignHosts.Any(other => Covers(other, host) || Covers(host, other))
+            select Privilege.Create(
+                $"x-gantry.ingress: host {host} overlaps a route of another stack",
+                PrivilegeField.IngressHost,
+                host
+            ),
+            .. from route in routes.Except(known)
+            where route.Tls is not (null or IngressTlsKeywords.Auto or IngressTlsKeywords.Internal)
+            select Privilege.Create(
+                $"x-gantry.ingress.tls: {route.Tls}",
+                PrivilegeField.ExternalCertificates,
+                route.Tls!
+            ),
+        ];
+    }
+
+    private static StackRevision? FindDeployed(Snapshot state, string name) =>
+        state.FindStack(name) is { IsRemoved: false } stack ? state.FindStackRevision(name, stack.Revision) : null;
+
+    private static List<(string Host, string? Tls)> GetRoutes(IEnumerable<ServiceSpec> services) =>
+        [
+            .. from route in services.SelectMany(service => service.Ingress)
+            from host in route.Hosts.DefaultIfEmpty("*")
+            select (host, route.Tls),
+        ];
+
+    // The exact host takes requests from the pattern, and the pattern gets the paths that the exact host has no route for.
+    private static bool Covers(string pattern, string host) =>
+        pattern != host && (pattern == "*" || (host.Split('.', 2) is [_, var domain] && pattern == $"*.{domain}"));
+
+    // A stack that could take any free name would get what another stack, or an administrator, later stores under it.
+    private static bool IsOwnName(Snapshot state, string stack, string name) =>
+        name.StartsWith($"{stack}_", StringComparison.Ordinal)
+        && !state.Stacks.Any(other =>
+            other.Name.Length > stack.Length && name.StartsWith($"{other.Name}_", StringComparison.Ordinal)
+        );
+
     private static bool BelongsTo(Snapshot state, string stack, SecretKind kind, string name) =>
-        state.FindSecret(kind, name) is { } existing
-            ? existing.Stack == stack
-            : name.StartsWith($"{stack}_", StringComparison.Ordinal);
+        state.FindSecret(kind, name) is { } existing ? existing.Stack == stack : IsOwnName(state, stack, name);
 
     // A volume that exists is used as it is.
     private static bool IsOfOthers(Snapshot state, string stack, string volume) =>

@@ -15,6 +15,7 @@ public sealed class PrivilegeField
     public static readonly PrivilegeField DeviceCgroupRules = new("device_cgroup_rules");
     public static readonly PrivilegeField Devices = new("devices");
     public static readonly PrivilegeField DevicesDriver = new("devices.driver");
+    public static readonly PrivilegeField ExternalCertificates = new("external.certificates");
     public static readonly PrivilegeField ExternalConfigs = new("external.configs");
     public static readonly PrivilegeField ExternalImages = new("external.images");
     public static readonly PrivilegeField ExternalNetworks = new("external.networks");
@@ -22,6 +23,7 @@ public sealed class PrivilegeField
     public static readonly PrivilegeField ExternalVolumes = new("external.volumes");
     public static readonly PrivilegeField ImageName = new("image.name");
     public static readonly PrivilegeField ImageRegistry = new("image.registry");
+    public static readonly PrivilegeField IngressHost = new("ingress.host");
     public static readonly PrivilegeField Ipc = new("ipc");
     public static readonly PrivilegeField LoggingDriver = new("logging.driver");
     public static readonly PrivilegeField NetworkMode = new("network_mode");

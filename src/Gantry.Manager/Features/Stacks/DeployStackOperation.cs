@@ -206,6 +206,7 @@ internal sealed class DeployStackOperation(
             .. DisruptionBudget.FindWarnings(tx.State, spec),
             .. StorageSharing.FindHostFolderWarnings(tx.State, spec),
             .. StorageSharing.FindOtherWriterWarnings(tx.State, spec),
+            .. StorageSharing.FindLeftoverWarnings(tx.State, spec),
             .. VolumeSwitchFinder
                 .Find(tx.State, spec, request.Prune)
                 .Where(MayHideData)

@@ -86,6 +86,16 @@ internal static class StorageSharing
         select $"{stack.Name}_{spec.Name} and {other.FullName} both write to volume {volume}. This corrupts the data of a database. "
             + "Give each its own volume, or mount it read-only in one of them.";
 
+    /// <summary>Returns a warning for each volume that the stack would take over from another one.</summary>
+    public static IEnumerable<string> FindLeftoverWarnings(Snapshot state, StackSpec stack) =>
+        from volume in stack.Volumes
+        where !volume.External && state.FindVolume(volume.Name)?.Stack != stack.Name
+        from node in state.Nodes
+        from left in node.MadeVolumes ?? []
+        where left.Stack is not null && left.Stack != stack.Name && VolumeNameTemplate.Matches(volume.Name, left.Name)
+        select $"Volume {left.Name} was created by another stack, and its data on node {node.Name} will be used. "
+            + $"To start with an empty one, first run: gantry volume rm {left.Name}";
+
     /// <summary>Returns a warning for each writable path of a node whose task may be placed on any other node.</summary>
     public static IEnumerable<string> FindHostFolderWarnings(Snapshot state, StackSpec stack) =>
         from spec in stack.Services

@@ -1,4 +1,5 @@
 using Gantry.Cli.Output;
+using Gantry.Client.Routes;
 using Gantry.Tests.Cli;
 using Gantry.Tests.Manager.Transport;
 
@@ -34,6 +35,86 @@ public sealed class StackRoleTests : IAsyncLifetime
 
         Assert.Equal(ExitCode.Unauthorised, (await PlanAsync(user, compose + "    name: monitor_token")).ExitCode);
         Assert.Equal(ExitCode.Ok, (await PlanAsync(user, compose)).ExitCode);
+    }
+
+    [Theory]
+    [InlineData("volumes", "['d:/d']")]
+    [InlineData("networks", "[d]")]
+    public async Task A_stack_role_creates_volumes_and_networks_only_under_the_name_of_its_stack(
+        string kind,
+        string use
+    )
+    {
+        var user = await CreateUserAsync("deployer:shop");
+        await DeployAsAdminAsync("shop_eu", "services: {web: {image: a}}");
+
+        Assert.Equal(ExitCode.Ok, (await PlanAsync(user, Compose("shop_files"))).ExitCode);
+        Assert.Equal(ExitCode.Unauthorised, (await PlanAsync(user, Compose("shop_eu_files"))).ExitCode);
+        Assert.Equal(ExitCode.Unauthorised, (await PlanAsync(user, Compose("blog_files"))).ExitCode);
+        await DeployAsAdminAsync("shop", Compose("blog_files"));
+        Assert.Equal(ExitCode.Ok, (await PlanAsync(user, Compose("blog_files"))).ExitCode);
+
+        string Compose(string name) =>
+            $"services: {{web: {{image: a, {kind}: {use}}}}}\n{kind}: {{d: {{name: {name}}}}}";
+    }
+
+    [Theory]
+    [InlineData("host: '*.bank.test'", "host: pay.bank.test", "pay.bank.test")]
+    [InlineData("host: pay.bank.test", "host: '*.bank.test'", "*.bank.test")]
+    [InlineData("host: pay.bank.test", "path: /login", "*")]
+    [InlineData("path: /", "host: pay.bank.test", "pay.bank.test")]
+    [InlineData("host: '*.bank.test'", "host: shop.test", null)]
+    public async Task A_stack_role_needs_a_rule_for_a_route_that_overlaps_one_of_another_stack(
+        string theirs,
+        string own,
+        string? host
+    )
+    {
+        var user = await CreateUserAsync("deployer:shop");
+        await DeployAsAdminAsync("bank", ComposeRoute(theirs));
+
+        Assert.Equal(
+            host is null ? ExitCode.Ok : ExitCode.Unauthorised,
+            (await PlanAsync(user, ComposeRoute(own))).ExitCode
+        );
+        await RunAsAdminAsync($"user update dora --allow-add ingress.host={host ?? "other.test"}");
+        Assert.Equal(ExitCode.Ok, (await PlanAsync(user, ComposeRoute(own))).ExitCode);
+    }
+
+    [Fact]
+    public async Task A_stack_role_needs_a_rule_for_a_stored_certificate_and_is_not_told_whether_it_exists()
+    {
+        var user = await CreateUserAsync("deployer:shop");
+
+        var refused = await PlanAsync(user, ComposeRoute("host: bank.test, tls: bank"));
+
+        Assert.Contains("--allow-add 'external.certificates=bank'", refused.Error, StringComparison.Ordinal);
+        Assert.Equal(ExitCode.Ok, (await PlanAsync(user, ComposeRoute("host: shop.test, tls: internal"))).ExitCode);
+    }
+
+    [Fact]
+    public async Task A_plan_warns_of_a_volume_that_another_stack_has_left()
+    {
+        await _rig.Store.UpdateAsync(
+            tx => tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new("shop_data") { Stack = "blog" }] }),
+            TestContext.Current.CancellationToken
+        );
+
+        var plan = await PlanAsync(
+            CreateClient(),
+            "services: {web: {image: a, volumes: ['data:/d']}}\nvolumes: {data: {}}"
+        );
+
+        Assert.Contains("shop_data was created by another stack", plan.Out + plan.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_missing_permission_is_not_reported_as_ill_health()
+    {
+        var health = await (await CreateUserAsync("deployer:shop")).RunAsync("health");
+
+        Assert.Equal((ExitCode.Error, ""), (health.ExitCode, health.Out));
+        Assert.Contains("Cannot check the health", health.Error, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -80,6 +161,15 @@ public sealed class StackRoleTests : IAsyncLifetime
         var plan = await PlanAsync(user, "services: {web: {image: b, volumes: ['./data:/data']}}");
 
         Assert.Equal(exitCode, plan.ExitCode);
+    }
+
+    private static string ComposeRoute(string fields) =>
+        $"services: {{web: {{image: a, x-gantry: {{ingress: {{port: 80, {fields}}}}}}}}}";
+
+    private async Task DeployAsAdminAsync(string stack, string compose)
+    {
+        await _rig.CallAsync(StackApi.Deploy.Bind(stack, ApiRig.Compose(compose)));
+        await _rig.WaitUntilFinishedAsync();
     }
 
     private CliRun CreateClient() =>
