@@ -60,7 +60,9 @@ internal static class ServiceUpdateCommand
                     context.Get(image),
                     context.Get(replicas),
                     ParseEnvironment(context, context.GetAll(envAdd)),
-                    context.GetAll(envRemove) is { Count: > 0 } removed ? removed : null,
+                    context.GetAll(envRemove) is { Count: > 0 } removed
+                        ? [.. removed.Select(text => text.Split('=')[0])]
+                        : null,
                     context.Get(force)
                 );
                 if (request.Replicas < 0)

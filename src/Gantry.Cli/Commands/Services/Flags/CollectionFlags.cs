@@ -95,8 +95,8 @@ internal static class CollectionFlags
             },
             CreateFiles("--secret", "secrets", "a secret"),
             CreateMap("--sysctl", "sysctls", "a kernel setting"),
-            new("--ulimit", "NAME=SOFT[:HARD]", "NAME", "a ulimit", AddUlimit, (file, name) =>
-                file.GetMap("ulimits").Remove(name)
+            new("--ulimit", "NAME=SOFT[:HARD]", "NAME", "a ulimit", AddUlimit, (file, text) =>
+                file.GetMap("ulimits").Remove(GetKey(text))
             ),
         ];
 

@@ -33,9 +33,13 @@ internal static class MountFlags
         file.GetList("volumes").Add((JsonNode)mount);
     }
 
+    /// <param name="text">The target, or the fields that have added the mount.</param>
     /// <returns>Whether the service had it.</returns>
-    public static bool RemoveMount(SingleServiceFile file, string target) =>
-        file.GetList("volumes").RemoveAll(m => $"{m?["target"]}".TrimEnd('/') == target.TrimEnd('/')) > 0;
+    public static bool RemoveMount(SingleServiceFile file, string text)
+    {
+        var target = text.StartsWith('/') ? text : new FieldList(text).Take("target", "dst", "destination") ?? text;
+        return file.GetList("volumes").RemoveAll(m => $"{m?["target"]}".TrimEnd('/') == target.TrimEnd('/')) > 0;
+    }
 
     /// <param name="section"><c>secrets</c> or <c>configs</c>.</param>
     public static void AddFile(SingleServiceFile file, string section, string text)
@@ -57,8 +61,17 @@ internal static class MountFlags
 
     /// <inheritdoc cref="AddFile" path="/param"/>
     /// <inheritdoc cref="RemoveMount" path="/returns"/>
-    public static bool RemoveFile(SingleServiceFile file, string section, string name) =>
-        file.FindKey(section, name) is { } key && file.GetList(section).RemoveAll(m => $"{m?["source"]}" == key) > 0;
+    public static bool RemoveFile(SingleServiceFile file, string section, string text)
+    {
+        var fields = FieldList.Parse(text, "source");
+        var (key, target) = (file.FindKey(section, fields.TakeRequired("source", "src")), fields.Take("target"));
+        var mounts = file.GetList(section).Where(m => $"{m?["source"]}" == key).ToList();
+
+        // One source can be mounted at several targets.
+        if (target is not null && mounts.Count > 1)
+            mounts.RemoveAll(m => Path.GetFileName($"{m?["target"] ?? m?["source"]}") != Path.GetFileName(target));
+        return file.GetList(section).RemoveAll(mounts.Contains) > 0;
+    }
 
     // As in docker, the driver and its options apply only if the volume does not exist yet.
     private static string DeclareVolume(SingleServiceFile file, string name, FieldList fields, bool isShared)

@@ -28,8 +28,9 @@ internal static class NetworkFlags
     }
 
     /// <returns>Whether the service was on the network.</returns>
-    public static bool RemoveNetwork(SingleServiceFile file, string name)
+    public static bool RemoveNetwork(SingleServiceFile file, string text)
     {
+        var name = FieldList.Parse(text, "name").TakeRequired("name");
         if (IsMode(name))
             file.Set("network_mode", null);
         return IsMode(name) || (file.FindKey("networks", name) is { } key && file.GetMap("networks").Remove(key));
@@ -58,7 +59,22 @@ internal static class NetworkFlags
     public static bool RemovePort(SingleServiceFile file, string text)
     {
         var port = ParsePort(text);
-        return file.GetList("ports").RemoveAll(other => HasSame(other, port, port.Select(field => field.Key))) > 0;
+        return file.GetList("ports")
+                .RemoveAll(other =>
+                    other is JsonObject && port.All(field => Contains($"{field.Value}", $"{other[field.Key]}"))
+                ) > 0;
+
+        // The file has a range as single ports.
+        static bool Contains(string range, string value) =>
+            range == value
+            || (
+                range.Split('-') is [var from, var to]
+                && int.TryParse(from, out var first)
+                && int.TryParse(to, out var last)
+                && int.TryParse(value, out var number)
+                && number >= first
+                && number <= last
+            );
     }
 
     private static bool IsMode(string network) => network is "host" or "none" or "bridge";

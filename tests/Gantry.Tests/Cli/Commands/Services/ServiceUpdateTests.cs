@@ -1,5 +1,6 @@
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
+using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
 using Gantry.Tests.Manager.Transport;
 
@@ -26,14 +27,39 @@ public sealed class ServiceUpdateTests
     }
 
     [Theory]
+    [InlineData("config", "source=site,target=/site")]
+    [InlineData("env", "MODE=a=b")]
+    [InlineData("mount", "type=volume,source=data,target=/data")]
+    [InlineData("network", "name=back,alias=db")]
+    [InlineData("publish", "8000-8002:80-82")]
+    [InlineData("secret", "source=login,target=password")]
+    [InlineData("ulimit", "nofile=1000:2000")]
+    public async Task What_an_update_has_added_is_removed_in_the_same_words(string option, string value)
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await rig.CallAsync(SecretApi.Put(SecretKind.Config).Bind("site", new([1])));
+        await rig.CallAsync(SecretApi.Put(SecretKind.Secret).Bind("login", new([1])));
+        await rig.CallAsync(NetworkApi.Create.Bind(new("back")));
+        await RunAsync(rig, "service create -d --no-resolve-image --name app web:1");
+        var before = await ReadSpecAsync();
+
+        await RunAsync(rig, $"service update app -d --no-resolve-image --{option}-add {value}");
+        Assert.NotEqual(before, await ReadSpecAsync());
+        var removed = await RunAsync(rig, $"service update app -d --no-resolve-image --{option}-rm {value}");
+
+        Assert.True(removed.ExitCode == ExitCode.Ok, removed.Error);
+        Assert.Equal(before, await ReadSpecAsync());
+
+        async Task<string> ReadSpecAsync() => (await RunAsync(rig, "stack config --deployed app")).Out;
+    }
+
+    [Theory]
     [InlineData("secret_env: {PASSWORD: login}")]
     [InlineData("ingress: {host: a.test, port: 80, basic_auth: login}")]
     public async Task An_update_keeps_a_secret_that_is_not_mounted(string use)
     {
         await using var rig = await ApiRig.StartAsync();
-        (await rig.SendAsync(HttpMethod.Put, "/v1/secrets/app_users", """{"value":"bmV3"}"""))
-            .EnsureSuccessStatusCode()
-            .Dispose();
+        await rig.CallAsync(SecretApi.Put(SecretKind.Secret).Bind("app_users", new([1])));
         var request = ApiRig.Compose(
             "services: {app: {image: web:1, x-gantry: {"
                 + use
