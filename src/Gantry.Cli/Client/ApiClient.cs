@@ -32,6 +32,9 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
 
     public ApiClientConfiguration Target => target;
 
+    /// <summary>The server that has answered last; null until one has.</summary>
+    public ApiAddress? LastAddress { get; private set; }
+
     /// <summary>Sends a call and reads the complete response.</summary>
     /// <exception cref="CliException">The server cannot be reached or has returned an error.</exception>
     public Task<T> CallAsync<T>(ApiRequest<T> request, CancellationToken ct) => CallAsync(request, CallTimeout, ct);
@@ -227,6 +230,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
 
     private void ReadClusterHeaders(HttpExchange answer, ApiAddress address)
     {
+        LastAddress = address;
         if (answer.FindHeader(FailoverProtocol.StaleHeader) is not { } seconds)
         {
             _servers.Prefer(address);

@@ -135,6 +135,10 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
             await using (var answer = await context.Api.OpenAsync(ClusterApi.GetServer, ct))
                 CheckClock(answer);
             var system = await context.Api.CallAsync(ClusterApi.GetServer, ct);
+
+            // The context may have several managers, and the checks below are those of this one.
+            var index = _checks.FindIndex(check => check.Name == "server address");
+            _checks[index] = _checks[index] with { Detail = $"{context.Api.LastAddress}" };
             AddPassed(
                 "server",
                 system.Version == ProductVersion.Text
@@ -150,6 +154,10 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
                 );
             await CheckNodesAsync(ct);
             await CheckManagersAndBackupsAsync(ct);
+        }
+        catch (CliException ex) when (ex.Code == "forbidden")
+        {
+            Add("server", DoctorCheckResult.Warn, $"It answers, but was not checked. {ex.Message}", ex.Hint);
         }
         catch (CliException ex)
         {

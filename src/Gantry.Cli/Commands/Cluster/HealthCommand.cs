@@ -74,10 +74,14 @@ internal static class HealthCommand
                 .ToList();
             return new ServerHealthReport(
                 problems.Count == 0,
-                source,
+                $"{api.LastAddress}",
                 problems.Count == 0 ? null : string.Join(" ", problems),
                 problems.Count == 0 ? null : "Run gantry doctor for details and fixes."
             );
+        }
+        catch (CliException ex) when (ex.Code == "forbidden")
+        {
+            throw new CliException(ExitCode.Error, $"Cannot check the health of {source}. {ex.Message}", ex.Hint, ex);
         }
         catch (CliException ex)
         {

@@ -68,6 +68,16 @@ public sealed class FailoverTests : IAsyncDisposable
     }
 
     [Fact]
+    public async Task Health_names_the_manager_that_has_answered()
+    {
+        var status = new ServerStatus("1.0.0", "c1", "two", "1.1", DateTimeOffset.UnixEpoch, "28.0", "etcd", []);
+        _two.Json("GET /v1/system", status, ApiJsonContext.Default.ServerStatus);
+        var cli = CreateCli($"unix://{_one.Folder}/dead.sock", _two.Address);
+
+        Assert.Equal($"healthy: {_two.Address}\n", (await cli.RunAsync("health")).Out);
+    }
+
+    [Fact]
     public async Task A_context_keeps_its_own_addresses_and_follows_the_list_of_managers()
     {
         foreach (var managers in (string[])["https://a:4000,https://b:4000", "https://c:4000,unix:///x,https://b:4000"])
