@@ -28,26 +28,48 @@ public sealed class BackupSeries(IBackupStorage storage, string folder, string e
             : null;
 
     /// <summary>Adds a backup, and only then deletes the oldest ones. Other files in the folder are left alone.</summary>
-    /// <param name="time">Names the backup. If it exists already, it is not written again.</param>
+    /// <param name="since">When the first attempt began. If an earlier attempt has written a backup, none is added.</param>
+    /// <param name="now">Names the backup.</param>
     /// <param name="keep">How many backups remain, including the new one.</param>
     /// <returns>The location of the new backup.</returns>
     /// <exception cref="BackupException">The storage has failed.</exception>
-    public async Task<string> AddAsync(DateTimeOffset time, int keep, Func<Stream, Task> write, CancellationToken ct)
+    public async Task<string> AddAsync(
+        DateTimeOffset since,
+        DateTimeOffset now,
+        int keep,
+        Func<Stream, Task> write,
+        CancellationToken ct
+    )
     {
-        if (!await ContainsAsync(time, ct))
-            await WriteAsync(time, write, ct);
-        return await PruneAsync(time, keep, ct);
+        if (await FindNewestAsync(since, now, ct) is { } written)
+            return await PruneAsync(written, keep, ct);
+        await WriteAsync(since, now, write, ct);
+        return await PruneAsync(now, keep, ct);
     }
 
-    public async Task<bool> ContainsAsync(DateTimeOffset time, CancellationToken ct) =>
-        (await ListAsync(ct)).Contains(GetPath(time));
+    /// <returns>The time of the newest backup in this period; null if it has none.</returns>
+    public async Task<DateTimeOffset?> FindNewestAsync(
+        DateTimeOffset since,
+        DateTimeOffset now,
+        CancellationToken ct
+    ) => (await ListAsync(since, now, ct)).Max(ParseTime);
 
-    /// <summary>Writes a backup, or replaces the one of this time.</summary>
-    public Task WriteAsync(DateTimeOffset time, Func<Stream, Task> write, CancellationToken ct) =>
-        storage.WriteAsync(GetPath(time), write, ct);
+    /// <summary>Writes a backup in place of those of earlier attempts, which must not displace older ones.</summary>
+    /// <inheritdoc cref="AddAsync" path="/param"/>
+    public async Task WriteAsync(
+        DateTimeOffset since,
+        DateTimeOffset now,
+        Func<Stream, Task> write,
+        CancellationToken ct
+    )
+    {
+        await storage.WriteAsync(GetPath(now), write, ct);
+        foreach (var replaced in (await ListAsync(since, now, ct)).Where(path => path != GetPath(now)))
+            await storage.DeleteAsync(replaced, ct);
+    }
 
     /// <summary>Deletes the oldest backups, after the one of this time was written.</summary>
-    /// <inheritdoc cref="AddAsync"/>
+    /// <inheritdoc cref="AddAsync" path="/returns"/>
     public async Task<string> PruneAsync(DateTimeOffset time, int keep, CancellationToken ct)
     {
         // The new backup does not have the latest name if the clock was set back.
@@ -63,6 +85,9 @@ public sealed class BackupSeries(IBackupStorage storage, string folder, string e
             .Select(backup => backup.Path)
             .Where(path => ParseTime(path) is { } time && path == GetPath(time))
             .OrderDescending(StringComparer.Ordinal);
+
+    private async Task<IEnumerable<string>> ListAsync(DateTimeOffset since, DateTimeOffset now, CancellationToken ct) =>
+        (await ListAsync(ct)).Where(path => ParseTime(path) is var time && time > since.AddSeconds(-1) && time <= now);
 
     private bool IsFromUndoneTime(string path) =>
         ParseTime(path) is var time && time > LastRestore?.BackupCreatedAt && time < LastRestore?.ConfirmedAt;

@@ -19,7 +19,7 @@ public sealed record BackupStatus(string Name)
     /// <summary>When the last attempt ended, or began if it is running.</summary>
     public DateTimeOffset? LastAttemptAt { get; init; }
 
-    /// <summary>The time in the file names of the last attempt. A retry keeps it.</summary>
+    /// <summary>When the last backup began; its files are not older. A retry keeps it.</summary>
     public DateTimeOffset? BackupTime { get; init; }
 
     public bool IsRunning { get; init; }

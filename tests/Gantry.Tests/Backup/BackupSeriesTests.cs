@@ -73,6 +73,7 @@ public sealed class BackupSeriesTests : IDisposable
     private Task<string> AddAsync(int day, int keep, string folder = "data", Func<Stream, Task>? write = null) =>
         new BackupSeries(new FolderBackupStorage(_folder.FullName), folder, ".tar") { LastRestore = _restore }.AddAsync(
             DateTimeOffset.UnixEpoch.AddDays(day),
+            DateTimeOffset.UnixEpoch.AddDays(day),
             keep,
             write ?? (_ => Task.CompletedTask),
             TestContext.Current.CancellationToken

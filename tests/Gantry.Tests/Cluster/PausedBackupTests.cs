@@ -62,9 +62,11 @@ public sealed class PausedBackupTests
 
         obstacle.Delete();
         Write(node, "third");
+        var failed = ListBackups(node)[1];
         await cluster.SkipAsync(TimeSpan.FromMinutes(61));
         await cluster.AdvanceUntilAsync(() => !File.Exists(whole[1]));
         Assert.Equal(["third", "third"], ListBackups(node).Select(ReadOrder));
+        Assert.False(File.Exists(failed), "The retry has saved newer data under the time of the failed attempt.");
     }
 
     [Fact]

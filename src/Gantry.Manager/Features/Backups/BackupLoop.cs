@@ -22,14 +22,14 @@ internal abstract partial class BackupLoop(StateStore store, MonotonicClock cloc
 
     private readonly ILogger _log = log;
 
-    /// <summary>Limits the work in a busy cluster, and gives each backup a name of its own.</summary>
+    /// <summary>Limits the work in a busy cluster.</summary>
     protected override TimeSpan MinInterval => TimeSpan.FromSeconds(1);
 
     protected abstract NodeOperationType OperationType { get; }
 
     public bool CanRun(NodeOperationType type) => type == OperationType;
 
-    // Every attempt writes the same names: a manager that keeps failing must not replace all older backups with new ones.
+    // All attempts count as one backup: a manager that keeps failing must not replace all older backups with new ones.
     public async Task RunAsync(NodeOperationAttempt attempt, CancellationToken ct)
     {
         var plan = FindPlans(attempt.State)
@@ -83,7 +83,12 @@ internal abstract partial class BackupLoop(StateStore store, MonotonicClock cloc
             plans.Where(plan => plan.GetDueTime(now) <= now).MinBy(plan => plan.Status.LastAttemptAt ?? default) is
             { } due
         )
+        {
+            // Files are named by the second, and one of the previous backup must not pass for this one.
+            if ((now - due.Status.LastAttemptAt)?.Duration() < MinInterval)
+                return MinInterval;
             await Store.UpdateAsync(tx => Enqueue(tx, due, now), ct);
+        }
         else if (FindObsolete(state).FirstOrDefault() is { } obsolete)
             await Store.UpdateAsync(tx => tx.Remove(obsolete), ct);
         return MaxInterval;

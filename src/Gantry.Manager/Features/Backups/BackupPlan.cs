@@ -74,7 +74,7 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, int Keep
     }
 
     /// <summary>
-    /// Returns the time after which an attempt names its files. A retry completes the backup that failed: if it began
+    /// Returns when the backup that an attempt works on has begun. A retry completes the backup that failed: if it began
     /// a new one each hour, the parts that succeed would displace all their older backups.
     /// </summary>
     public DateTimeOffset GetBackupTime(DateTimeOffset now) =>

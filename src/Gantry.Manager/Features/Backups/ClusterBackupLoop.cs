@@ -96,6 +96,7 @@ internal sealed partial class ClusterBackupLoop(
             locations.Add(
                 await series.AddAsync(
                     backupTime,
+                    Time.GetUtcNow(),
                     plan.Keep,
                     stream => stream.WriteAsync(archive.Bytes, ct).AsTask(),
                     ct

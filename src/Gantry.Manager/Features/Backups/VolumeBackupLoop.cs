@@ -69,8 +69,12 @@ internal sealed class VolumeBackupLoop(
                 .ToList();
 
             // The volumes of a task belong together: a retry writes all of them again, and only a whole set displaces older ones.
-            if ((await Task.WhenAll(series.Select(volume => volume.ContainsAsync(backupTime, ct)))).Contains(false))
-                await SaveAsync(
+            var written = await Task.WhenAll(
+                series.Select(volume => volume.FindNewestAsync(backupTime, Time.GetUtcNow(), ct))
+            );
+            var savedAt = written.Distinct().ToList() is [{ } same]
+                ? same
+                : await SaveAsync(
                     volumes.Key,
                     policy,
                     [.. volumes.Select(source => source.Volume)],
@@ -79,7 +83,7 @@ internal sealed class VolumeBackupLoop(
                     ct
                 );
             foreach (var volume in series)
-                locations.Add(await volume.PruneAsync(backupTime, plan.Keep, ct));
+                locations.Add(await volume.PruneAsync(savedAt, plan.Keep, ct));
         }
 
         return VolumeBackupSource.FindProblem(service, sources) is { } problem
@@ -87,7 +91,8 @@ internal sealed class VolumeBackupLoop(
             : locations;
     }
 
-    private async Task SaveAsync(
+    /// <returns>The time in the names of the files.</returns>
+    private async Task<DateTimeOffset> SaveAsync(
         ServiceTask task,
         VolumeBackupPolicy policy,
         List<string> volumes,
@@ -110,11 +115,14 @@ internal sealed class VolumeBackupLoop(
             MustBePlain: false
         );
         await using var archives = await relay.OpenArchivesAsync(task.NodeId!.Value, send, ct);
+        var now = Time.GetUtcNow();
         foreach (var volume in series)
             await volume.WriteAsync(
                 backupTime,
+                now,
                 to => archives.ReadNextAsync(archive => VolumeArchiveChecksum.VerifyAsync(archive, to, ct), ct),
                 ct
             );
+        return now;
     }
 }
