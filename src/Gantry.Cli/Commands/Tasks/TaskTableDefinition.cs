@@ -90,7 +90,13 @@ internal static class TaskTableDefinition
             };
         // Marked as in the list of services: the compose file alone does not tell what runs.
         var overridden = task.Overrides.Count > 0 ? " (overridden)" : "";
-        return $"{state}{health} {AgeFormatter.FormatAgo(cell.Now, task.LostAt ?? task.Observed.StateSince)}{overridden}";
+
+        // The time is that of the last known state.
+        var age =
+            task.State == TaskItem.Unknown
+                ? ""
+                : $" {AgeFormatter.FormatAgo(cell.Now, task.LostAt ?? task.Observed.StateSince)}";
+        return $"{state}{health}{age}{overridden}";
     }
 
     private static string FormatError(TaskItem task)
