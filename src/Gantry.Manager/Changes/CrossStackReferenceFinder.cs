@@ -58,6 +58,11 @@ internal static class CrossStackReferenceFinder
             .. FindNewClaims(state, stack),
         ];
 
+    /// <summary>Finds the references that a service would gain by returning to an earlier spec.</summary>
+    public static IEnumerable<Privilege> FindRegained(Snapshot state, Service service, ServiceSpec earlier) =>
+        Find(state, new StackSpec(service.Stack, [earlier], [], []))
+            .Except(Find(state, new StackSpec(service.Stack, [service.Spec], [], [])));
+
     /// <summary>Whoever runs an image can read it, so one below another stack's name in the registry counts too.</summary>
     public static IEnumerable<Privilege> InspectImage(string stack, string service, string image) =>
         ClusterRegistry.Contains(image)
@@ -70,10 +75,10 @@ internal static class CrossStackReferenceFinder
     private static IEnumerable<Privilege> FindNewClaims(Snapshot state, StackSpec stack)
     {
         var deployed = FindDeployed(state, stack.Name);
-        var (routes, known) = (GetRoutes(stack.Services), GetRoutes(deployed?.Services ?? []));
+        var (routes, known) = (GetRoutes(stack.Services), GetCurrentRoutes(state, stack.Name));
         var foreignHosts = state
             .Stacks.Where(other => other.Name != stack.Name)
-            .SelectMany(other => GetRoutes(FindDeployed(state, other.Name)?.Services ?? []))
+            .SelectMany(other => GetCurrentRoutes(state, other.Name))
             .Select(route => route.Host);
         return
         [
@@ -113,6 +118,13 @@ internal static class CrossStackReferenceFinder
     private static StackRevision? FindDeployed(Snapshot state, string name) =>
         state.FindStack(name) is { IsRemoved: false } stack ? state.FindStackRevision(name, stack.Revision) : null;
 
+    // A service can differ from the newest file: after its rollback, or if it was not pruned.
+    private static List<(string Host, string? Tls)> GetCurrentRoutes(Snapshot state, string stack) =>
+        GetRoutes([
+            .. FindDeployed(state, stack)?.Services ?? [],
+            .. state.GetServices(stack).Where(service => !service.IsRemoved).Select(service => service.Spec),
+        ]);
+
     private static List<(string Host, string? Tls)> GetRoutes(IEnumerable<ServiceSpec> services) =>
         [
             .. from route in services.SelectMany(service => service.Ingress)
@@ -122,14 +134,16 @@ internal static class CrossStackReferenceFinder
 
     // The exact host takes requests from the pattern, and the pattern gets the paths that the exact host has no route for.
     private static bool Covers(string pattern, string host) =>
-        pattern != host && (pattern == "*" || (host.Split('.', 2) is [_, var domain] && pattern == $"*.{domain}"));
+        pattern == "*" || (pattern != host && host.Split('.', 2) is [_, var domain] && pattern == $"*.{domain}");
 
     // A stack that could take any free name would get what another stack, or an administrator, later stores under it.
     private static bool IsOwnName(Snapshot state, string stack, string name) =>
         name.StartsWith($"{stack}_", StringComparison.Ordinal)
-        && !state.Stacks.Any(other =>
-            other.Name.Length > stack.Length && name.StartsWith($"{other.Name}_", StringComparison.Ordinal)
-        );
+        && !Enumerable
+            .Range(stack.Length + 1, name.Length - stack.Length - 1)
+            .Any(end =>
+                name[end] == '_' && state.Stacks.Any(other => VolumeNameTemplate.Matches(name[..end], other.Name))
+            );
 
     private static bool BelongsTo(Snapshot state, string stack, SecretKind kind, string name) =>
         state.FindSecret(kind, name) is { } existing ? existing.Stack == stack : IsOwnName(state, stack, name);

@@ -39,7 +39,9 @@ internal sealed class RollBackServiceOperation(ControlOperationExecutor executor
             var privileges = StackHostPrivilegeDetector
                 .Detect(context.Tx.State, service.Stack, service.Name, earlier.Container)
                 .Concat(StackHostPrivilegeDetector.InspectCreation(context.Tx.State, service.Name, earlier.Container));
-            if (caller.CheckHostAccess(privileges) is { } forbidden)
+            var restored = (earlier.FileSpec ?? service.Spec) with { Container = earlier.Container };
+            var foreign = CrossStackReferenceFinder.FindRegained(context.Tx.State, service, restored);
+            if ((caller.CheckCrossStackAccess(foreign) ?? caller.CheckHostAccess(privileges)) is { } forbidden)
                 return forbidden;
             if (Reclaim(context.Tx, service, earlier) is { } holder)
                 return new StackChangeOutcome.Rejected(

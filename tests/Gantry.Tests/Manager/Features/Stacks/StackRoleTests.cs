@@ -62,6 +62,7 @@ public sealed class StackRoleTests : IAsyncLifetime
     [InlineData("host: '*.bank.test'", "host: pay.bank.test", "pay.bank.test")]
     [InlineData("host: pay.bank.test", "host: '*.bank.test'", "*.bank.test")]
     [InlineData("host: pay.bank.test", "path: /login", "*")]
+    [InlineData("path: /", "path: /login", "*")]
     [InlineData("path: /", "host: pay.bank.test", "pay.bank.test")]
     [InlineData("host: '*.bank.test'", "host: shop.test", null)]
     public async Task A_stack_role_needs_a_rule_for_a_route_that_overlaps_one_of_another_stack(
@@ -90,6 +91,36 @@ public sealed class StackRoleTests : IAsyncLifetime
 
         Assert.Contains("--allow-add 'external.certificates=bank'", refused.Error, StringComparison.Ordinal);
         Assert.Equal(ExitCode.Ok, (await PlanAsync(user, ComposeRoute("host: shop.test, tls: internal"))).ExitCode);
+    }
+
+    [Fact]
+    public async Task A_slot_cannot_stand_for_the_name_of_another_stack()
+    {
+        var user = await CreateUserAsync("deployer:shop");
+        const string Compose =
+            "services: {web: {image: a, volumes: ['d:/d']}}\nvolumes: {d: {name: 'shop_{{.Task.Slot}}_data'}}";
+        Assert.Equal(ExitCode.Ok, (await PlanAsync(user, Compose)).ExitCode);
+
+        await DeployAsAdminAsync("shop_2", "services: {web: {image: a}}");
+
+        Assert.Equal(ExitCode.Unauthorised, (await PlanAsync(user, Compose)).ExitCode);
+    }
+
+    [Fact]
+    public async Task The_rollback_of_a_service_brings_back_no_host_that_another_stack_now_serves()
+    {
+        var user = await CreateUserAsync("deployer:shop");
+        await DeployAsAdminAsync("shop", ComposeRoute("host: pay.bank.test"));
+        await DeployAsAdminAsync("shop", "services: {web: {image: b}}");
+        await DeployAsAdminAsync("bank", ComposeRoute("host: '*.bank.test'"));
+        // The service keeps its route, although the newest file no longer has it.
+        await _rig.CallAsync(
+            StackApi.Deploy.Bind("bank", ApiRig.Compose("services: {other: {image: a}}") with { Prune = false })
+        );
+
+        var refused = await user.RunAsync("service", "rollback", "shop_web", "--detach");
+
+        Assert.Contains("ingress.host=pay.bank.test", refused.Error, StringComparison.Ordinal);
     }
 
     [Fact]
