@@ -65,12 +65,14 @@ internal static class MountFlags
     {
         var fields = FieldList.Parse(text, "source");
         var (key, target) = (file.FindKey(section, fields.TakeRequired("source", "src")), fields.Take("target"));
-        var mounts = file.GetList(section).Where(m => $"{m?["source"]}" == key).ToList();
+        return file.GetList(section)
+                .RemoveAll(m =>
+                    $"{m?["source"]}" == key
+                    && (target is null || ToPath($"{m?["target"] ?? m?["source"]}") == ToPath(target))
+                ) > 0;
 
-        // One source can be mounted at several targets.
-        if (target is not null && mounts.Count > 1)
-            mounts.RemoveAll(m => Path.GetFileName($"{m?["target"] ?? m?["source"]}") != Path.GetFileName(target));
-        return file.GetList(section).RemoveAll(mounts.Contains) > 0;
+        string ToPath(string path) =>
+            path.StartsWith('/') ? path : $"{(section == "secrets" ? "/run/secrets" : "")}/{path}";
     }
 
     // As in docker, the driver and its options apply only if the volume does not exist yet.

@@ -58,24 +58,35 @@ internal static class NetworkFlags
     /// <returns>Whether the service published it.</returns>
     public static bool RemovePort(SingleServiceFile file, string text)
     {
-        var port = ParsePort(text);
+        var ports = ExpandRange(ParsePort(text)).ToList();
         return file.GetList("ports")
-                .RemoveAll(other =>
-                    other is JsonObject && port.All(field => Contains($"{field.Value}", $"{other[field.Key]}"))
-                ) > 0;
-
-        // The file has a range as single ports.
-        static bool Contains(string range, string value) =>
-            range == value
-            || (
-                range.Split('-') is [var from, var to]
-                && int.TryParse(from, out var first)
-                && int.TryParse(to, out var last)
-                && int.TryParse(value, out var number)
-                && number >= first
-                && number <= last
-            );
+                .RemoveAll(other => ports.Exists(port => HasSame(other, port, port.Select(field => field.Key)))) > 0;
     }
+
+    // The file has a range of targets as single ports.
+    private static IEnumerable<JsonObject> ExpandRange(JsonObject port)
+    {
+        if (ParseRange(port["target"]) is not var (first, last))
+            return [port];
+        return Enumerable
+            .Range(0, last - first + 1)
+            .Select(offset =>
+            {
+                var single = port.DeepClone().AsObject();
+                single["target"] = $"{first + offset}";
+                if (ParseRange(port["published"]) is var (published, _))
+                    single["published"] = $"{published + offset}";
+                return single;
+            });
+    }
+
+    private static (int First, int Last)? ParseRange(JsonNode? range) =>
+        $"{range}".Split('-') is [var from, var to]
+        && ushort.TryParse(from, out var first)
+        && ushort.TryParse(to, out var last)
+        && first <= last
+            ? (first, last)
+            : null;
 
     private static bool IsMode(string network) => network is "host" or "none" or "bridge";
 

@@ -54,6 +54,26 @@ public sealed class ServiceUpdateTests
     }
 
     [Theory]
+    [InlineData("config", "source=site,target=/a/app.conf", "source=site,target=/b/app.conf")]
+    [InlineData("secret", "login", "source=login,target=password")]
+    [InlineData("publish", "8000:82", "8000-8002:80-82")]
+    public async Task An_update_does_not_remove_an_entry_that_is_only_similar(
+        string option,
+        string present,
+        string named
+    )
+    {
+        await using var rig = await ApiRig.StartAsync();
+        await rig.CallAsync(SecretApi.Put(SecretKind.Config).Bind("site", new([1])));
+        await rig.CallAsync(SecretApi.Put(SecretKind.Secret).Bind("login", new([1])));
+        await RunAsync(rig, $"service create -d --no-resolve-image --name app --{option} {present} web:1");
+
+        var refused = await RunAsync(rig, $"service update app -d --no-resolve-image --{option}-rm {named}");
+
+        Assert.Contains("no such entry", refused.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData("secret_env: {PASSWORD: login}")]
     [InlineData("ingress: {host: a.test, port: 80, basic_auth: login}")]
     public async Task An_update_keeps_a_secret_that_is_not_mounted(string use)
