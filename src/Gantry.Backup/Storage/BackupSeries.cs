@@ -41,10 +41,11 @@ public sealed class BackupSeries(IBackupStorage storage, string folder, string e
         CancellationToken ct
     )
     {
-        if (await FindNewestAsync(since, now, ct) is { } written)
-            return await PruneAsync(written, keep, ct);
-        await WriteAsync(since, now, write, ct);
-        return await PruneAsync(now, keep, ct);
+        var written = await FindNewestAsync(since, now, ct);
+        if (written is null)
+            await WriteAsync(since, now, write, ct);
+        await PruneAsync([this], written ?? now, keep, ct);
+        return GetLocation(written ?? now);
     }
 
     /// <returns>The time of the newest backup in this period; null if it has none.</returns>
@@ -64,20 +65,26 @@ public sealed class BackupSeries(IBackupStorage storage, string folder, string e
     )
     {
         await storage.WriteAsync(GetPath(now), write, ct);
-        foreach (var replaced in (await ListAsync(since, now, ct)).Where(path => path != GetPath(now)))
-            await storage.DeleteAsync(replaced, ct);
+        await DeleteAsync((await ListAsync(since, now, ct)).Where(path => path != GetPath(now)), ct);
     }
 
-    /// <summary>Deletes the oldest backups, after the one of this time was written.</summary>
-    /// <inheritdoc cref="AddAsync" path="/returns"/>
-    public async Task<string> PruneAsync(DateTimeOffset time, int keep, CancellationToken ct)
+    /// <summary>Deletes the oldest backups of series that belong together, after those of this time were written.</summary>
+    /// <remarks>A failed backup leaves files in only some of the series. Those must not displace parts of a whole one.</remarks>
+    public static async Task PruneAsync(
+        IReadOnlyList<BackupSeries> set,
+        DateTimeOffset added,
+        int keep,
+        CancellationToken ct
+    )
     {
-        // The new backup does not have the latest name if the clock was set back.
-        var (added, existing) = (GetPath(time), await ListAsync(ct));
-        foreach (var expired in existing.Where(path => path != added && !IsFromUndoneTime(path)).Skip(keep - 1))
-            await storage.DeleteAsync(expired, ct);
-        return storage.GetLocation(added);
+        var expired = await Task.WhenAll(set.Select(series => series.ListExpiredAsync(added, keep, ct)));
+        var newest = expired.Min(paths => paths.Max(ParseTime) ?? DateTimeOffset.MinValue);
+        foreach (var (series, paths) in set.Zip(expired))
+            await series.DeleteAsync(paths.Where(path => ParseTime(path) <= newest), ct);
     }
+
+    /// <summary>Returns the file name or URL of the backup of this time.</summary>
+    public string GetLocation(DateTimeOffset time) => storage.GetLocation(GetPath(time));
 
     /// <summary>Returns the paths of the backups, newest first.</summary>
     public async Task<IEnumerable<string>> ListAsync(CancellationToken ct) =>
@@ -88,6 +95,16 @@ public sealed class BackupSeries(IBackupStorage storage, string folder, string e
 
     private async Task<IEnumerable<string>> ListAsync(DateTimeOffset since, DateTimeOffset now, CancellationToken ct) =>
         (await ListAsync(ct)).Where(path => ParseTime(path) is var time && time > since.AddSeconds(-1) && time <= now);
+
+    // The new backup does not have the latest name if the clock was set back.
+    private async Task<List<string>> ListExpiredAsync(DateTimeOffset added, int keep, CancellationToken ct) =>
+        [.. (await ListAsync(ct)).Where(path => path != GetPath(added) && !IsFromUndoneTime(path)).Skip(keep - 1)];
+
+    private async Task DeleteAsync(IEnumerable<string> paths, CancellationToken ct)
+    {
+        foreach (var path in paths)
+            await storage.DeleteAsync(path, ct);
+    }
 
     private bool IsFromUndoneTime(string path) =>
         ParseTime(path) is var time && time > LastRestore?.BackupCreatedAt && time < LastRestore?.ConfirmedAt;

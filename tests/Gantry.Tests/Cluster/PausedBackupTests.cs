@@ -70,6 +70,24 @@ public sealed class PausedBackupTests
     }
 
     [Fact]
+    public async Task The_parts_of_failed_backups_do_not_break_up_a_whole_one()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Database.Replace("keep: 1", "keep: 2", StringComparison.Ordinal));
+        var node = cluster["one"];
+        Write(node, "whole");
+        await cluster.RunAsync("cluster backup run shop_db");
+        var whole = ListBackups(node);
+        var obstacle = Directory.CreateDirectory(Path.Combine(Path.GetDirectoryName(whole[1])!, ".partial"));
+        await cluster.RunAsync("cluster backup run shop_db", ExitCode.Error);
+
+        obstacle.Delete();
+        await cluster.RunAsync("cluster backup run shop_db");
+
+        Assert.All(whole, file => Assert.True(File.Exists(file), file));
+    }
+
+    [Fact]
     public async Task A_command_warns_if_the_pause_lasts_until_the_backup_is_stored()
     {
         await using var cluster = await TestCluster.StartAsync();

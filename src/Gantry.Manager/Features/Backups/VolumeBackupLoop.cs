@@ -68,7 +68,7 @@ internal sealed class VolumeBackupLoop(
                 })
                 .ToList();
 
-            // The volumes of a task belong together: a retry writes all of them again, and only a whole set displaces older ones.
+            // The volumes of a task belong together: a retry writes all of them again.
             var written = await Task.WhenAll(
                 series.Select(volume => volume.FindNewestAsync(backupTime, Time.GetUtcNow(), ct))
             );
@@ -82,8 +82,8 @@ internal sealed class VolumeBackupLoop(
                     backupTime,
                     ct
                 );
-            foreach (var volume in series)
-                locations.Add(await volume.PruneAsync(savedAt, plan.Keep, ct));
+            await BackupSeries.PruneAsync(series, savedAt, plan.Keep, ct);
+            locations.AddRange(series.Select(volume => volume.GetLocation(savedAt)));
         }
 
         return VolumeBackupSource.FindProblem(service, sources) is { } problem
