@@ -19,6 +19,8 @@ internal sealed class ContainerPauser(
     /// <summary>The watchdog acts only if this process has missed the limit.</summary>
     private static readonly TimeSpan WatchdogDelay = TimeSpan.FromSeconds(5);
 
+    public static bool IsWriter(ContainerSummary user) => user.State != "paused";
+
     /// <summary>Resumes those of the containers that exist and are paused.</summary>
     /// <exception cref="EngineException">The engine has failed.</exception>
     public static async Task ResumeAsync(IEngine engine, IEnumerable<string> containers, CancellationToken ct)
@@ -51,7 +53,7 @@ internal sealed class ContainerPauser(
     )
     {
         await EndPauseAsync(names[0], ct);
-        var running = (await ListWritersAsync(names, ct)).ConvertAll(container => container.Id);
+        var running = (await ListUsersAsync(names, ct)).FindAll(IsWriter).ConvertAll(container => container.Id);
         Directory.CreateDirectory(folder);
         await File.WriteAllLinesAsync(GetPath(names[0]), running, ct);
         using var watchdog = startWatchdog(running, limit + WatchdogDelay);
@@ -81,21 +83,33 @@ internal sealed class ContainerPauser(
         }
     }
 
-    /// <summary>A user, a signal or the watchdog can resume a container, and a new one can start.</summary>
-    /// <exception cref="InvalidDataException">A container that uses one of the volumes is running.</exception>
-    public async Task ThrowIfWritableAsync(IReadOnlyList<string> names, CancellationToken ct)
+    /// <summary>A user, a signal or the watchdog can resume a container, a stop thaws it, and a new one can start.</summary>
+    /// <param name="before">The result of <see cref="ListUsersAsync"/> before the volumes were read.</param>
+    /// <exception cref="InvalidDataException">A container may have written to one of the volumes since.</exception>
+    public async Task ThrowIfWritableAsync(
+        IReadOnlyList<string> names,
+        List<ContainerSummary> before,
+        CancellationToken ct
+    )
     {
-        if (await ListWritersAsync(names, ct) is [var writer, ..])
+        var now = await ListUsersAsync(names, ct);
+        if (
+            (
+                now.Concat(before).FirstOrDefault(IsWriter)
+                ?? before.ExceptBy(now.Select(user => user.Id), user => user.Id).FirstOrDefault()
+            ) is
+            { } writer
+        )
             throw new InvalidDataException(
-                $"Container {writer.Name} was resumed or started during the pause, so the files may not be consistent. Repeat the backup."
+                $"Container {writer.Name} did not stay paused, so the files may not be consistent. Repeat the backup."
             );
     }
 
-    /// <summary>Lists the running containers that use one of the volumes, and are not paused.</summary>
-    public async Task<List<ContainerSummary>> ListWritersAsync(IReadOnlyList<string> names, CancellationToken ct)
+    /// <summary>Lists the running and paused containers that use one of the volumes.</summary>
+    public async Task<List<ContainerSummary>> ListUsersAsync(IReadOnlyList<string> names, CancellationToken ct)
     {
         var users = await Task.WhenAll(names.Select(name => volumes.ListRunningUsersAsync(name, ct)));
-        return [.. users.SelectMany(list => list).Where(user => user.State != "paused").DistinctBy(user => user.Id)];
+        return [.. users.SelectMany(list => list).DistinctBy(user => user.Id)];
     }
 
     /// <summary>Ends the pauses that a killed worker or a failed engine has left.</summary>

@@ -165,7 +165,7 @@ internal sealed class VolumeArchiver(
     private async Task SendPausedAsync(VolumeDetails[] found, TimeSpan limit, Stream stream, CancellationToken ct)
     {
         List<string> names = [.. found.Select(volume => volume.Name)];
-        if ((await pauser.ListWritersAsync(names, ct)).Count == 0)
+        if (!(await pauser.ListUsersAsync(names, ct)).Exists(ContainerPauser.IsWriter))
         {
             await SendOriginalsAsync(warning: null, ct);
             return;
@@ -203,6 +203,10 @@ internal sealed class VolumeArchiver(
             {
                 foreach (var volume in found)
                     snapshots.Add(await VolumeSnapshot.StartAsync(volume, volumes.ClusterId, time, ct));
+
+                // These have changed while the others were copied.
+                foreach (var snapshot in snapshots.SkipLast(1))
+                    await snapshot.CopyAheadAsync(ct);
                 return null;
             }
             catch (IOException ex)
@@ -214,17 +218,19 @@ internal sealed class VolumeArchiver(
         async Task CompleteSnapshotsAsync(CancellationToken paused)
         {
             Failpoint.Hit("backup.paused");
+            var users = await pauser.ListUsersAsync(names, paused);
             await Task.WhenAll(snapshots.Select(snapshot => snapshot.CompleteAsync(paused)));
-            await pauser.ThrowIfWritableAsync(names, paused);
+            await pauser.ThrowIfWritableAsync(names, users, paused);
         }
 
         // Only the reading ends with the pause: a cancelled write would leave no way to send the reason.
         async Task SendOriginalsAsync(string? warning, CancellationToken paused)
         {
+            var users = await pauser.ListUsersAsync(names, paused);
             foreach (var volume in found)
             {
                 await SendArchiveAsync(seal => ReadAsync(volume, seal, paused), warning, stream, ct);
-                await pauser.ThrowIfWritableAsync(names, paused);
+                await pauser.ThrowIfWritableAsync(names, users, paused);
                 paused.ThrowIfCancellationRequested();
             }
         }

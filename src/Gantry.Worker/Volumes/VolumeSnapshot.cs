@@ -26,12 +26,13 @@ internal sealed class VolumeSnapshot : IDisposable
 
     private readonly string _path;
     private readonly FolderHandle _source;
+    private readonly TimeProvider _time;
     private readonly FolderSyncSender _sender;
     private readonly FolderSyncReceiver _receiver;
 
     private VolumeSnapshot(VolumeFolder volume, string path, TimeProvider time)
     {
-        (_path, _source) = (path, volume.OpenData());
+        (_path, _source, _time) = (path, volume.OpenData(), time);
         Root = FolderHandle.Open(Directory.CreateDirectory(path).FullName);
         (_sender, _receiver) = (new FolderSyncSender(_source, time), new FolderSyncReceiver(Root));
     }
@@ -63,14 +64,7 @@ internal sealed class VolumeSnapshot : IDisposable
         var snapshot = new VolumeSnapshot(folder, path, time);
         try
         {
-            for (var pass = 1; pass <= MaxLivePasses; pass++)
-            {
-                var startedAt = time.GetTimestamp();
-                await snapshot.CopyAsync(isFinal: false, ct);
-                if (time.GetElapsedTime(startedAt) < ShortPass)
-                    break;
-            }
-
+            await snapshot.CopyAheadAsync(ct);
             return snapshot;
         }
         catch
@@ -94,6 +88,18 @@ internal sealed class VolumeSnapshot : IDisposable
                 await volumes.Transfers.TryRunAsync(volume.Name, () =>
                     BlockingStream.RunAsync(Stream.Null, _ => Delete(path), ct)
                 );
+        }
+    }
+
+    /// <summary>Copies changes until few are left, while the volume is in use.</summary>
+    public async Task CopyAheadAsync(CancellationToken ct)
+    {
+        for (var pass = 1; pass <= MaxLivePasses; pass++)
+        {
+            var startedAt = _time.GetTimestamp();
+            await CopyAsync(isFinal: false, ct);
+            if (_time.GetElapsedTime(startedAt) < ShortPass)
+                return;
         }
     }
 

@@ -3,7 +3,6 @@ using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 using Gantry.Tests.Worker.Docker.Simulated;
 using Gantry.Worker.Docker;
-using Gantry.Worker.Volumes;
 
 namespace Gantry.Tests.Worker;
 
@@ -149,15 +148,24 @@ public sealed class VolumeContentTests : IAsyncDisposable
         Assert.False(await IsPausedAsync(db));
     }
 
-    [Fact]
-    public async Task A_backup_fails_if_somebody_else_ends_its_pause()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_backup_fails_if_somebody_else_ends_its_pause(bool exits)
     {
         var db = await RunUserAsync();
-        using var stream = new WatchedStream(onData: () => ContainerPauser.ResumeAsync(_worker.Engine, [db], Ct));
+        using var stream = new WatchedStream(onData: async () =>
+        {
+            if (!await IsPausedAsync(db))
+                return;
+            await _worker.Engine.Containers.ResumeAsync(db, Ct);
+            if (exits)
+                _worker.Engine.EndContainer(db, 0);
+        });
 
         await SendAsync(stream, MaxPause);
 
-        Assert.Contains("db was resumed", await stream.ReadProblemAsync(), StringComparison.Ordinal);
+        Assert.Contains("db did not stay paused", await stream.ReadProblemAsync(), StringComparison.Ordinal);
     }
 
     [Fact]
