@@ -12,6 +12,7 @@ internal static partial class FileDescriptorIo
     private const short Readable = 1;
     private const short Writable = 4;
 
+    // EINTR and EAGAIN.
     private const int Interrupted = 4;
 
     private static int WouldBlock => OperatingSystem.IsMacOS() ? 35 : 11;
@@ -49,16 +50,12 @@ internal static partial class FileDescriptorIo
     }
 
     /// <param name="events"><see cref="Readable"/> or <see cref="Writable"/>.</param>
-    /// <param name="milliseconds">The timeout; -1 waits forever.</param>
-    /// <returns>
-    /// True if the descriptor is ready or the other side has closed it; false after the timeout or a signal.
-    /// </returns>
-    private static unsafe bool Poll(int descriptor, short events, int milliseconds)
+    private static unsafe void WaitUntilReady(int descriptor, short events)
     {
         // A struct pollfd is the descriptor, then a word with the requested events in its lower half and the returned
         // ones in its upper half.
         var request = stackalloc int[] { descriptor, events };
-        return PollAll(request, 1, milliseconds) > 0;
+        _ = PollAll(request, 1, Timeout.Infinite);
     }
 
     // Another process may have made a shared descriptor non-blocking.
@@ -66,7 +63,7 @@ internal static partial class FileDescriptorIo
     {
         var error = Marshal.GetLastPInvokeError();
         if (error == WouldBlock)
-            Poll(descriptor, events, -1);
+            WaitUntilReady(descriptor, events);
         else if (error != Interrupted)
             throw new FileDescriptorException(error);
     }

@@ -183,8 +183,8 @@ internal sealed class RequestHandler(
         http.Response.StatusCode = rejection.Status;
         http.Response.ContentType = "text/plain; charset=utf-8";
         http.Response.Headers.CacheControl = "no-store";
-        if (rejection.Header is { } header)
-            http.Response.Headers[header] = RouteHeaders.ToWireText(rejection.Value ?? "");
+        if (rejection.HeaderName is { } header)
+            http.Response.Headers[header] = RouteHeaders.ToWireText(rejection.HeaderValue ?? "");
         var body = Encoding.UTF8.GetBytes(rejection.Text + (rejection.Status == StatusCodes.Status200OK ? "" : "\n"));
         http.Response.ContentLength = body.Length;
         if (!HttpMethods.IsHead(http.Request.Method))

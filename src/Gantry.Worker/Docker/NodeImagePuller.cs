@@ -272,7 +272,7 @@ internal sealed partial class NodeImagePuller(
     private async Task PullAsync(string image, EngineRegistryAuth? login, Action<string> progress, CancellationToken ct)
     {
         var layers = new PullProgressSummary(image);
-        progress(layers.Begun);
+        progress(layers.InitialText);
         LogPulling(image);
         try
         {

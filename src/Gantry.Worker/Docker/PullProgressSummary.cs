@@ -7,11 +7,11 @@ internal sealed class PullProgressSummary(string image)
 {
     private const long Mebibyte = 1024 * 1024;
 
-    private readonly SortedDictionary<string, (long Current, long Total)> _layers = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, (long Current, long Total)> _layers = new(StringComparer.Ordinal);
     private string _last = "";
 
     /// <summary>Text before the first progress line: an unresponsive registry sends nothing at all.</summary>
-    public string Begun => $"Pulling {image}.";
+    public string InitialText => $"Pulling {image}.";
 
     /// <returns>Null if there is nothing new to report.</returns>
     public string? Add(PullProgress line)

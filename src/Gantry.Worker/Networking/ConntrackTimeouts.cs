@@ -14,7 +14,7 @@ internal static class ConntrackTimeouts
     /// answer. kube-proxy raises the same setting. When the table is full, the kernel drops these entries early.
     /// </summary>
     /// <returns>The reason why the timeout cannot be set, or null on success.</returns>
-    public static string? TryKeepHalfClosed()
+    public static string? ExtendCloseWait()
     {
         try
         {

@@ -210,7 +210,7 @@ internal sealed partial class PortRouteReconciler : IPortRules
         {
             await ReplaceAsync(script, bridges, ParseGuardedBridges(listing), ct);
             _listing = await ListAsync(ct);
-            if (ConntrackTimeouts.TryKeepHalfClosed() is { } problem)
+            if (ConntrackTimeouts.ExtendCloseWait() is { } problem)
                 LogTimeoutKept(problem);
             ForgetStaleFlows(desired);
         }

@@ -19,7 +19,7 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
     /// <summary>
     /// Eleven failpoints, each with the hit counts at which it kills the server: fifty kills in total.
     /// </summary>
-    private static readonly (string Step, int[] Hits)[] All =
+    private static readonly (string Step, int[] Hits)[] HitsByFailpoint =
     [
         ("store.before-commit", [5, 1, 2, 11, 23]),
         ("store.after-commit", [7, 1, 3, 15, 29]),
@@ -35,7 +35,7 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
     ];
 
     public static TheoryData<string> Failpoints =>
-        [.. All.SelectMany(s => Chosen(s.Hits).Select(hit => $"{s.Step}:{hit}"))];
+        [.. HitsByFailpoint.SelectMany(s => SelectHits(s.Hits).Select(hit => $"{s.Step}:{hit}"))];
 
     [Theory]
     [MemberData(nameof(Failpoints))]
@@ -43,8 +43,8 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
     {
         var ct = TestContext.Current.CancellationToken;
 
-        // What a failed case has left must not fail this one.
-        await AssertNothingStaysAsync(ct);
+        // Remove what a failed case has left behind.
+        await RemoveOtherStacksAsync(ct);
         await _server.Api.DeployAsync(Steady, Composes.Sleeper(replicas: 2), ct);
         await _server.WaitUntilAsync(
             token => _server.IsInServiceAsync(Steady, token),
@@ -52,7 +52,7 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
             "steady is in service",
             ct
         );
-        var clock = await _server.Cluster.GetStartTimesAsync(Steady, ct);
+        var startTimes = await _server.Cluster.GetStartTimesAsync(Steady, ct);
         await using var foreign = await ForeignThings.MakeAsync(engine, ct);
         await using var sampler = new InvariantSampler(_server.Cluster, async token =>
             [.. await _server.Cluster.GetStartTimesAsync(Steady, token), .. await foreign.ListAsync(token)]
@@ -70,14 +70,14 @@ public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : ICl
             $"after {failpoint} all is as acknowledged: {stream.Words}",
             ct
         );
-        Assert.Equal(clock, await _server.Cluster.GetStartTimesAsync(Steady, ct));
-        await AssertNothingStaysAsync(ct);
+        Assert.Equal(startTimes, await _server.Cluster.GetStartTimesAsync(Steady, ct));
+        await RemoveOtherStacksAsync(ct);
         await sampler.AssertHeldAsync();
     }
 
-    private static IEnumerable<int> Chosen(int[] hits) => LongRun.IsEnabled ? hits : hits.Take(1);
+    private static IEnumerable<int> SelectHits(int[] hits) => LongRun.IsEnabled ? hits : hits.Take(1);
 
-    private async Task AssertNothingStaysAsync(CancellationToken ct)
+    private async Task RemoveOtherStacksAsync(CancellationToken ct)
     {
         foreach (var stack in (await _server.Api.GetStacksAsync(ct)).Items.Where(s => s.Name != Steady))
             await _server.Api.TryRemoveAsync(stack.Name, ct);

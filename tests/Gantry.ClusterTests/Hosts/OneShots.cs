@@ -12,7 +12,7 @@ internal sealed class OneShots : IDisposable
     private static readonly string[] Slots = ["1", "2", "3", "4"];
 
     // Chosen so that the tasks exit during the first fault, or during a later one in a long run.
-    private static readonly int Seconds = LongRun.IsEnabled ? 45 : 15;
+    private static readonly int RunSeconds = LongRun.IsEnabled ? 45 : 15;
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-once-");
 
@@ -21,7 +21,7 @@ internal sealed class OneShots : IDisposable
     /// <summary>Returns when all have begun.</summary>
     public async Task StartAsync(ServerProcess server, CancellationToken ct)
     {
-        string[] more =
+        string[] serviceKeys =
         [
             "restart: 'no'",
             "stop_signal: SIGKILL",
@@ -29,7 +29,11 @@ internal sealed class OneShots : IDisposable
             $"volumes: ['{_folder.FullName}:/runs']",
             $"deploy: {{replicas: {Slots.Length}}}",
         ];
-        await server.DeployAndWaitAsync(Stack, Composes.Shell($"echo $SLOT >> /runs/begun; sleep {Seconds}", more), ct);
+        await server.DeployAndWaitAsync(
+            Stack,
+            Composes.Shell($"echo $SLOT >> /runs/begun; sleep {RunSeconds}", serviceKeys),
+            ct
+        );
         await AssertRanOnceAsync(ct);
     }
 

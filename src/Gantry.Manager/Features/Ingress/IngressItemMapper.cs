@@ -16,7 +16,7 @@ internal static class IngressItemMapper
             .SelectMany(s => ListServiceRoutes(state, s))
             .OrderBy(r => r.Route, StringComparer.Ordinal);
 
-    public static IEnumerable<IngressRouteItem> ListServiceRoutes(Snapshot state, Service service) =>
+    private static IEnumerable<IngressRouteItem> ListServiceRoutes(Snapshot state, Service service) =>
         from route in service.Spec.Ingress
         let backends = state
             .GetTasks(service.Id)

@@ -34,28 +34,28 @@ internal sealed class ExecBridge(StateStore store, NodeClient nodeClient, TimePr
         await using var worker = await nodeClient.OpenAsync(task.NodeId!.Value, new NodeCommand.Exec(task.Id), ct);
         using var socket = await http.WebSockets.AcceptWebSocketAsync(TaskApi.ExecProtocol);
         using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
-        var line = new ExecStreamPair(socket, worker);
-        var typing = line.RelayInputAsync(request => AdmitAsync(http, task, request, ct), stopCts.Token);
-        var showing = line.RelayOutputAsync(stopCts.Token);
+        var streams = new ExecStreamPair(socket, worker);
+        var input = streams.RelayInputAsync(request => AdmitAsync(http, task, request, ct), stopCts.Token);
+        var output = streams.RelayOutputAsync(stopCts.Token);
         try
         {
             // The session ends when the client disconnects, but not when it only closes stdin.
-            await Task.WhenAny(showing, typing);
-            if (typing.IsCompletedSuccessfully && !showing.IsCompleted)
+            await Task.WhenAny(output, input);
+            if (input.IsCompletedSuccessfully && !output.IsCompleted)
                 return;
-            await showing;
-            await line.CloseAsync(stopCts.Token);
+            await output;
+            await streams.CloseAsync(stopCts.Token);
 
             // Cancelling the read aborts the connection, and the last data sent would be lost: wait for the client to
             // close first.
-            await Task.WhenAny(typing, Task.Delay(CloseTimeout, time, stopCts.Token));
+            await Task.WhenAny(input, Task.Delay(CloseTimeout, time, stopCts.Token));
         }
         finally
         {
             await stopCts.CancelAsync();
             await worker.DisposeAsync();
-            await typing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            await showing.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await input.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await output.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await EndOpenAsync(task, http);
         }
     }

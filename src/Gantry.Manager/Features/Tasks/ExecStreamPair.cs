@@ -13,10 +13,10 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
     private const int ChunkBytes = 16 << 10;
 
     /// <summary>Returns when the client has disconnected, or has sent data that violates the protocol.</summary>
-    /// <param name="starting">
+    /// <param name="admit">
     /// Awaited before the worker learns of the command. Returns why it must not run, or null.
     /// </param>
-    public async Task RelayInputAsync(Func<ExecRequest, Task<string?>> starting, CancellationToken ct)
+    public async Task RelayInputAsync(Func<ExecRequest, Task<string?>> admit, CancellationToken ct)
     {
         var message = new ArrayBufferWriter<byte>(ChunkBytes);
         try
@@ -32,7 +32,7 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
                 if (
                     type == WebSocketMessageType.Text
                     && ParseCommand(message.WrittenSpan) is { } request
-                    && await starting(request) is { } rejection
+                    && await admit(request) is { } rejection
                 )
                 {
                     await SendErrorAsync(rejection, ct);
@@ -53,6 +53,7 @@ internal sealed class ExecStreamPair(WebSocket socket, Stream worker)
         }
     }
 
+    // An attach without a command runs nothing, so it needs no further check and leaves no event.
     private static ExecRequest? ParseCommand(ReadOnlySpan<byte> message) =>
         JsonSerializer.Deserialize(message, ApiJsonContext.Default.ExecControlMessage)
             is { Start: { } request and not { Attach: true, Command.Count: 0 } }

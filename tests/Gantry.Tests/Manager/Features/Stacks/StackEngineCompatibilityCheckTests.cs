@@ -95,6 +95,8 @@ public sealed class StackEngineCompatibilityCheckTests
         }
 
         Assert.Equal(warnings, (await rig.DeployAsync(Shop(web))).Warnings);
+
+        // A deploy that changes nothing warns again.
         Assert.Equal(warnings, (await rig.DeployAsync(Shop(web))).Warnings);
     }
 
