@@ -43,7 +43,7 @@ public sealed class BackupSeries(IBackupStorage storage, string folder, string e
     {
         var written = await FindNewestAsync(since, now, ct);
         if (written is null)
-            await WriteAsync(since, now, write, ct);
+            await WriteAsync(now, replaced: null, write, ct);
         await PruneAsync([this], written ?? now, keep, ct);
         return GetLocation(written ?? now);
     }
@@ -53,19 +53,20 @@ public sealed class BackupSeries(IBackupStorage storage, string folder, string e
         DateTimeOffset since,
         DateTimeOffset now,
         CancellationToken ct
-    ) => (await ListAsync(since, now, ct)).Max(ParseTime);
+    ) => (await ListAsync(ct)).Select(ParseTime).FirstOrDefault(time => time > since.AddSeconds(-1) && time <= now);
 
-    /// <summary>Writes a backup in place of those of earlier attempts, which must not displace older ones.</summary>
-    /// <inheritdoc cref="AddAsync" path="/param"/>
+    /// <summary>Writes the backup of this time.</summary>
+    /// <param name="replaced">The time of an earlier attempt's file, which is deleted afterwards; null if there is none.</param>
     public async Task WriteAsync(
-        DateTimeOffset since,
-        DateTimeOffset now,
+        DateTimeOffset time,
+        DateTimeOffset? replaced,
         Func<Stream, Task> write,
         CancellationToken ct
     )
     {
-        await storage.WriteAsync(GetPath(now), write, ct);
-        await DeleteAsync((await ListAsync(since, now, ct)).Where(path => path != GetPath(now)), ct);
+        await storage.WriteAsync(GetPath(time), write, ct);
+        if (replaced is { } earlier && GetPath(earlier) != GetPath(time))
+            await storage.DeleteAsync(GetPath(earlier), ct);
     }
 
     /// <summary>Deletes the oldest backups of series that belong together, after those of this time were written.</summary>
@@ -92,9 +93,6 @@ public sealed class BackupSeries(IBackupStorage storage, string folder, string e
             .Select(backup => backup.Path)
             .Where(path => ParseTime(path) is { } time && path == GetPath(time))
             .OrderDescending(StringComparer.Ordinal);
-
-    private async Task<IEnumerable<string>> ListAsync(DateTimeOffset since, DateTimeOffset now, CancellationToken ct) =>
-        (await ListAsync(ct)).Where(path => ParseTime(path) is var time && time > since.AddSeconds(-1) && time <= now);
 
     // The new backup does not have the latest name if the clock was set back.
     private async Task<List<string>> ListExpiredAsync(DateTimeOffset added, int keep, CancellationToken ct) =>

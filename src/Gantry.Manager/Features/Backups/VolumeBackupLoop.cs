@@ -78,8 +78,7 @@ internal sealed class VolumeBackupLoop(
                     volumes.Key,
                     policy,
                     [.. volumes.Select(source => source.Volume)],
-                    series,
-                    backupTime,
+                    series.Zip(written),
                     ct
                 );
             await BackupSeries.PruneAsync(series, savedAt, plan.Keep, ct);
@@ -96,8 +95,7 @@ internal sealed class VolumeBackupLoop(
         ServiceTask task,
         VolumeBackupPolicy policy,
         List<string> volumes,
-        List<BackupSeries> series,
-        DateTimeOffset backupTime,
+        IEnumerable<(BackupSeries Series, DateTimeOffset? Replaced)> targets,
         CancellationToken ct
     )
     {
@@ -116,10 +114,10 @@ internal sealed class VolumeBackupLoop(
         );
         await using var archives = await relay.OpenArchivesAsync(task.NodeId!.Value, send, ct);
         var now = Time.GetUtcNow();
-        foreach (var volume in series)
-            await volume.WriteAsync(
-                backupTime,
+        foreach (var (series, replaced) in targets)
+            await series.WriteAsync(
                 now,
+                replaced,
                 to => archives.ReadNextAsync(archive => VolumeArchiveChecksum.VerifyAsync(archive, to, ct), ct),
                 ct
             );
