@@ -63,6 +63,11 @@ internal sealed class VolumeBackupRelay(
 
             return archives;
         }
+        catch (StoreUnavailableException)
+        {
+            // The disk that has no room for a copy may have none for the event, and then the backup is needed most.
+            return archives;
+        }
         catch
         {
             await archives.DisposeAsync();
