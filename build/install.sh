@@ -35,6 +35,7 @@ cross_packages=(
 # Tests install only what they need outside of their sandbox. build/tools.sh lists the rest.
 core_packages=(
   "${gantry_packages[@]}"
+  git=git                 # deploys from git
   debootstrap             # the images of samples/shop
 )
 
@@ -48,7 +49,7 @@ system_packages=(
 # install_for fast|core|system
 install_for() {
   case "$1" in
-    fast)   install libsqlite3-0 ca-certificates tzdata ;;
+    fast)   install libsqlite3-0 ca-certificates tzdata git=git ;;
     core)   install "${core_packages[@]}" ;;
     system) install "${system_packages[@]}" ;;
   esac

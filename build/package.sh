@@ -12,20 +12,22 @@ publish() {
   fi
   publish_binary "$folder" "$arch"
   fetch_etcd "$arch"
+  fetch_restic "$arch"
   pack "$folder" "$arch"
 }
 
-# pack FOLDER amd64|arm64: makes the package and the image from the binary in FOLDER. Needs no network.
+# pack FOLDER amd64|arm64: makes the package, the archive and the image from the binary in FOLDER. Needs no network.
 pack() {
   local folder="$1" arch="$2" version
-  check_etcd "$arch"
+  check_programs "$arch"
   version="$(build/version.sh)"
-  rm -f "$folder"/gantry_*_"$arch".deb
+  rm -f "$folder"/gantry_*_"$arch".deb "$folder"/gantry_*_linux-"$arch".tar.gz
   # Debian sorts 0.2.0~dev before 0.2.0, but 0.2.0-dev after it.
   make_package "$folder" "$arch" "${version/-/\~}"
+  make_archive "$folder" "$arch" "$version"
   # The image takes its libraries from this machine.
   if [ "$arch" = "$own_arch" ]; then make_gantry_image "$folder" "$version"; fi
-  (cd "$folder" && ls -sh1 -- gantry*) >&2
+  (cd "$folder" && sha256sum gantry[_-]* >SHA256SUMS && ls -sh1 -- gantry*) >&2
 }
 
 # publish_binary FOLDER amd64|arm64
@@ -48,18 +50,25 @@ publish_binary() {
   command install -D -m 755 "artifacts/publish/Gantry/release_$runtime/gantry" "$folder/gantry"
 }
 
-# check_etcd amd64|arm64: the packages contain the etcd that several managers run, with its licence.
-check_etcd() {
-  [ -x "$cache/debian/etcd-$1/usr/bin/etcd" ] && return 0
-  [ -z "${CI:-}" ] || die "etcd cannot be packaged: apt has no Debian mirror. Set GANTRY_DEBIAN_MIRROR."
-  say "the package and the image lack etcd, because apt has no Debian mirror; set GANTRY_DEBIAN_MIRROR"
+# check_programs amd64|arm64: the packages contain etcd for several managers, and restic for backups, with their licences.
+check_programs() {
+  local program
+  for program in etcd restic; do
+    [ ! -x "$cache/debian/$program-$1/usr/bin/$program" ] || continue
+    [ -z "${CI:-}" ] || die "$program cannot be packaged: apt has no Debian mirror. Set GANTRY_DEBIAN_MIRROR."
+    say "the package and the image lack $program, because apt has no Debian mirror; set GANTRY_DEBIAN_MIRROR"
+  done
 }
 
-# copy_etcd FILES ROOT
-copy_etcd() {
-  [ -x "$1/usr/bin/etcd" ] || return 0
-  command install -D -m 755 "$1/usr/bin/etcd" "$2/usr/lib/gantry/etcd"
-  command install -D -m 644 "$1/usr/share/doc/etcd-server/copyright" "$2/usr/share/doc/gantry/copyright.etcd"
+# copy_programs amd64|arm64 ROOT
+copy_programs() {
+  local program files
+  for program in etcd restic; do
+    files="$cache/debian/$program-$1"
+    [ -x "$files/usr/bin/$program" ] || continue
+    command install -D -m 755 "$files/usr/bin/$program" "$2/usr/lib/gantry/$program"
+    command install -D -m 644 "$files/usr/share/doc/$program"*/copyright "$2/usr/share/doc/gantry/copyright.$program"
+  done
 }
 
 make_package() {
@@ -67,7 +76,7 @@ make_package() {
   root="$(mktemp -d)"
   chmod 755 "$root"
   command install -D -m 755 "$folder/gantry" "$root/usr/bin/gantry"
-  copy_etcd "$cache/debian/etcd-$arch" "$root"
+  copy_programs "$arch" "$root"
   for unit in gantry gantry-worker; do
     command install -D -m 644 "packaging/systemd/$unit.service" "$root/lib/systemd/system/$unit.service"
     sed -i 's|/usr/local/bin/gantry|/usr/bin/gantry|' "$root/lib/systemd/system/$unit.service"
@@ -85,7 +94,18 @@ make_package() {
   rm -rf "$root"
 }
 
-# The image has no base distribution, only the binary, etcd, the tools for published ports, the mesh and secrets, the
+# What install.sh installs.
+make_archive() {
+  local folder="$1" arch="$2" version="$3" root
+  root="$(mktemp -d)"
+  command install -D -m 755 "$folder/gantry" "$root/usr/bin/gantry"
+  copy_programs "$arch" "$root"
+  command install -D -m 644 LICENSE "$root/usr/share/doc/gantry/copyright"
+  tar -C "$root/usr" --numeric-owner --owner 0 --group 0 -c . | gzip -1 >"$folder/gantry_${version}_linux-$arch.tar.gz"
+  rm -rf "$root"
+}
+
+# The image has no base distribution, only the binary, etcd, restic, the tools for published ports, the mesh and secrets, the
 # libraries that these load, and time zones.
 make_gantry_image() {
   local folder="$1" version="$2" root tool xtables
@@ -94,7 +114,7 @@ make_gantry_image() {
   mkdir -p "$root"/{etc/ssl/certs,root,run,tmp,usr/bin,usr/sbin,usr/share,var/lib}
   chmod 1777 "$root/tmp"
   cp "$folder/gantry" "$root/usr/bin/gantry"
-  copy_etcd "$cache/debian/etcd-$own_arch" "$root"
+  copy_programs "$own_arch" "$root"
   cp packaging/image/gantry-healthcheck "$root/usr/bin/"
   # dash and tr run the health check.
   for tool in iptables ip wg chown chroot dash tr; do cp -L "$(command -v $tool)" "$root/usr/sbin/$tool"; done

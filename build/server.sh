@@ -11,6 +11,7 @@ client() { "$gantry" --host "unix://$socket" "$@"; }
 
 up() {
   prepare
+  link_restic
   build_binary
   start_server
   client deploy -f samples/hello-web/compose.yaml hello-web --yes >&2

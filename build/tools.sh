@@ -35,6 +35,10 @@ system_tools=(
   rsyslog-openssl
   nfs-ganesha nfs-ganesha-vfs # exports shared volumes
   libnfs-utils            # reads and writes them without a mount
+  ufw                     # the firewall of those machines
+  knot=knotd              # takes the records of the DNS challenge
+  postgresql-client=psql  # reaches a database through port-forward
+  haproxy                 # speaks the PROXY protocol
   openssl                 # the certificate of the K3s stand-in
 )
 
@@ -52,6 +56,7 @@ fetch_tools() (
   mkdir -p "$cache/opt"
   unpack_missing system "${system_tools[@]}"
   fetch_conda_tools
+  fetch_lego
   fetch_oidc_provider
   fetch_monitor_programs
   fetch_trace_receiver
@@ -62,6 +67,7 @@ fetch_fast_tools() {
   unpack_missing fast attr acl
   find "$cache/debian/fast/usr/bin" -type f -exec ln -sf -t "$cache/bin" {} +
   fetch_etcd "$own_arch"
+  link_restic
   if [ -x "$cache/debian/etcd-$own_arch/usr/bin/etcd" ]; then
     ln -sf "$cache/debian/etcd-$own_arch/usr/bin/etcd" "$cache/bin/etcd-3.5"
   elif ! command -v etcd-3.5 >/dev/null; then
@@ -71,6 +77,19 @@ fetch_fast_tools() {
 
 # fetch_etcd amd64|arm64: Debian 12 has etcd 3.4, so this unpacks the package of Debian 13.
 fetch_etcd() { [ -x "$cache/debian/etcd-$1/usr/bin/etcd" ] || unpack_debian "$cache/debian/etcd-$1" "$1" trixie etcd-server; }
+
+# fetch_restic amd64|arm64: Debian 12 has restic 0.14.
+fetch_restic() { [ -x "$cache/debian/restic-$1/usr/bin/restic" ] || unpack_debian "$cache/debian/restic-$1" "$1" trixie restic; }
+
+link_restic() {
+  fetch_restic "$own_arch"
+  if [ -x "$cache/debian/restic-$own_arch/usr/bin/restic" ]; then
+    mkdir -p "$cache/bin"
+    ln -sf "$cache/debian/restic-$own_arch/usr/bin/restic" "$cache/bin/restic"
+  elif ! command -v restic >/dev/null; then
+    say "volumes cannot be backed up, and those tests are skipped: they need restic 0.18, or GANTRY_DEBIAN_MIRROR"
+  fi
+}
 
 # Debian's rclone is too old to serve S3, and its Compose is not the one that Gantry is compared with.
 # It has no actionlint.
@@ -83,10 +102,18 @@ fetch_conda_tools() {
   command -v mailpit >/dev/null || fetch_from_conda mailpit 1.30.1 mailpit "the test of notifications by mail"
   command -v minio >/dev/null || fetch_from_conda minio 2025.01.20 minio "the test of S3 stores" minio-server
   command -v weed >/dev/null || fetch_from_conda weed 4.18 weed "the test of S3 stores" seaweedfs
+  command -v sops >/dev/null || fetch_from_conda sops 3.13.1 sops "the test of encrypted files" go-sops
+  command -v gitea >/dev/null || fetch_from_conda gitea 1.25.5 gitea "the test of the tutorial"
   command -v actionlint >/dev/null || fetch_from_conda actionlint 1.7.12 actionlint "the workflow check"
   # For the K3s stand-in. It stays out of PATH.
   [ -x "$cache/opt/kubernetes/bin/kubelet" ] || create_conda_environment kubernetes kubernetes-{server,node,client}=1.34.3 ||
     say "the test of K3s is skipped: it needs micromamba to download Kubernetes 1.34"
+}
+
+# Debian 13 has lego 4.9, which cannot wait instead of checking DNS.
+fetch_lego() {
+  [ -x "$cache/debian/lego/usr/bin/lego" ] || unpack_debian "$cache/debian/lego" "$own_arch" trixie-backports lego
+  [ ! -x "$cache/debian/lego/usr/bin/lego" ] || ln -sf "$cache/debian/lego/usr/bin/lego" "$cache/bin/lego"
 }
 
 # fetch_from_conda PROGRAM VERSION COMMAND TEST [PACKAGE]

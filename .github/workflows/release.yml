@@ -48,8 +48,8 @@ jobs:
           ./dev publish
           docker run --rm gantry:latest --help
           mkdir dist
-          cp LICENSE artifacts/gantry
-          tar -C artifacts/gantry -czf "dist/gantry_${GANTRY_VERSION}_linux-$ARCH.tar.gz" gantry LICENSE
+          mv artifacts/gantry/gantry_*.tar.gz dist
+          [ "$ARCH" != amd64 ] || cp install.sh dist
           mv artifacts/gantry/*.deb "dist/gantry_${GANTRY_VERSION}_$ARCH.deb"
           mv artifacts/gantry/gantry-image.tar.gz "dist/gantry-image_${GANTRY_VERSION}_$ARCH.tar.gz"
       - uses: actions/upload-artifact@v4
@@ -79,7 +79,7 @@ jobs:
           cp LICENSE artifacts/cli
           case "$RUNTIME" in
             win-*) zip -j "dist/gantry_${GANTRY_VERSION}_$RUNTIME.zip" artifacts/cli/gantry.exe LICENSE ;;
-            *) tar -C artifacts/cli -czf "dist/gantry_${GANTRY_VERSION}_$RUNTIME.tar.gz" gantry LICENSE ;;
+            *) tar -C artifacts/cli --transform 's|^gantry$|bin/gantry|' -czf "dist/gantry_${GANTRY_VERSION}_$RUNTIME.tar.gz" gantry LICENSE ;;
           esac
       - uses: actions/upload-artifact@v4
         with:
@@ -91,7 +91,7 @@ jobs:
     strategy:
       matrix:
         include:
-          - {runtime: osx-arm64, runner: macos-latest, unpack: tar -xzf}
+          - {runtime: osx-arm64, runner: macos-latest, unpack: tar --strip-components 1 -xzf}
           - {runtime: win-x64, runner: windows-latest, unpack: unzip}
     runs-on: ${{ matrix.runner }}
     steps:
@@ -148,7 +148,7 @@ jobs:
           GH_REPO: ${{ github.repository }}
           PRERELEASE: ${{ contains(github.ref_name, '-') }}
         run: |
-          sha256sum gantry* >SHA256SUMS
+          sha256sum gantry* install.sh >SHA256SUMS
           gh release create "$GITHUB_REF_NAME" --verify-tag --prerelease="$PRERELEASE" \
             --notes "See the [changelog]($GITHUB_SERVER_URL/$GH_REPO/blob/$GITHUB_REF_NAME/CHANGELOG.md)." \
-            gantry* SHA256SUMS
+            gantry* install.sh SHA256SUMS

@@ -10,13 +10,28 @@ internal static class CommandExamples
     private static readonly Dictionary<string, string[]> Arguments = new()
     {
         ["gantry"] = ["deploy -f compose.yaml shop", "ps", "logs --follow shop_web"],
-        ["gantry deploy"] = ["", "-f compose.yaml -f production.yaml shop", "--yes --timeout 10m shop"],
+        ["gantry deploy"] =
+        [
+            "",
+            "-f compose.yaml -f production.yaml shop",
+            "--yes --timeout 10m shop",
+            "--git https://git.example.com/team/shop.git shop",
+        ],
+        ["gantry backup restore"] =
+        [
+            "shop_data",
+            "--at 2h --as before-import shop_data",
+            "--path uploads/logo.png shop_media",
+        ],
         ["gantry cluster backup"] = ["cluster.backup", "s3://backups/cluster.backup"],
+        ["gantry cluster init"] = ["root@192.0.2.1 root@192.0.2.2 root@192.0.2.3"],
         ["gantry plan"] = ["-f compose.yaml shop"],
         ["gantry validate"] = ["-f compose.yaml"],
         ["gantry ps"] = ["", "--watch"],
         ["gantry logs"] = ["--follow shop_web", "--since 10m --tail 100 shop_web"],
         ["gantry exec"] = ["shop_web.1 sh", "shop_db psql -U postgres"],
+        ["gantry port-forward"] = ["shop_db 15432:5432"],
+        ["gantry cp"] = ["shop_web:/etc/nginx/nginx.conf .", "dump.sql shop_db.1:/tmp"],
         ["gantry run"] = ["shop_web -- ./manage.py migrate"],
         ["gantry explain"] = ["shop_web"],
         ["gantry stack rollback"] = ["shop"],

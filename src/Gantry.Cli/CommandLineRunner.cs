@@ -3,6 +3,7 @@ using Gantry.Backup;
 using Gantry.Cli.Commands;
 using Gantry.Cli.Commands.Tasks;
 using Gantry.Cli.Output;
+using Gantry.Compose.Projects;
 
 namespace Gantry.Cli;
 
@@ -43,12 +44,13 @@ internal static class CommandLineRunner
         {
             return await action();
         }
-        catch (CliException ex)
+        catch (Exception ex) when (ex is CliException or ProjectException)
         {
-            printer.WriteError(ex);
+            var error = ex as CliException ?? CliException.FromProject((ProjectException)ex);
+            printer.WriteError(error);
             if (isDebug)
                 printer.WriteNote(ex.ToString());
-            return ex.ExitCode;
+            return error.ExitCode;
         }
         catch (BackupException ex)
         {

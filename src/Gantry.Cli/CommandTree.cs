@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using Gantry.Cli.Commands;
 using Gantry.Cli.Commands.Audit;
+using Gantry.Cli.Commands.Backups;
 using Gantry.Cli.Commands.Bundles;
 using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Commands.Contexts;
@@ -21,6 +22,7 @@ using Gantry.Cli.Commands.Provisioning;
 using Gantry.Cli.Commands.Registries;
 using Gantry.Cli.Commands.Secrets;
 using Gantry.Cli.Commands.Services;
+using Gantry.Cli.Commands.Sources;
 using Gantry.Cli.Commands.Stacks;
 using Gantry.Cli.Commands.Swarms;
 using Gantry.Cli.Commands.Tasks;
@@ -89,6 +91,8 @@ internal static class CommandTree
                     TaskListCommands.CreatePs(shared),
                     LogsCommand.Create(shared, isOfTask: false),
                     ExecCommand.Create(shared, isOfTask: false),
+                    PortForwardCommand.Create(shared),
+                    CopyCommand.Create(shared),
                     RunCommand.Create(shared),
                     ExplainCommand.Create(shared),
                     LoginCommands.CreateUi(shared),
@@ -103,13 +107,15 @@ internal static class CommandTree
                     JobCommands.Create(shared),
                     CronCommands.Create(shared),
                     DeploymentCommands.Create(shared),
+                    SourceCommands.Create(shared),
                     BundleCommands.Create(shared),
                 ]
             ),
             new(
                 "Resources",
                 [
-                    VolumeCommands.Create(shared),
+                    VolumeCommands.Create(shared).With(BackupRestoreCommands.CreateFailover(shared)),
+                    BackupCommands.Create(shared),
                     NetworkCommands.Create(shared),
                     IngressCommands.Create(shared),
                     CertificateCommands.Create(shared),
@@ -123,7 +129,9 @@ internal static class CommandTree
                 "Cluster",
                 [
                     NodeCommands.Create(shared),
-                    ClusterCommands.Create(shared),
+                    ClusterCommands
+                        .Create(shared)
+                        .With(ClusterInitCommand.Create(shared), ClusterBackupCommands.Create(shared)),
                     CaCommands.Create(shared),
                     RebalanceCommand.Create(shared),
                     UnlockCommand.Create(shared),

@@ -94,7 +94,7 @@ public sealed class ClusterArchive
     {
         if (key.Id != Manifest.RecoveryKeyId)
             throw new BackupException(
-                $"Wrong recovery key: its ID is {key.Id}, but the backup needs {Manifest.RecoveryKeyId}. Use the key that 'gantry cluster backup key' printed for cluster {Manifest.ClusterId}."
+                $"Wrong recovery key: its ID is {key.Id}, but the backup needs {Manifest.RecoveryKeyId}. Use the key that 'gantry backup key' printed for cluster {Manifest.ClusterId}."
             );
 
         var body = _bytes.AsSpan(_headerLength..^SHA256.HashSizeInBytes);

@@ -41,51 +41,20 @@ public sealed class BackupSeries(IBackupStorage storage, string folder, string e
         CancellationToken ct
     )
     {
-        var written = await FindNewestAsync(since, now, ct);
+        var written = (await ListAsync(ct))
+            .Select(ParseTime)
+            .FirstOrDefault(time => time > since.AddSeconds(-1) && time <= now);
+        var added = GetPath(written ?? now);
         if (written is null)
-            await WriteAsync(now, replaced: null, write, ct);
-        await PruneAsync([this], written ?? now, keep, ct);
-        return GetLocation(written ?? now);
+            await storage.WriteAsync(added, write, ct);
+
+        // The new backup does not have the latest name if the clock was set back.
+        foreach (
+            var path in (await ListAsync(ct)).Where(path => path != added && !IsFromUndoneTime(path)).Skip(keep - 1)
+        )
+            await storage.DeleteAsync(path, ct);
+        return storage.GetLocation(added);
     }
-
-    /// <returns>The time of the newest backup in this period; null if it has none.</returns>
-    public async Task<DateTimeOffset?> FindNewestAsync(
-        DateTimeOffset since,
-        DateTimeOffset now,
-        CancellationToken ct
-    ) => (await ListAsync(ct)).Select(ParseTime).FirstOrDefault(time => time > since.AddSeconds(-1) && time <= now);
-
-    /// <summary>Writes the backup of this time.</summary>
-    /// <param name="replaced">The time of an earlier attempt's file, which is deleted afterwards; null if there is none.</param>
-    public async Task WriteAsync(
-        DateTimeOffset time,
-        DateTimeOffset? replaced,
-        Func<Stream, Task> write,
-        CancellationToken ct
-    )
-    {
-        await storage.WriteAsync(GetPath(time), write, ct);
-        if (replaced is { } earlier && GetPath(earlier) != GetPath(time))
-            await storage.DeleteAsync(GetPath(earlier), ct);
-    }
-
-    /// <summary>Deletes the oldest backups of series that belong together, after those of this time were written.</summary>
-    /// <remarks>A failed backup leaves files in only some of the series. Those must not displace parts of a whole one.</remarks>
-    public static async Task PruneAsync(
-        IReadOnlyList<BackupSeries> set,
-        DateTimeOffset added,
-        int keep,
-        CancellationToken ct
-    )
-    {
-        var expired = await Task.WhenAll(set.Select(series => series.ListExpiredAsync(added, keep, ct)));
-        var newest = expired.Min(paths => paths.Max(ParseTime) ?? DateTimeOffset.MinValue);
-        foreach (var (series, paths) in set.Zip(expired))
-            await series.DeleteAsync(paths.Where(path => ParseTime(path) <= newest), ct);
-    }
-
-    /// <summary>Returns the file name or URL of the backup of this time.</summary>
-    public string GetLocation(DateTimeOffset time) => storage.GetLocation(GetPath(time));
 
     /// <summary>Returns the paths of the backups, newest first.</summary>
     public async Task<IEnumerable<string>> ListAsync(CancellationToken ct) =>
@@ -94,18 +63,7 @@ public sealed class BackupSeries(IBackupStorage storage, string folder, string e
             .Where(path => ParseTime(path) is { } time && path == GetPath(time))
             .OrderDescending(StringComparer.Ordinal);
 
-    // The new backup does not have the latest name if the clock was set back.
-    private async Task<List<string>> ListExpiredAsync(DateTimeOffset added, int keep, CancellationToken ct) =>
-        [.. (await ListAsync(ct)).Where(path => path != GetPath(added) && !IsFromUndoneTime(path)).Skip(keep - 1)];
-
-    private async Task DeleteAsync(IEnumerable<string> paths, CancellationToken ct)
-    {
-        foreach (var path in paths)
-            await storage.DeleteAsync(path, ct);
-    }
-
-    private bool IsFromUndoneTime(string path) =>
-        ParseTime(path) is var time && time > LastRestore?.BackupCreatedAt && time < LastRestore?.ConfirmedAt;
+    private bool IsFromUndoneTime(string path) => ParseTime(path) is { } time && LastRestore?.HasUndone(time) is true;
 
     private string GetPath(DateTimeOffset time) =>
         $"{folder}/{time.UtcDateTime.ToString(TimeFormat, CultureInfo.InvariantCulture)}{extension}";

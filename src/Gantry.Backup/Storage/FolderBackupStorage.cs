@@ -27,7 +27,7 @@ public sealed class FolderBackupStorage(string root) : IBackupStorage
             RecurseSubdirectories = true,
             AttributesToSkip = FileAttributes.ReparsePoint,
         };
-        foreach (var file in Directory.Exists(root) ? Directory.GetFiles(root, PartialFile, options) : [])
+        foreach (var file in Directory.Exists(root) ? Directory.GetFiles(root, $"{PartialFile}*", options) : [])
             File.Delete(file);
     }
 
@@ -36,15 +36,13 @@ public sealed class FolderBackupStorage(string root) : IBackupStorage
             ? throw new BackupException($"'{path}' is not a valid name for a backup.")
             : Path.Join(root, path);
 
-    /// <inheritdoc/>
-    /// <remarks>Each folder takes one write at a time, which replaces what a crash has left of the previous one.</remarks>
     public Task WriteAsync(string path, Func<Stream, Task> write, CancellationToken ct) =>
         TranslateErrorsAsync(path, async location =>
         {
             var folder = Directory
                 .CreateDirectory(Path.GetDirectoryName(location)!, OwnerOnly | UnixFileMode.UserExecute)
                 .FullName;
-            var partial = Path.Combine(folder, PartialFile);
+            var partial = Path.Combine(folder, PartialFile + Path.GetRandomFileName());
             try
             {
                 await using var file = new FileStream(
@@ -66,6 +64,13 @@ public sealed class FolderBackupStorage(string root) : IBackupStorage
                 File.Delete(partial);
             }
         });
+
+    public async Task<Stream> OpenAsync(string path, CancellationToken ct)
+    {
+        var file = Stream.Null;
+        await TranslateErrorsAsync(path, location => Task.FromResult(file = File.OpenRead(location)));
+        return file;
+    }
 
     public async Task<IReadOnlyList<StoredBackup>> ListAsync(string folder, CancellationToken ct)
     {

@@ -1,6 +1,6 @@
 namespace Gantry.Backup.Storage;
 
-/// <summary>A place that keeps backups under relative paths, such as <c>shop_db/shop_data/FILE</c>.</summary>
+/// <summary>A place that keeps backups under relative paths, such as <c>CLUSTER_ID/cluster/FILE</c>.</summary>
 /// <remarks>Every operation throws <see cref="BackupException"/> if the storage fails.</remarks>
 public interface IBackupStorage
 {
@@ -9,6 +9,9 @@ public interface IBackupStorage
 
     /// <summary>Writes a backup. It becomes visible only when it is complete.</summary>
     Task WriteAsync(string path, Func<Stream, Task> write, CancellationToken ct);
+
+    /// <summary>Opens a backup for reading.</summary>
+    Task<Stream> OpenAsync(string path, CancellationToken ct);
 
     /// <summary>Lists the backups in a folder and its subfolders, in any order.</summary>
     Task<IReadOnlyList<StoredBackup>> ListAsync(string folder, CancellationToken ct);

@@ -72,7 +72,6 @@ public sealed class S3BackupStorage : IBackupStorage, IDisposable
         }
     }
 
-    /// <exception cref="BackupException">There is no such object, or the storage cannot be reached.</exception>
     public async Task<Stream> OpenAsync(string path, CancellationToken ct) =>
         (await TranslateErrorsAsync(path, _s3.GetObjectAsync(_bucket, GetKey(path), ct))).ResponseStream;
 

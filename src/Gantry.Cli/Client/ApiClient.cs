@@ -24,7 +24,7 @@ internal sealed class ApiClient(ApiClientConfiguration target, TimeProvider time
     private const string EventStream = "text/event-stream";
 
     // Long enough for a server with slow fsync; streams have no timeout.
-    private static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(60);
+    public static readonly TimeSpan CallTimeout = TimeSpan.FromSeconds(60);
 
     private readonly ServerAddressList _servers = new(target);
     private long _earliestSignature;

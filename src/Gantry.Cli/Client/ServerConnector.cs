@@ -5,6 +5,7 @@ using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Gantry.Cli.Output;
 using Gantry.Model.Threading;
+using Gantry.Model.Wire;
 
 namespace Gantry.Cli.Client;
 
@@ -181,11 +182,9 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
     // No timeout needed: the kernel answers at once, whether anybody listens or not.
     private static async Task<Stream> OpenSocketAsync(ApiAddress.UnixSocketAddress address, CancellationToken ct)
     {
-        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         try
         {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(address.Path), ct);
-            return new NetworkStream(socket, ownsSocket: true);
+            return await SocketDialer.ConnectUnixAsync(address.Path, ct);
         }
         catch (ArgumentOutOfRangeException ex)
         {
@@ -193,11 +192,6 @@ internal sealed class ServerConnector(ApiClientConfiguration target, TimeProvide
                 $"The socket path {address.Path} is too long: {ex.Message}",
                 "Start the server with a shorter --socket."
             );
-        }
-        finally
-        {
-            if (!socket.Connected)
-                socket.Dispose();
         }
     }
 

@@ -11,7 +11,11 @@ using Gantry.Model.Api;
 namespace Gantry.Cli.Commands;
 
 /// <summary>The context of one command run: the parsed arguments, the target server and the output.</summary>
-internal sealed class CommandContext(ParseResult parseResult, SharedArguments shared)
+internal sealed class CommandContext(
+    ParseResult parseResult,
+    SharedArguments shared,
+    ApiClientConfiguration? target = null
+)
 {
     private static readonly OutputFormat TableForm = new OutputFormat.Table(IsWide: false);
 
@@ -28,11 +32,14 @@ internal sealed class CommandContext(ParseResult parseResult, SharedArguments sh
     public ApiClient Api => _api ??= new ApiClient(Target, Time, Printer.WriteWarning);
 
     public ApiClientConfiguration Target =>
-        ApiClientConfigurationResolver.Resolve(Get(Common.Host), Get(Common.Context), Environment.Variable);
+        target ?? ApiClientConfigurationResolver.Resolve(Get(Common.Host), Get(Common.Context), Environment.Variable);
 
     public bool IsQuiet => Get(Common.Quiet);
 
     public bool IsDryRun => Get(Common.DryRun);
+
+    /// <summary>Returns a context for the same command that talks to another server.</summary>
+    public CommandContext WithTarget(ApiClientConfiguration other) => new(parseResult, shared, other);
 
     /// <summary>Sends a change, as a dry run if <c>--dry-run</c> was given.</summary>
     public Task<T> ChangeAsync<T>(ApiRequest<T> change, CancellationToken ct) =>

@@ -1,5 +1,5 @@
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Compose.Projects;
 
 namespace Gantry.Cli.Commands;
 

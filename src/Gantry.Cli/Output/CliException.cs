@@ -1,3 +1,5 @@
+using Gantry.Compose.Projects;
+
 namespace Gantry.Cli.Output;
 
 /// <summary>Ends a command with an error, printed as <c>error: …</c> and, if there is a hint, <c>hint: …</c>.</summary>
@@ -30,6 +32,17 @@ internal sealed class CliException(int exitCode, string message, string? hint = 
             "The client and the server may have different versions, or a proxy may have responded. Check with: gantry version",
             cause
         );
+
+    public static CliException FromProject(ProjectException failure)
+    {
+        var code = failure.Failure switch
+        {
+            ProjectFailure.Usage => Output.ExitCode.Usage,
+            ProjectFailure.Invalid => Output.ExitCode.Validation,
+            ProjectFailure.Unreadable or _ => Output.ExitCode.Error,
+        };
+        return new(code, failure.Message, failure.Hint, failure) { Details = failure.Details };
+    }
 
     public static CliException CreateUsageError(string message, string? hint = null) =>
         new(Output.ExitCode.Usage, message, hint);

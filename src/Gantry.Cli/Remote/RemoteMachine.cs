@@ -2,7 +2,7 @@ using Gantry.Model.Ids;
 
 namespace Gantry.Cli.Remote;
 
-/// <summary>Facts about a remote machine, as reported by look.sh.</summary>
+/// <summary>Facts about a remote machine, as reported by inspect.sh.</summary>
 /// <param name="Architecture">The kernel's name for the architecture, such as <c>x86_64</c>.</param>
 /// <param name="System">The name in the machine's os-release file.</param>
 /// <param name="Root"><c>yes</c>, <c>sudo</c> or <c>no</c>.</param>
@@ -28,6 +28,19 @@ internal sealed record RemoteMachine(
 
     public bool IsReadyForTasks => EngineVersion.Length > 0 && HasTools;
 
+    /// <summary>Whether it has git, ssh and SQLite.</summary>
+    public bool HasManagerTools { get; init; }
+
+    public bool HasSnapDocker { get; init; }
+
+    public bool HasActiveUfw { get; init; }
+
+    /// <summary>The address of its own at which the SSH connection has arrived; empty if unknown.</summary>
+    public string Address { get; init; } = "";
+
+    /// <summary>The names of the programs in Gantry's folders, such as <c>etcd</c>.</summary>
+    public IReadOnlyList<string> Programs { get; init; } = [];
+
     public static RemoteMachine Parse(string text)
     {
         // The user's shell may print greetings in between.
@@ -48,7 +61,14 @@ internal sealed record RemoteMachine(
             GetValue("gantry"),
             GetValue("server") == "yes",
             GetValue("node") is { Length: > 0 } node ? NodeId.Parse(node) : null
-        );
+        )
+        {
+            HasManagerTools = GetValue("manager_tools") == "yes",
+            HasSnapDocker = GetValue("snap") == "yes",
+            HasActiveUfw = GetValue("ufw") == "yes",
+            Address = GetValue("address"),
+            Programs = GetValue("programs").Split(' ', StringSplitOptions.RemoveEmptyEntries),
+        };
 
         string GetValue(string key) => found.GetValueOrDefault(key, "");
     }

@@ -25,6 +25,13 @@ internal sealed record RemoteScript(string Name, string Step, bool NeedsRoot)
         "start the worker",
         NeedsRoot: true
     );
+    public static readonly RemoteScript OpenFirewall = new(
+        "open-firewall.sh",
+        "open the ports in ufw",
+        NeedsRoot: true
+    );
+    public static readonly RemoteScript PutSettings = new("put-settings.sh", "save the settings", NeedsRoot: true);
+    public static readonly RemoteScript StartServer = new("start-server.sh", "start the server", NeedsRoot: true);
     public static readonly RemoteScript AwaitJoin = new("await-join.sh", "join the cluster", NeedsRoot: true);
 
     /// <summary>Reads a file that is embedded in the binary: a script or the systemd unit.</summary>

@@ -1,4 +1,5 @@
 using Gantry.Cli.Output;
+using Gantry.Model.Sources;
 using Gantry.Model.Threading;
 
 namespace Gantry.Cli.Remote;
@@ -96,7 +97,7 @@ internal sealed class RemoteShell(SshTarget target, SshSettings settings)
         }
 
         var fingerprint = settings.KnownHosts is null
-            ? SshHostKeyReader.GetPreferredFingerprint(await SshHostKeyReader.FetchKeysAsync(target, settings, ct))
+            ? SshHostKey.GetPreferredFingerprint(await SshHostKeyReader.FetchKeysAsync(target, settings, ct))
             : null;
         return new CliException(
             ExitCode.Error,

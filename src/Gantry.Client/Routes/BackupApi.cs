@@ -2,13 +2,19 @@ using Gantry.Model.Api;
 
 namespace Gantry.Client.Routes;
 
-/// <summary>The routes for backups of the cluster.</summary>
+/// <summary>The routes for backups of the cluster and of volumes.</summary>
 public static class BackupApi
 {
     public static ApiRoute<ListResponse<BackupFileItem>> List => new(HttpMethod.Get, "/v1/backups");
     public static ApiRoute<Stream> Download => new(HttpMethod.Get, "/v1/backups/archive");
     public static ApiRoute<RecoveryKeyItem> ExportRecoveryKey => new(HttpMethod.Post, "/v1/backups/recovery-key");
     public static ApiRoute<RunBackupRequest, BackupItem> Run => new(HttpMethod.Post, "/v1/backups/run");
+    public static ApiRoute<RunBackupRequest, BackupItem> Verify => new(HttpMethod.Post, "/v1/backups/verify");
+    public static ApiRoute<RestoreBackupRequest, RestorePlan> Restore => new(HttpMethod.Post, "/v1/backups/restore");
+    public static ApiRoute<Stream> ReadFile => new(HttpMethod.Get, "/v1/backups/{backup}/file");
+    public static ApiRoute<BackupFileItem> Remove => new(HttpMethod.Delete, "/v1/backups/{backup}");
+    public static ApiRoute<RecoveryKeyItem> RotateRecoveryKey =>
+        new(HttpMethod.Post, "/v1/backups/recovery-key/rotate");
     public static ApiRoute<BackupSettingsRequest, BackupItem> Configure => new(HttpMethod.Post, "/v1/backups/settings");
     public static ApiRoute<ConfirmRestoreRequest, RestoreItem> ConfirmRestore =>
         new(HttpMethod.Post, "/v1/cluster/restore/confirm");

@@ -19,6 +19,10 @@ public static class IngressApi
     public static ApiRoute<IngressCertificateItem> GetCertificate => new(HttpMethod.Get, "/v1/certificates/{name}");
     public static ApiRoute<PutCertificateRequest, IngressCertificateItem> PutCertificate =>
         new(HttpMethod.Put, "/v1/certificates/{name}");
+    public static ApiRoute<ListResponse<DnsProviderItem>> ListDnsProviders => new(HttpMethod.Get, "/v1/dns-providers");
+    public static ApiRoute<PutDnsProviderRequest, DnsProviderItem> PutDnsProvider =>
+        new(HttpMethod.Put, "/v1/dns-providers/{domain}");
+    public static ApiRoute<DnsProviderItem> RemoveDnsProvider => new(HttpMethod.Delete, "/v1/dns-providers/{domain}");
     public static ApiRoute<IngressCertificateItem> RemoveCertificate =>
         new(HttpMethod.Delete, "/v1/certificates/{name}");
 }

@@ -10,6 +10,7 @@ public static class StackApi
     public static ApiRoute<DeployRequest, StackChangeResponse> Deploy => new(HttpMethod.Put, "/v1/stacks/{name}");
     public static ApiRoute<ChunkUploadRequest, ChunkUploadResponse> UploadChunks =>
         new(HttpMethod.Post, "/v1/stacks/{name}/chunks");
+    public static ApiRoute<StackKeyItem> CreateKey => new(HttpMethod.Post, "/v1/stacks/{name}/key");
     public static ApiRoute<StackChangeResponse> Redeploy => new(HttpMethod.Post, "/v1/stacks/{name}/redeploy");
     public static ApiRoute<StackChangeResponse> RollBack => new(HttpMethod.Post, "/v1/stacks/{name}/rollback");
     public static ApiRoute<StackChangeResponse> Stop => new(HttpMethod.Post, "/v1/stacks/{name}/stop");

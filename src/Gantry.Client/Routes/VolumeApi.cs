@@ -15,6 +15,8 @@ public static class VolumeApi
     public static ApiRoute<VolumeItem> CancelMove => new(HttpMethod.Delete, "/v1/volumes/{volume}/move");
     public static ApiRoute<VolumeUseRequest, VolumeItem> Use => new(HttpMethod.Post, "/v1/volumes/{volume}/use");
     public static ApiRoute<VolumeResetRequest, VolumeItem> Reset => new(HttpMethod.Post, "/v1/volumes/{volume}/reset");
+    public static ApiRoute<VolumeFailoverRequest, RestorePlan> FailOver =>
+        new(HttpMethod.Post, "/v1/volumes/{volume}/failover");
     public static ApiRoute<Stream> BackUp => new(HttpMethod.Get, "/v1/volumes/{volume}/archive");
     public static ApiRoute<WebSocket> Restore => new(HttpMethod.Get, "/v1/volumes/{volume}/restore");
 }

@@ -30,5 +30,8 @@ internal sealed record DeclaredStackResources(
     /// </summary>
     public HashSet<string> IpcHosts { get; } = [];
 
+    /// <summary>A secret for each variable of the encrypted env files.</summary>
+    public List<SecretSpec> EnvFileSecrets { get; } = [];
+
     public string GetFullName(string key) => $"{StackName}_{key}";
 }

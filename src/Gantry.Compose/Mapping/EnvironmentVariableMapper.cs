@@ -1,6 +1,8 @@
 using Gantry.Compose.Interpolation;
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
+using Gantry.Model.Secrets;
+using Gantry.Model.Stacks;
 
 namespace Gantry.Compose.Mapping;
 
@@ -72,15 +74,50 @@ internal static class EnvironmentVariableMapper
             return;
         }
 
+        if (SopsFile.FindFormat(file) is { } format)
+        {
+            if (format == SopsFile.Dotenv && !declaration.IsRaw)
+                AddSecrets(service, file);
+            else
+                item.ReportError(
+                    "bad_env_file",
+                    $"The encrypted file {ComposeProblemCollector.Quote(path)} cannot be read as an env file.",
+                    "Give it a name that ends with .env before you encrypt it, and remove `format`."
+                );
+            return;
+        }
+
         var parsed = declaration.IsRaw
             ? DotenvParser.ParseRaw(file.Path, file.Content, FindVariable)
             : DotenvParser.Parse(file.Path, file.Content, FindVariable, service.FileEnvironment);
         item.Log.AddErrors(parsed.Problems);
         foreach (var (name, text) in parsed.Values)
+        {
             service.FileEnvironment[name] = text;
+            service.FileSecrets.Remove(name);
+        }
 
         string? FindVariable(string name) =>
             service.Scope.Bundle.Variables.GetValueOrDefault(name) ?? FindDeclaredValue(service, name);
+    }
+
+    private static void AddSecrets(ServiceDeclaration service, BundleFile file)
+    {
+        var path = PathNormalizer.Clean(file.Path);
+        var prefix = string.Concat(path.Select(c => char.IsAsciiLetterOrDigit(c) || c is '.' or '_' ? c : '-'));
+        foreach (var name in SopsFile.ListVariables(file))
+        {
+            var secret = service.Scope.GetFullName($"{prefix.TrimStart('.', '-', '_')}.{name}");
+            if (service.Scope.EnvFileSecrets.Exists(other => other.Name == secret && other.File != path))
+                service.Value.ReportError(
+                    "conflict",
+                    $"Two encrypted env files would be stored as the secret {secret}.",
+                    "Rename one of them."
+                );
+            service.Scope.EnvFileSecrets.Add(new SecretSpec(secret) { File = path, Variable = name });
+            service.FileSecrets[name] = secret;
+            service.FileEnvironment.Remove(name);
+        }
     }
 
     // The value in `environment`, even if that comes later in the service.

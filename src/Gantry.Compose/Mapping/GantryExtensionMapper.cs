@@ -47,6 +47,7 @@ internal static class GantryExtensionMapper
             ["backup"] = static (s, v) => s.Backup = VolumeBackupPolicyMapper.Read(v),
             ["cron"] = static (s, v) => s.Cron = CronPolicyMapper.Read(v),
             ["disk"] = static (s, v) => s.DiskBytes = v.ReadByteSize() ?? 0,
+            ["image_update"] = static (s, v) => s.ImageUpdate = ImageUpdatePolicyMapper.Read(v),
             ["ingress"] = IngressRouteMapper.Read,
             ["job"] = static (s, v) => s.Job = JobPolicyMapper.Read(v),
             ["node_loss"] = static (s, v) => s.NodeLoss = NodeLossPolicyMapper.Read(v),
@@ -58,6 +59,7 @@ internal static class GantryExtensionMapper
                     AddProbe(s, item);
             },
             ["release"] = RolloutPolicyMapper.Read,
+            ["standby"] = static (s, v) => s.Standby = StandbyPolicyMapper.Read(v),
             ["secret_env"] = SecretMountMapper.ReadVariables,
             ["strategy"] = static (s, v) =>
                 s.Placement = v.TryChoice(SchedulingStrategyNames.All, out var strategy)

@@ -168,14 +168,13 @@ internal static class IngressRouteMapper
 
         foreach (
             var (_, value) in routes.Where(r =>
-                r.Route.Tls is IngressTlsKeywords.Auto or IngressTlsKeywords.Internal
-                && (r.Route.Hosts.Count == 0 || r.Route.Hosts.Any(IngressHostNameNormalizer.IsWildcard))
+                r.Route.Tls is IngressTlsKeywords.Auto or IngressTlsKeywords.Internal && r.Route.Hosts.Count == 0
             )
         )
             value.ReportError(
                 "bad_tls",
                 $"{value.Path} needs fully qualified host names (such as app.example.com) to get a certificate.",
-                "Set `host:` to names without a wildcard, or set `tls:` to the name of a stored certificate: gantry certificate create NAME --cert FILE --key FILE."
+                "Set `host:`, or set `tls:` to the name of a stored certificate: gantry certificate create NAME --cert FILE --key FILE."
             );
         return [.. routes.Select(r => CompleteRoute(r.Route, service, ports.FirstOrDefault()))];
     }

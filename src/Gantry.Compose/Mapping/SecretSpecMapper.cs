@@ -8,6 +8,14 @@ internal static class SecretSpecMapper
 {
     private static readonly string[] Sources = ["file", "environment", "driver"];
 
+    public static readonly ComposeKeyTable<ImmutableRecordBuilder<SecretSpec>> ExtensionTable = new(
+        "secrets.*.x-gantry",
+        new Dictionary<string, Action<ImmutableRecordBuilder<SecretSpec>, YamlValue>>
+        {
+            ["variable"] = static (d, v) => d.Value = d.Value with { Variable = v.ReadNonEmptyString() },
+        }
+    );
+
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<SecretSpec>> Table = new(
         "secrets.*",
         new Dictionary<string, Action<ImmutableRecordBuilder<SecretSpec>, YamlValue>>
@@ -21,6 +29,7 @@ internal static class SecretSpecMapper
             ["name"] = static (d, v) =>
                 d.Value = d.Value with { Name = ExternalResourceMapper.ReadName(v) ?? d.Value.Name },
             ["template_driver"] = static (d, v) => d.Value = d.Value with { TemplateDriver = v.ReadOptionalString() },
+            ["x-gantry"] = static (d, v) => ExtensionTable.Read(v, d),
         }
     );
 
@@ -42,6 +51,8 @@ internal static class SecretSpecMapper
                 $"{value.Path} has driver_opts, but no driver.",
                 "Add `driver`, or remove `driver_opts`."
             );
+        if (builder.Value is { File: null, Variable: not null })
+            value.ReportError("conflict", $"{value.Path} names a variable, but no file that has it.", "Add `file`.");
         return builder.Value;
     }
 }

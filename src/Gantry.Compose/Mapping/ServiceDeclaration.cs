@@ -90,6 +90,10 @@ internal sealed class ServiceDeclaration(string name, YamlValue value, DeclaredS
 
     public ValueWithPosition<VolumeBackupPolicy>? Backup { get; set; }
 
+    public ValueWithPosition<StandbyPolicy>? Standby { get; set; }
+
+    public ImageUpdatePolicy? ImageUpdate { get; set; }
+
     public ValueWithPosition<string>? ContainerName { get; set; }
 
     public List<GenericResource> GenericResources { get; } = [];
@@ -119,6 +123,18 @@ internal sealed class ServiceDeclaration(string name, YamlValue value, DeclaredS
 
     /// <summary>The value of <c>x-gantry.secret_env</c>.</summary>
     public List<SecretOrConfigMount> SecretVariables { get; } = [];
+
+    /// <summary>The names of the secrets for the variables of encrypted env files, by variable.</summary>
+    public Dictionary<string, string> FileSecrets { get; } = [];
+
+    /// <summary>Lists all secrets that are variables. Those of env files give way to every other way to set one.</summary>
+    public IEnumerable<SecretOrConfigMount> GetSecretVariables() =>
+        SecretVariables.UnionBy(
+            FileSecrets
+                .Where(secret => !Environment.ContainsKey(secret.Key))
+                .Select(secret => new SecretOrConfigMount(secret.Value, secret.Key) { IsVariable = true }),
+            secret => secret.Target
+        );
 
     public SortedDictionary<string, string> FileEnvironment { get; } = new(StringComparer.Ordinal);
 

@@ -50,7 +50,7 @@ internal sealed class ServiceSpecBuilder(
                 [
                     .. declaration
                         .Container.Secrets.Concat(
-                            declaration.SecretVariables.OrderBy(s => s.Target, StringComparer.Ordinal)
+                            declaration.GetSecretVariables().OrderBy(s => s.Target, StringComparer.Ordinal)
                         )
                         .Select(WithDriver),
                 ],
@@ -87,9 +87,11 @@ internal sealed class ServiceSpecBuilder(
             Job = declaration.Job?.Settings,
             Cron = declaration.Cron,
             Backup = VolumeBackupPolicyMapper.Complete(declaration, container, Mode),
+            Standby = StandbyPolicyMapper.Complete(declaration, Mode),
             ContainerName = declaration.ContainerName?.Value,
             Links = [.. declaration.Links.Select(l => l.Link).Where(l => active.ContainsKey(l.Service))],
             Labels = declaration.DeployLabels,
+            ImageUpdate = declaration.ImageUpdate,
             Autoscale = declaration.Autoscale?.Value,
         };
         AutoscalePolicyMapper.Check(declaration, spec, active.Values);

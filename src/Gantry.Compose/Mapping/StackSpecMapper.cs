@@ -60,7 +60,11 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
             GetUsedVolumes(scope, services, active.Values)
         )
         {
-            Secrets = FilterUsed(scope.DeclaredSecrets.Values, s => s.Name, GetSecretNames(services)),
+            Secrets = FilterUsed(
+                scope.DeclaredSecrets.Values.Concat(scope.EnvFileSecrets),
+                s => s.Name,
+                GetSecretNames(services)
+            ),
             Configs = FilterUsed(
                 scope.DeclaredConfigs.Values,
                 c => c.Name,

@@ -40,6 +40,9 @@ internal static class SupportedComposeKeys
         AutoscalePolicyMapper.Table,
         CronPolicyMapper.Table,
         VolumeBackupPolicyMapper.Table,
+        VolumeBackupPolicyMapper.DrillTable,
+        StandbyPolicyMapper.Table,
+        ImageUpdatePolicyMapper.Table,
         IngressRouteMapper.Table,
         IngressRouteMapper.ForwardAuthTable,
         IngressRouteMapper.HeadersTable,
@@ -76,6 +79,7 @@ internal static class SupportedComposeKeys
         VolumeSpecMapper.ExtensionTable,
         VolumeSpecMapper.SharedTable,
         SecretSpecMapper.Table,
+        SecretSpecMapper.ExtensionTable,
         ConfigSpecMapper.Table,
     ];
 }

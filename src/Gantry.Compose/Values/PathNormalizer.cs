@@ -1,7 +1,7 @@
 namespace Gantry.Compose.Values;
 
 /// <summary>Handles paths as text: opens nothing and follows no links.</summary>
-internal static class PathNormalizer
+public static class PathNormalizer
 {
     /// <returns>The absolute host path; null if it is relative to an unknown folder or to one on Windows.</returns>
     public static string? Resolve(string path, string? projectDirectory, string? home)

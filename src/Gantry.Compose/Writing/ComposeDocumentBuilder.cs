@@ -131,7 +131,10 @@ internal static class ComposeDocumentBuilder
                 .Add("environment", secret.Environment is not null, () => WriteText(secret.Environment!))
                 .Add("file", secret.File is not null, () => WriteText(secret.File!))
                 .Add("labels", secret.Labels.Count > 0, () => WriteTexts(secret.Labels))
-                .Add("template_driver", secret.TemplateDriver is not null, () => WriteText(secret.TemplateDriver!));
+                .Add("template_driver", secret.TemplateDriver is not null, () => WriteText(secret.TemplateDriver!))
+                .Add("x-gantry", secret.Variable is not null, () =>
+                    new JsonObject { ["variable"] = WriteText(secret.Variable!) }
+                );
 
     private static JsonObject WriteConfig(ConfigSpec config) =>
         config.External

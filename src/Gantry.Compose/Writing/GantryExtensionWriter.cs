@@ -20,6 +20,13 @@ internal static class GantryExtensionWriter
             .Add("disk", service.Container.Reservation.DiskBytes > 0, () =>
                 WriteBytes(service.Container.Reservation.DiskBytes)
             )
+            .Add("image_update", service.ImageUpdate is not null, () =>
+                new JsonObject
+                {
+                    ["action"] = service.ImageUpdate!.Deploys ? "deploy" : "notify",
+                    ["schedule"] = WriteText(service.ImageUpdate.Schedule),
+                }
+            )
             .Add("ingress", service.Ingress.Count > 0, () =>
                 new JsonArray([.. service.Ingress.Select(r => IngressRouteWriter.ToJson(r, stack))])
             )
@@ -32,6 +39,7 @@ internal static class GantryExtensionWriter
                 new JsonArray([.. service.Container.Probes.Select(ToJson)])
             )
             .Add("release", service.Release is not null, () => ToJson(service.Release!))
+            .Add("standby", service.Standby is not null, () => ToJson(service.Standby!))
             .Add("secret_env", service.Container.Secrets.Any(s => s.IsVariable), () =>
                 new JsonObject(
                     service
@@ -65,13 +73,32 @@ internal static class GantryExtensionWriter
             )
             .Add("warm_up", policy.WarmUp is not null, () => WriteDuration(policy.WarmUp!.Value));
 
+    private static JsonObject ToJson(StandbyPolicy standby) =>
+        new JsonObject { ["interval"] = WriteDuration(standby.Interval) }.Add(
+            "max_pause",
+            standby.MaxPause is not null,
+            () => WriteDuration(standby.MaxPause!.Value)
+        );
+
+    private static JsonObject ToJson(DrillPolicy drill) =>
+        new JsonObject { ["schedule"] = WriteText(drill.Schedule) }
+            .Add("command", drill.Command is not null, () => WriteTexts(drill.Command!))
+            .Add("timeout", drill.Timeout is not null, () => WriteDuration(drill.Timeout!.Value))
+            .Add("wait_healthy", drill.SkipsHealthCheck, () => false);
+
     private static JsonObject ToJson(VolumeBackupPolicy backup, StackSpec stack) =>
         new JsonObject { ["keep"] = backup.Keep, ["schedule"] = WriteText(backup.Schedule) }
             .Add("command", backup.Command is not null, () => WriteTexts(backup.Command!))
+            .Add("dump", backup.Dump is not null, () => WriteTexts(backup.Dump!))
+            .Add("keep_daily", backup.KeepDaily > 0, () => backup.KeepDaily)
+            .Add("keep_hourly", backup.KeepHourly > 0, () => backup.KeepHourly)
+            .Add("keep_monthly", backup.KeepMonthly > 0, () => backup.KeepMonthly)
+            .Add("keep_weekly", backup.KeepWeekly > 0, () => backup.KeepWeekly)
             .Add("max_pause", backup.MaxPause is not null, () => WriteDuration(backup.MaxPause!.Value))
             .Add("pause", backup.Pause, () => true)
             .Add("timeout", backup.Timeout is not null, () => WriteDuration(backup.Timeout!.Value))
             .Add("timezone", backup.TimeZone is not null, () => WriteText(backup.TimeZone!))
+            .Add("verify", backup.Verify is not null, () => ToJson(backup.Verify!))
             .Add("volumes", backup.Volumes is not null, () =>
                 WriteTexts(backup.Volumes!.Select(name => GetVolumeKey(name, stack)))
             );

@@ -44,6 +44,7 @@ public sealed partial class IngressServer(
     private readonly CertificateTable _certificates = new();
     private readonly ServiceRequestCounters _counters = new(time);
     private readonly PublicListenerOptions _listeners = new();
+    private readonly ProxyProtocolMiddleware _proxyProtocol = new(time);
     private RequestHandler? _handler;
     private IngressStatus _status = new("", IngressStatus.GetProgramIdentity(Environment.ProcessPath ?? ""));
 
@@ -104,11 +105,12 @@ public sealed partial class IngressServer(
     {
         _listeners.Configure(kestrel);
         if (sockets.Http is { } plain)
-            kestrel.ListenHandle(plain);
+            kestrel.ListenHandle(plain, UseProxyProtocol);
         if (sockets.Https is { } secure)
         {
             kestrel.ListenHandle(secure, listen =>
             {
+                UseProxyProtocol(listen);
                 listen.Use(next =>
                     async connection =>
                     {
@@ -121,6 +123,9 @@ public sealed partial class IngressServer(
             });
         }
     }
+
+    private void UseProxyProtocol(ListenOptions listen) =>
+        listen.Use(next => connection => _proxyProtocol.InvokeAsync(connection, next));
 
     private WebApplication BuildQuicApplication(IPEndPoint address)
     {
@@ -204,6 +209,7 @@ public sealed partial class IngressServer(
         try
         {
             _listeners.Use(next.Limits ?? IngressLimits.Default);
+            _proxyProtocol.Use(next.ProxyProtocolPeers ?? []);
             _certificates.Use(next.Certificates, next.Challenges);
             _handler!.Use(_tables.Build(next), next);
             _status = _status with { Config = IngressStatus.ComputeHash(config) };

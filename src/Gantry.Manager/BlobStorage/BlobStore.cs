@@ -27,6 +27,9 @@ internal sealed class BlobStore(string dataDirectory, TimeProvider time)
     private long? _usedBytes;
     private int _lastDraft;
 
+    /// <summary>Has a file for each blob, named after the hexadecimal part of its digest.</summary>
+    public string Folder => _blobs;
+
     /// <summary>Raised when a blob is added or deleted.</summary>
     public ChangeSignal Changed { get; } = new();
 

@@ -48,6 +48,9 @@ internal sealed record Caller(string Name, AccessLevel Access)
     /// <summary>Identifies the key in the node's certificate, if the caller is a node.</summary>
     public string? KeyHash { get; init; }
 
+    /// <summary>Whether the caller is the git repository of a stack, whose rules are options of its deploy.</summary>
+    public bool IsRepository { get; init; }
+
     /// <param name="stack">The stack, or null for the whole cluster.</param>
     public AccessLevel GetAccessLevel(string? stack) =>
         Stack is not null && stack != Stack ? AccessLevel.Self
@@ -122,6 +125,11 @@ internal sealed record Caller(string Name, AccessLevel Access)
         Access < AccessLevel.Operate ? [.. privileges.Where(p => !p.IsAllowedBy(AllowRules))] : [];
 
     // Quote the values: they come from the caller, and an administrator will paste the hint into a shell.
-    private string FormatRuleHint(List<Privilege> denied) =>
-        $"An administrator can allow it with: gantry user update {Name} {string.Join(' ', denied.Select(p => $"--allow-add '{p.Rule.Replace("'", "'\\''", StringComparison.Ordinal)}'").Distinct())}";
+    private string FormatRuleHint(List<Privilege> denied)
+    {
+        var (advice, option) = IsRepository
+            ? ("An operator can allow it by repeating 'gantry deploy --git' with:", "--allow")
+            : ($"An administrator can allow it with: gantry user update {Name}", "--allow-add");
+        return $"{advice} {string.Join(' ', denied.Select(p => $"{option} '{p.Rule.Replace("'", "'\\''", StringComparison.Ordinal)}'").Distinct())}";
+    }
 }

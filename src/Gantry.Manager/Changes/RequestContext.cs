@@ -10,5 +10,9 @@ internal sealed record RequestContext(Caller Caller, bool IsDryRun = false)
     public RequestContext(Actor actor)
         : this(new Caller(actor.Name, AccessLevel.Self) { Address = actor.Address }) { }
 
-    public Actor Actor => Caller.Actor;
+    /// <summary>Whether no person sees the warnings, as after a push to a repository.</summary>
+    public bool IsUnattended { get; init; }
+
+    /// <summary>Who the events name. It stays when <see cref="Caller"/> is replaced, to act with fewer rights.</summary>
+    public Actor Actor { get; } = Caller.Actor;
 }

@@ -1,5 +1,6 @@
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
+using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Changes;
@@ -20,6 +21,8 @@ internal static class StackChangeExtensions
                 UpdatedBy = context.Actor.Name,
             }
         );
+        if (context.Tx.State.FindByName<GitSource>(name) is { } source)
+            context.Tx.Remove(source);
         var deployment = context.Begin(DeploymentTrigger.Remove, name, null, stack.Revision, stack.Revision);
         context.RecordEvent(
             EventType.StackRemoving,

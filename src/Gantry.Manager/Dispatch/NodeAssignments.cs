@@ -276,15 +276,24 @@ internal sealed record NodeAssignments(
     private static bool IsLosingVolume(Snapshot state, ServiceTask task) =>
         task.NodeId is { } node && state.GetUses(task).Any(use => VolumeHomeDecision.MustStop(state, use, task, node));
 
-    // The target of a volume move gets the images before the tasks stop.
+    // The target of a move, and the node of a standby copy, get the images ahead of the task.
     private static IEnumerable<ServiceTask> FindPresentAndArriving(Snapshot state, NodeId node) =>
         state
             .GetTasksOnNode(node)
             .Concat(
                 state.Volumes.SelectMany(volume =>
-                    volume.Move is { IsActive: true } move && move.To == node
-                        ? state.FindHolders(move.From, [volume])
-                        : []
+                    volume switch
+                    {
+                        { Move: { IsActive: true } move } when move.To == node => state.FindHolders(
+                            move.From,
+                            [volume]
+                        ),
+                        { Standby: { } standby, Homes: [var home, ..] } when standby.Node == node => state.FindHolders(
+                            home.Node,
+                            [volume]
+                        ),
+                        _ => [],
+                    }
                 )
             );
 

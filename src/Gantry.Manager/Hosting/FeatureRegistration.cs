@@ -25,8 +25,10 @@ using Gantry.Manager.Features.S3;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Services;
 using Gantry.Manager.Features.SingleSignOn;
+using Gantry.Manager.Features.Sources;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Features.Standalone;
+using Gantry.Manager.Features.Standbys;
 using Gantry.Manager.Features.Tasks;
 using Gantry.Manager.Features.Telemetry;
 using Gantry.Manager.Features.Upgrades;
@@ -45,6 +47,7 @@ internal static class FeatureRegistration
             .AddAudit()
             .AddAutoscaling()
             .AddBackups()
+            .AddStandbys()
             .AddCluster()
             .AddConditions()
             .AddDeployments()
@@ -68,6 +71,7 @@ internal static class FeatureRegistration
             .AddSecrets()
             .AddServices()
             .AddSingleSignOn()
+            .AddSources()
             .AddStacks()
             .AddStandalone()
             .AddTasks()

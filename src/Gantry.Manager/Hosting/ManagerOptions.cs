@@ -5,6 +5,7 @@ using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
+using Gantry.Model.Backups.Restic;
 using Gantry.Model.Ids;
 
 namespace Gantry.Manager.Hosting;
@@ -26,6 +27,8 @@ internal sealed record ManagerOptions
 
     /// <summary>Where the manager keeps its own backups.</summary>
     public required FolderBackupStorage Backups { get; init; }
+
+    public required ResticProgram Restic { get; init; }
 
     public required ServerRuntimeStatus Status { get; init; }
 

@@ -34,6 +34,7 @@ internal static class ManagerServices
             .AddSingleton(options.Token)
             .AddSingleton(options.Blobs)
             .AddSingleton(options.Backups)
+            .AddSingleton(options.Restic)
             .AddSingleton(options.Status)
             .AddSingleton(options.ListManagers)
             .AddSingleton(options.Ids)

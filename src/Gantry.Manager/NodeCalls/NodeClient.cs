@@ -29,13 +29,13 @@ internal sealed class NodeClient(
 
     /// <summary>Returns the result of a command. Cancelling the call cancels the command.</summary>
     public Task<T> CallAsync<T>(NodeId node, NodeCommand<T> command, CancellationToken ct) =>
-        CallAsync(node, command, onOutput: _ => Task.CompletedTask, ct);
+        CallAsync(node, command, onUpdate: _ => Task.CompletedTask, ct);
 
-    /// <param name="onOutput">Gets each line that the command prints.</param>
+    /// <param name="onUpdate">Gets each line that the command prints, and its progress.</param>
     public Task<T> CallAsync<T>(
         NodeId node,
         NodeCommand<T> command,
-        Func<string, Task> onOutput,
+        Func<NodeCommandResponse, Task> onUpdate,
         CancellationToken ct
     ) =>
         RunAsync(
@@ -44,7 +44,7 @@ internal sealed class NodeClient(
             async token =>
             {
                 await using var stream = await open(node, token);
-                return (await SendAsync(node, stream, command, onOutput, token)).ReadResult<T>();
+                return (await SendAsync(node, stream, command, onUpdate, token)).ReadResult<T>();
             },
             ct
         );
@@ -107,7 +107,7 @@ internal sealed class NodeClient(
                 var stream = await open(node, token);
                 try
                 {
-                    await SendAsync(node, stream, command, onOutput: _ => Task.CompletedTask, token);
+                    await SendAsync(node, stream, command, onUpdate: _ => Task.CompletedTask, token);
                     return stream;
                 }
                 catch
@@ -127,7 +127,7 @@ internal sealed class NodeClient(
         NodeId node,
         Stream stream,
         NodeCommand command,
-        Func<string, Task> onOutput,
+        Func<NodeCommandResponse, Task> onUpdate,
         CancellationToken ct
     )
     {
@@ -142,10 +142,10 @@ internal sealed class NodeClient(
                     IsTransient = response.IsTransient,
                     IsRefused = response.IsRefused,
                 };
-            if (response.Output is null)
+            if (response is { Output: null, Progress: null })
                 return response;
 
-            await onOutput(response.Output);
+            await onUpdate(response);
         }
     }
 

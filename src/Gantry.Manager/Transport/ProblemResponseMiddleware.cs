@@ -4,6 +4,7 @@ using Gantry.Backup;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Backups.Restic;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Http;
@@ -128,9 +129,8 @@ internal sealed partial class ProblemResponseMiddleware(ILogger<ProblemResponseM
                 "invalid_request",
                 bad.Message
             ),
-            BackupException or NodeOperationException { IsTransient: false } => ApiProblemFactory.CreateRefused(
-                failure.Message
-            ),
+            BackupException or ResticException or NodeOperationException { IsTransient: false } =>
+                ApiProblemFactory.CreateRefused(failure.Message),
             WorkerConnectionException or NodeOperationException => ApiProblemFactory.CreateWorkerUnreachable(
                 failure.Message
             ),

@@ -11,6 +11,8 @@ using Gantry.Model.Notifications;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Provisioning;
 using Gantry.Model.Registries;
+using Gantry.Model.Secrets;
+using Gantry.Model.Sources;
 using Gantry.Model.Upgrades;
 
 namespace Gantry.Model.Api;
@@ -126,6 +128,8 @@ namespace Gantry.Model.Api;
 [JsonSerializable(typeof(ListResponse<ResourceItem>))]
 [JsonSerializable(typeof(WatchEvent<ResourceItem>))]
 [JsonSerializable(typeof(ResourceUsageHistory))]
+[JsonSerializable(typeof(RestoreBackupRequest))]
+[JsonSerializable(typeof(RestorePlan))]
 [JsonSerializable(typeof(RunBackupRequest))]
 [JsonSerializable(typeof(RunTaskRequest))]
 [JsonSerializable(typeof(S3AccessItem))]
@@ -149,6 +153,20 @@ namespace Gantry.Model.Api;
 [JsonSerializable(typeof(ListResponse<Silence>))]
 [JsonSerializable(typeof(WatchEvent<Silence>))]
 [JsonSerializable(typeof(SilenceRequest))]
+[JsonSerializable(typeof(Certificates.DnsProvider))]
+[JsonSerializable(typeof(DnsProviderItem))]
+[JsonSerializable(typeof(PutDnsProviderRequest))]
+[JsonSerializable(typeof(ListResponse<DnsProviderItem>))]
+[JsonSerializable(typeof(WatchEvent<DnsProviderItem>))]
+[JsonSerializable(typeof(Services.ImageCheck))]
+[JsonSerializable(typeof(GitSource))]
+[JsonSerializable(typeof(GitCredentials))]
+[JsonSerializable(typeof(PutSourceRequest))]
+[JsonSerializable(typeof(SourceItem))]
+[JsonSerializable(typeof(ListResponse<SourceItem>))]
+[JsonSerializable(typeof(WatchEvent<SourceItem>))]
+[JsonSerializable(typeof(StackKey))]
+[JsonSerializable(typeof(StackKeyItem))]
 [JsonSerializable(typeof(SsoTokenRequest))]
 [JsonSerializable(typeof(StackChangeResponse))]
 [JsonSerializable(typeof(StackConfig))]
@@ -179,6 +197,7 @@ namespace Gantry.Model.Api;
 [JsonSerializable(typeof(VolumeDiskUsageResponse))]
 [JsonSerializable(typeof(ListResponse<VolumeItem>))]
 [JsonSerializable(typeof(WatchEvent<VolumeItem>))]
+[JsonSerializable(typeof(VolumeFailoverRequest))]
 [JsonSerializable(typeof(VolumeMoveRequest))]
 [JsonSerializable(typeof(VolumeResetRequest))]
 [JsonSerializable(typeof(VolumeUseRequest))]

@@ -1,6 +1,16 @@
+using Gantry.Model.Backups;
+
 namespace Gantry.Model.Api;
 
-/// <summary>A scheduled backup that is kept on the manager or in S3.</summary>
-/// <param name="Name"><c>cluster</c>, or the full name of the service whose volume it holds.</param>
-/// <param name="Location">A file on the manager, or an S3 URL.</param>
-public sealed record BackupFileItem(string Name, string Location, long Bytes, DateTimeOffset CreatedAt);
+/// <summary>A backup that is kept on a manager or in S3.</summary>
+/// <param name="Name"><c>cluster</c>, or the full name of the service whose volumes it holds.</param>
+/// <param name="Location">A file or a restic repository: a path on the manager, or an S3 URL.</param>
+/// <param name="Bytes">The size of its content.</param>
+public sealed record BackupFileItem(string Name, string Location, long Bytes, DateTimeOffset CreatedAt)
+{
+    /// <summary>Null if the backup is a file.</summary>
+    public VolumeBackup? Backup { get; init; }
+
+    /// <summary>Whether it is stored on the machine that had the data.</summary>
+    public bool IsOnSameMachine { get; init; }
+}

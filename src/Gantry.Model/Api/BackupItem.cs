@@ -1,10 +1,12 @@
+using Gantry.Model.NodeOperations;
+
 namespace Gantry.Model.Api;
 
 /// <summary>The scheduled backups of the cluster, or of the volumes of one service.</summary>
 /// <param name="Name"><c>cluster</c>, or the full name of a service.</param>
 /// <param name="Schedule">A cron expression, or <c>off</c>.</param>
-/// <param name="Keep">How many backups are kept.</param>
-/// <param name="Locations">The files and URLs of the last good backup.</param>
+/// <param name="Keep">How many of the newest backups are kept.</param>
+/// <param name="Locations">The files, URLs or IDs of the last good backup.</param>
 public sealed record BackupItem(string Name, string Schedule, int Keep, IReadOnlyList<string> Locations)
 {
     /// <summary>When the last good backup was made; null if there is none.</summary>
@@ -21,4 +23,25 @@ public sealed record BackupItem(string Name, string Schedule, int Keep, IReadOnl
 
     /// <summary>Why the last attempt failed; null if it succeeded.</summary>
     public string? Problem { get; init; }
+
+    /// <summary>What the last good backup lacks; null if it lacks nothing.</summary>
+    public string? Warning { get; init; }
+
+    /// <summary>What else is kept, for example <c>7 daily, 4 weekly</c>; null if nothing is.</summary>
+    public string? AlsoKeeps { get; init; }
+
+    /// <summary>Null unless data is being uploaded.</summary>
+    public TransferProgress? Progress { get; init; }
+
+    /// <summary>Whether the last good backup is stored only on the machine that has the data.</summary>
+    public bool IsOnSameMachine { get; init; }
+
+    /// <summary>Its test restores; null if none is planned, and none was made.</summary>
+    public DrillItem? Drill { get; init; }
 }
+
+/// <summary>The test restores of the backups of the cluster, or of one service.</summary>
+/// <param name="LastSuccessAt">When the last one that passed began; null if none has.</param>
+/// <param name="Duration">How long that one took.</param>
+/// <param name="Problem">Why the last one failed; null if it passed.</param>
+public sealed record DrillItem(bool IsInProgress, DateTimeOffset? LastSuccessAt, TimeSpan? Duration, string? Problem);

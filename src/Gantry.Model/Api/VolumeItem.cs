@@ -49,6 +49,18 @@ public sealed record VolumeItem(
     /// <summary>The move that is under way, or the last one. Null: it was never moved.</summary>
     public VolumeMoveItem? Move { get; init; }
 
+    /// <summary>When the newest backup of it, or dump of its service, began; null if there is none.</summary>
+    public DateTimeOffset? BackedUpAt { get; init; }
+
+    /// <summary>Whether a service keeps data in it that has no backup.</summary>
+    public bool LacksBackup { get; init; }
+
+    /// <summary>The node that has its standby copy; null if there is none.</summary>
+    public string? StandbyNode { get; init; }
+
+    /// <summary>The standby copy has everything that was written before this time.</summary>
+    public DateTimeOffset? StandbySyncedAt { get; init; }
+
     public IReadOnlyDictionary<string, string> Labels
     {
         get;

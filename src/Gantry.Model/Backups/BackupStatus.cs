@@ -1,11 +1,19 @@
 namespace Gantry.Model.Backups;
 
-/// <summary>The stored results of the backups of the cluster, or of the volumes of one service.</summary>
-/// <param name="Name"><see cref="Cluster"/>, or the full name of a service.</param>
+/// <summary>The stored results of some recurring work on backups.</summary>
+/// <param name="Name">
+/// For the backups themselves, <see cref="Cluster"/> or the full name of a service. Other work has a prefix before that.
+/// </param>
 public sealed record BackupStatus(string Name)
 {
     /// <summary>No service has this full name, because it has no underscore.</summary>
     public const string Cluster = "cluster";
+
+    public const string DrillPrefix = "drill/";
+    public const string StandbyPrefix = "standby/";
+
+    /// <summary>Precedes a <see cref="BackupRepository.Name"/>.</summary>
+    public const string MaintenancePrefix = "repository/";
 
     /// <summary>How many backups users have requested outside the schedule.</summary>
     public int Requests { get; init; }
@@ -30,7 +38,13 @@ public sealed record BackupStatus(string Name)
     /// <summary>The <see cref="BackupTime"/> of the last attempt that succeeded.</summary>
     public DateTimeOffset? LastSuccessAt { get; init; }
 
-    /// <summary>The files and URLs that it wrote.</summary>
+    /// <summary>What the backup of that attempt lacks; null if it lacks nothing.</summary>
+    public string? Warning { get; init; }
+
+    /// <summary>How long that attempt took.</summary>
+    public TimeSpan? Duration { get; init; }
+
+    /// <summary>The files, URLs or IDs of the backups that it made.</summary>
     public IReadOnlyList<string> Locations
     {
         get;

@@ -11,11 +11,14 @@ public static class GeneratedIngressCertificateNames
 
     public static string GetInternalName(string host) => $"internal:{host}";
 
+    /// <summary>Returns the wildcard that covers a host: <c>*.example.com</c> for <c>app.example.com</c> and for itself.</summary>
+    public static string GetWildcard(string host) => $"*.{host.Split('.', 2)[^1]}";
+
     /// <param name="directory">The ACME server.</param>
     public static string GetAccountName(Uri directory) => $"account:{directory}";
 
     /// <returns>
-    /// For each host of the route the certificates that it may show, the best one first. Until an ACME server has
+    /// For each host of the route the certificates that it may show. Until an ACME server has
     /// issued one, the cluster's own is better than none.
     /// </returns>
     public static IEnumerable<(string Host, IReadOnlyList<string> Names)> GetCandidates(IngressRoute route) =>
@@ -23,7 +26,7 @@ public static class GeneratedIngressCertificateNames
         {
             null => [],
             IngressTlsKeywords.Auto => route.Hosts.Select(h =>
-                (h, (IReadOnlyList<string>)[GetAcmeName(h), GetInternalName(h)])
+                (h, (IReadOnlyList<string>)[GetAcmeName(h), GetAcmeName(GetWildcard(h)), GetInternalName(h)])
             ),
             IngressTlsKeywords.Internal => route.Hosts.Select(h => (h, (IReadOnlyList<string>)[GetInternalName(h)])),
             var name => route.Hosts.DefaultIfEmpty("*").Select(h => (h, (IReadOnlyList<string>)[name])),

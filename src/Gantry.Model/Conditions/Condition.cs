@@ -15,6 +15,7 @@ public sealed record Condition(string Kind, string Subject, string Type, string 
     public const string OfCluster = "cluster";
     public const string OfManager = "manager";
     public const string OfNode = "node";
+    public const string OfStack = "stack";
     public const string OfService = "service";
     public const string OfVolume = "volume";
     public const string OfCertificate = "certificate";

@@ -20,6 +20,7 @@ public static class ConditionReason
     public const string NodeIsolated = nameof(NodeIsolated);
     public const string NodeUnreachable = nameof(NodeUnreachable);
     public const string NotRenewed = nameof(NotRenewed);
+    public const string Overdue = nameof(Overdue);
     public const string PassphraseNeeded = nameof(PassphraseNeeded);
     public const string Paused = nameof(Paused);
     public const string PortInUse = nameof(PortInUse);

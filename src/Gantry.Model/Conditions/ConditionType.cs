@@ -6,9 +6,12 @@ public static class ConditionType
     public const string BackupFailed = "backup_failed";
     public const string CertificateExpiring = "certificate_expiring";
     public const string ClockAhead = "clock_ahead";
+    public const string CommitRefused = "commit_refused";
     public const string CrashLoop = "crash_loop";
     public const string DiskFilling = "disk_filling";
+    public const string DrillFailed = "drill_failed";
     public const string FrequentRestarts = "frequent_restarts";
+    public const string ImageOutdated = "image_outdated";
     public const string IngressBlocked = "ingress_blocked";
     public const string JobFailed = "job_failed";
     public const string ManagerUnhealthy = "manager_unhealthy";
@@ -21,6 +24,8 @@ public static class ConditionType
     public const string RestorePending = "restore_pending";
     public const string SecretsLocked = "secrets_locked";
     public const string ServiceDegraded = "service_degraded";
+    public const string SourceUnreachable = "source_unreachable";
+    public const string StandbyBehind = "standby_behind";
     public const string TasksRejected = "tasks_rejected";
     public const string VolumeUnavailable = "volume_unavailable";
 }

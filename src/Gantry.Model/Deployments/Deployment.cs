@@ -37,6 +37,10 @@ public sealed record Deployment(
     /// <summary>The message given by the user who requested it; null when there was none.</summary>
     public string? Message { get; init; }
 
+    /// <summary>The hash of the git commit that it deploys; null if the files came from a client.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Commit { get; init; }
+
     /// <summary>The W3C trace context of the request that started it; null unless traces are exported.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? TraceParent { get; init; }
@@ -97,6 +101,9 @@ public sealed record Deployment(
     /// them.
     /// </summary>
     public int? Replicas { get; init; }
+
+    /// <summary>Returns the message, after the short hash of its commit; null if there is neither.</summary>
+    public string? FormatMessage() => Commit is null ? Message : $"{Sources.GitCommit.Shorten(Commit)} {Message}";
 }
 
 /// <summary>A service that a failed deployment leaves at its new version, or leaves removed.</summary>

@@ -10,6 +10,8 @@ public static class EventType
 {
     public const string CaRotated = "ca.rotated";
     public const string CaRotating = "ca.rotating";
+    public const string CertificateDnsRemoved = "certificate.dns_removed";
+    public const string CertificateDnsSet = "certificate.dns_set";
     public const string CertificateFailed = "certificate.failed";
     public const string CertificateIssued = "certificate.issued";
     public const string CertificateRemoved = "certificate.removed";
@@ -79,6 +81,7 @@ public static class EventType
     public const string ServiceUpdated = "service.updated";
     public const string StackDeployed = "stack.deployed";
     public const string StackRemoved = "stack.removed";
+    public const string StackKeyCreated = "stack.key_created";
     public const string StackRemoving = "stack.removing";
     public const string StackRolledBack = "stack.rolled_back";
     public const string StackStarting = "stack.starting";
@@ -86,6 +89,8 @@ public static class EventType
     public const string TaskCrashLoop = "task.crash_loop";
     public const string TaskCrashLoopOver = "task.crash_loop_over";
     public const string TaskEngineWarned = "task.engine_warned";
+    public const string TaskConnected = "task.connected";
+    public const string TaskCopied = "task.copied";
     public const string TaskExec = "task.exec";
     public const string TaskInService = "task.in_service";
     public const string TaskLost = "task.lost";

@@ -1,20 +1,21 @@
-using Gantry.Model.Api;
 using Gantry.Model.Wire;
 
 namespace Gantry.Model.Files;
 
-/// <summary>Throws <see cref="IOException"/> before a backup fills its disk, which usually also holds a database.</summary>
+/// <summary>Throws <see cref="IOException"/> before the data that passes through it fills a disk.</summary>
+/// <param name="inner">A file on that disk, or the source of what is written there.</param>
 /// <param name="share">The part of the reserve that must stay free, up to 1.</param>
-public sealed class DiskReserveStream(Stream file, DriveInfo disk, double share) : UnseekableStream
+public sealed class DiskReserveStream(Stream inner, DriveInfo disk, double share) : UnseekableStream
 {
-    private readonly long _reserveBytes = (long)(share * DiskReserve.GetBytes(disk));
+    public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        DiskReserve.ThrowIfUsedUp(disk, buffer.Length, share);
+        return inner.ReadAsync(buffer, cancellationToken);
+    }
 
-    public override bool CanRead => false;
-
-    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default) =>
-        disk.AvailableFreeSpace - buffer.Length >= _reserveBytes
-            ? file.WriteAsync(buffer, cancellationToken)
-            : throw new IOException(
-                $"The backup would leave less than {ByteSizeFormatter.Format(_reserveBytes)} free in {disk.Name}. Free some disk space, or keep fewer backups."
-            );
+    public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        DiskReserve.ThrowIfUsedUp(disk, buffer.Length, share);
+        return inner.WriteAsync(buffer, cancellationToken);
+    }
 }

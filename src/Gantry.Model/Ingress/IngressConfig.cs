@@ -47,6 +47,9 @@ public sealed record IngressConfig(IReadOnlyList<IngressBackendService> Services
         init => field = value ?? [];
     } = [];
 
+    /// <summary>Set by the worker: addresses that begin each connection with the PROXY protocol, CIDR. Null: none.</summary>
+    public IReadOnlyList<string>? ProxyProtocolPeers { get; init; }
+
     /// <summary>Set by the worker. Null: <see cref="IngressLimits.Default"/>.</summary>
     public IngressLimits? Limits { get; init; }
 }

@@ -67,10 +67,9 @@ public sealed record NodeOperation(int Id, NodeOperationType Type, string Subjec
 
     public bool IsActive => State is NodeOperationState.Pending or NodeOperationState.Running;
 
-    /// <summary>Whether it is a volume move or a backup.</summary>
+    /// <summary>Whether it moves, backs up or restores data.</summary>
     [JsonIgnore]
-    public bool CopiesData =>
-        Type is NodeOperationType.MoveVolume or NodeOperationType.BackUpCluster or NodeOperationType.BackUpVolumes;
+    public bool CopiesData => Type is >= NodeOperationType.MoveVolume and <= NodeOperationType.FailOverVolume;
 
     byte[] IEncryptedObject.Ciphertext => SealedInput ?? [];
 

@@ -31,4 +31,13 @@ public enum NodeOperationType
     MoveVolume,
     BackUpCluster,
     BackUpVolumes,
+    RestoreVolumes,
+
+    /// <summary>Restores the newest backup as a test.</summary>
+    DrillBackup,
+
+    /// <summary>Checks a repository, and frees the space of expired backups.</summary>
+    MaintainRepository,
+    SyncStandby,
+    FailOverVolume,
 }

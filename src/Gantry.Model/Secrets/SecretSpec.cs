@@ -13,6 +13,9 @@ public sealed record SecretSpec(string Name, bool External = false)
     /// <summary>Path as written in the file, relative to the project folder.</summary>
     public string? File { get; init; }
 
+    /// <summary>Null if all of <see cref="File"/> is the value. Otherwise it is an env file, and has it in this variable.</summary>
+    public string? Variable { get; init; }
+
     /// <summary>Name of an environment variable of the user who deploys.</summary>
     public string? Environment { get; init; }
 

@@ -31,7 +31,7 @@ public sealed record PublishedPort(
     public static bool SharesAddress(string? left, string? right) =>
         IsEveryAddress(left) || IsEveryAddress(right) || left == right;
 
-    internal static bool IsEveryAddress(string? hostIp) => hostIp is null or "" or "0.0.0.0" or "::";
+    public static bool IsEveryAddress(string? hostIp) => hostIp is null or "" or "0.0.0.0" or "::";
 
     public override string ToString() =>
         $"{(HostIp is null ? "" : HostIp + ":")}{(Published == 0 && ChosenFrom is not null ? $"{ChosenFrom}" : $"{Published}")}->{Target}/{Protocol}";

@@ -53,8 +53,14 @@ public sealed record ServiceSpec(
     /// <summary>Null: a job runs when it is deployed.</summary>
     public CronPolicy? Cron { get; init; }
 
-    /// <summary>Null: its volumes have no scheduled backups.</summary>
+    /// <summary>Null: the cluster's setting decides whether its volumes are backed up.</summary>
     public VolumeBackupPolicy? Backup { get; init; }
+
+    /// <summary>Null: its volumes have no standby copy.</summary>
+    public StandbyPolicy? Standby { get; init; }
+
+    /// <summary>Null: only a deploy looks for a new image.</summary>
+    public ImageUpdatePolicy? ImageUpdate { get; init; }
 
     /// <summary>Null: only users change the number of replicas.</summary>
     public AutoscalePolicy? Autoscale { get; init; }

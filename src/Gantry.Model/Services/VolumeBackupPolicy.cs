@@ -1,9 +1,9 @@
 namespace Gantry.Model.Services;
 
 /// <summary>When and how the volumes of a service are backed up: <c>x-gantry.backup</c>.</summary>
-/// <param name="Schedule">Five fields as in crontab, or a macro such as <c>@daily</c>.</param>
+/// <param name="Schedule">Five fields as in crontab, a macro such as <c>@daily</c>, or <c>off</c>.</param>
 /// <param name="TimeZone">IANA name; null for UTC.</param>
-/// <param name="Keep">How many backups of each volume are kept.</param>
+/// <param name="Keep">How many of the newest backups of each volume are kept.</param>
 public sealed record VolumeBackupPolicy(
     string Schedule,
     string? TimeZone = null,
@@ -16,10 +16,25 @@ public sealed record VolumeBackupPolicy(
     public static readonly TimeSpan DefaultMaxPause = TimeSpan.FromMinutes(5);
     public static readonly TimeSpan LongestMaxPause = TimeSpan.FromDays(1);
 
+    /// <summary>Also keeps the last backup of each of this many hours that have one.</summary>
+    public int KeepHourly { get; init; }
+
+    public int KeepDaily { get; init; }
+
+    public int KeepWeekly { get; init; }
+
+    public int KeepMonthly { get; init; }
+
+    /// <summary>Runs in the container, and its standard output is saved. Null: nothing runs.</summary>
+    public IReadOnlyList<string>? Dump { get; init; }
+
+    /// <summary>Null: its backups are drilled only on request.</summary>
+    public DrillPolicy? Verify { get; init; }
+
     /// <summary>Runs in the container before its volumes are read, and must succeed. Null: nothing runs.</summary>
     public IReadOnlyList<string>? Command { get; init; }
 
-    /// <summary>The full names or name templates of the volumes. Null: all volumes of the service.</summary>
+    /// <summary>The full names or name templates of the volumes. Null: all of the service, or none if it has a dump.</summary>
     public IReadOnlyList<string>? Volumes { get; init; }
 
     /// <summary>Pauses the containers that use the volumes, so that the backup shows one moment.</summary>

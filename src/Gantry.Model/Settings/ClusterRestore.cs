@@ -26,4 +26,7 @@ public sealed record ClusterRestore(string BackupChecksum, DateTimeOffset Backup
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsSetBack { get; init; }
+
+    /// <summary>Whether the time is after the backup, and before the restore was confirmed.</summary>
+    public bool HasUndone(DateTimeOffset time) => time > BackupCreatedAt && time < ConfirmedAt;
 }

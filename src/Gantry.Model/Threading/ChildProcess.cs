@@ -1,10 +1,16 @@
 using System.Diagnostics;
+using System.Runtime.InteropServices;
 
 namespace Gantry.Model.Threading;
 
 /// <summary>Runs a program to its end, with an argument list and never through a shell.</summary>
 public static class ChildProcess
 {
+    private const int LowPriority = 10;
+    private const int Terminate = 15;
+
+    private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
+
     /// <summary>If the call is cancelled or times out, the program is killed with its children.</summary>
     /// <param name="input">The standard input. The program need not read all of it.</param>
     /// <exception cref="System.ComponentModel.Win32Exception">The program is missing, or cannot be started.</exception>
@@ -21,7 +27,12 @@ public static class ChildProcess
         using var process = Process.Start(start)!;
         try
         {
-            return await TimeoutRunner.RunAsync(timeout, time, token => WaitAsync(process, input, token), ct);
+            return await TimeoutRunner.RunAsync(
+                timeout,
+                time,
+                token => WaitAsync(process, input, process.StandardOutput.ReadToEndAsync(token), token),
+                ct
+            );
         }
         catch
         {
@@ -30,9 +41,56 @@ public static class ChildProcess
         }
     }
 
-    private static async Task<ProcessResult> WaitAsync(Process process, Stream input, CancellationToken ct)
+    /// <summary>Runs a program without a time limit. If the call fails, the program gets a moment to clean up.</summary>
+    /// <param name="readOutput">Reads the standard output to its end, and returns what the result shall have of it.</param>
+    /// <param name="isLowPriority">Leaves processor and disk to the other programs when they need them.</param>
+    /// <exception cref="System.ComponentModel.Win32Exception">The program is missing, or cannot be started.</exception>
+    public static async Task<ProcessResult> StreamAsync(
+        ProcessStartInfo start,
+        Stream input,
+        Func<StreamReader, Task<string>> readOutput,
+        bool isLowPriority,
+        TimeProvider time,
+        CancellationToken ct
+    )
     {
-        var output = process.StandardOutput.ReadToEndAsync(ct);
+        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
+
+        // On Linux, each thread has its own priority, which a child inherits. The priority for the disk follows it.
+        using var process = await Task.Factory.StartNew(
+            () =>
+            {
+                if (isLowPriority)
+                    _ = Nice(LowPriority);
+                return Process.Start(start)!;
+            },
+            ct,
+            TaskCreationOptions.LongRunning | TaskCreationOptions.RunContinuationsAsynchronously,
+            TaskScheduler.Default
+        );
+        try
+        {
+            return await WaitAsync(process, input, readOutput(process.StandardOutput), ct);
+        }
+        catch when (!process.HasExited)
+        {
+            _ = Kill(process.Id, Terminate);
+            await process
+                .WaitForExitAsync(CancellationToken.None)
+                .WaitAsync(StopTimeout, time, CancellationToken.None)
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            process.Kill();
+            throw;
+        }
+    }
+
+    private static async Task<ProcessResult> WaitAsync(
+        Process process,
+        Stream input,
+        Task<string> output,
+        CancellationToken ct
+    )
+    {
         var errors = process.StandardError.ReadToEndAsync(ct);
         try
         {
@@ -44,9 +102,16 @@ public static class ChildProcess
             // The program exited before it had read everything: its exit code and output tell why.
         }
 
+        var text = await output;
         await process.WaitForExitAsync(ct);
-        return new ProcessResult(process.ExitCode, await output, await errors);
+        return new ProcessResult(process.ExitCode, text, await errors);
     }
+
+    [DllImport("libc", EntryPoint = "nice")]
+    private static extern int Nice(int increment);
+
+    [DllImport("libc", EntryPoint = "kill")]
+    private static extern int Kill(int process, int signal);
 }
 
 /// <summary>The exit code, standard output and standard error of a program.</summary>

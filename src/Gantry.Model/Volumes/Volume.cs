@@ -35,6 +35,9 @@ public sealed record Volume(string? Stack, VolumeSpec Spec, IReadOnlyList<NodeId
     /// <summary>The move that is under way, or the last one. Null: it was never moved.</summary>
     public VolumeMove? Move { get; init; }
 
+    /// <summary>Null if it has none.</summary>
+    public VolumeStandby? Standby { get; init; }
+
     /// <summary>Since when a user has had to decide about its data; null if nobody has to.</summary>
     public DateTimeOffset? InDoubtSince { get; init; }
 
@@ -55,6 +58,7 @@ public sealed record Volume(string? Stack, VolumeSpec Spec, IReadOnlyList<NodeId
             StaleNodes = [.. StaleNodes.Where(stale => stale != node)],
             Nodes = [.. Nodes.Union([node]).Order()],
             Generation = Generation + 1,
+            Standby = Standby?.Node == node ? null : Standby,
         };
 
     /// <summary>Returns the volume with this in place of the home on the same node.</summary>

@@ -35,6 +35,9 @@ public sealed record VolumeSpec(string Name, bool External = false)
     public bool IsLocal =>
         Driver == "local" && Options.GetValueOrDefault("type") is not ("nfs" or "nfs4" or "cifs" or "smb3" or "tmpfs");
 
+    /// <summary>Whether its files outlive the containers that mount it.</summary>
+    public bool IsPersistent => Options.GetValueOrDefault("type") != "tmpfs";
+
     public string Driver
     {
         get;

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Gantry.Model.Backups;
 using Gantry.Model.Certificates;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
@@ -28,6 +29,7 @@ namespace Gantry.Model.Wire;
     RespectNullableAnnotations = true,
     AllowOutOfOrderMetadataProperties = true
 )]
+[JsonSerializable(typeof(TunnelStatus))]
 [JsonSerializable(typeof(ManagerMember))]
 [JsonSerializable(typeof(ManagerJoinRequest))]
 [JsonSerializable(typeof(ManagerJoinResponse))]
@@ -79,6 +81,11 @@ namespace Gantry.Model.Wire;
 [JsonSerializable(typeof(NodeUpgradeResult))]
 [JsonSerializable(typeof(VolumeCopy))]
 [JsonSerializable(typeof(VolumeCopyPass))]
+[JsonSerializable(typeof(StandbyState))]
+[JsonSerializable(typeof(DateTimeOffset?))]
+[JsonSerializable(typeof(BackupRepository))]
+[JsonSerializable(typeof(RepositoryAccess))]
+[JsonSerializable(typeof(VolumeBackup))]
 [JsonSerializable(typeof(IReadOnlyList<VolumeDiskUsage>))]
 [JsonSerializable(typeof(NodeNetworkStatus))]
 [JsonSerializable(typeof(StoredIngressCertificate))]

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Gantry.Model.Backups;
 using Gantry.Model.Ids;
 using Gantry.Model.Importing;
 using Gantry.Model.Networks;
@@ -15,6 +16,9 @@ namespace Gantry.Model.Wire;
 [JsonPolymorphic(TypeDiscriminatorPropertyName = "type")]
 [JsonDerivedType(typeof(ReadLogs), "readLogs")]
 [JsonDerivedType(typeof(Exec), "exec")]
+[JsonDerivedType(typeof(Connect), "connect")]
+[JsonDerivedType(typeof(SendFiles), "sendFiles")]
+[JsonDerivedType(typeof(ReceiveFiles), "receiveFiles")]
 [JsonDerivedType(typeof(ReadTaskUsage), "readTaskUsage")]
 [JsonDerivedType(typeof(ReadNetworkStatus), "readNetworkStatus")]
 [JsonDerivedType(typeof(CheckLogin), "checkLogin")]
@@ -30,6 +34,11 @@ namespace Gantry.Model.Wire;
 [JsonDerivedType(typeof(ReceiveVolume), "receiveVolume")]
 [JsonDerivedType(typeof(SendVolumeCopy), "sendVolumeCopy")]
 [JsonDerivedType(typeof(ReceiveVolumeCopy), "receiveVolumeCopy")]
+[JsonDerivedType(typeof(ReceiveStandby), "receiveStandby")]
+[JsonDerivedType(typeof(SettleStandby), "settleStandby")]
+[JsonDerivedType(typeof(InstallStandby), "installStandby")]
+[JsonDerivedType(typeof(BackUpVolumes), "backUpVolumes")]
+[JsonDerivedType(typeof(RestoreVolumes), "restoreVolumes")]
 [JsonDerivedType(typeof(ReceiveBinary), "receiveBinary")]
 [JsonDerivedType(typeof(CheckBinary), "checkBinary")]
 [JsonDerivedType(typeof(RunBinary), "runBinary")]
@@ -71,6 +80,18 @@ public abstract record NodeCommand
 
     /// <summary>Both sides send frames of <see cref="ExecFrame"/>.</summary>
     public sealed record Exec(TaskId TaskId) : StreamCommand;
+
+    /// <summary>Opens a TCP connection inside a container. After a <see cref="TunnelStatus"/>, see <see cref="PortTunnel"/>.</summary>
+    public sealed record Connect(TaskId TaskId, int Port) : StreamCommand;
+
+    /// <summary>The worker sends a <see cref="TunnelStatus"/>, and then a tar archive of the path in blocks.</summary>
+    public sealed record SendFiles(TaskId TaskId, string Path) : StreamCommand;
+
+    /// <summary>
+    /// The worker sends a <see cref="TunnelStatus"/>, gets a tar archive in blocks, and sends another status. It extracts
+    /// the archive at the path if that is a folder, and otherwise beside it.
+    /// </summary>
+    public sealed record ReceiveFiles(TaskId TaskId, string Path) : StreamCommand;
 
     public sealed record ReadTaskUsage : NodeCommand<IReadOnlyList<Api.TaskResourceUsage>>
     {
@@ -141,11 +162,72 @@ public abstract record NodeCommand
     /// <param name="MustBePlain">See <see cref="SendVolumes.MustBePlain"/>.</param>
     public sealed record ReceiveVolume(VolumeSpec Spec, bool IsForced, bool MustBePlain) : StreamCommand;
 
-    /// <summary>The source of a move, see <see cref="VolumeCopyPass"/>.</summary>
-    public sealed record SendVolumeCopy(string Name) : StreamCommand;
+    /// <summary>
+    /// The source of a move or of a standby copy, see <see cref="VolumeCopyPass"/>. Each pass has all volumes, in order.
+    /// </summary>
+    /// <param name="Others">The volumes after the first one.</param>
+    public sealed record SendVolumeCopy(string Name, IReadOnlyList<string>? Others = null) : StreamCommand
+    {
+        /// <summary>The sync that the target has. If the source remembers it, only the changes since are sent.</summary>
+        public DateTimeOffset? Since { get; init; }
+
+        /// <summary>The time of this sync, under which the source remembers it. Null for a move.</summary>
+        public DateTimeOffset? SyncedAt { get; init; }
+
+        /// <summary>For a sync: the containers are paused for the final pass, for at most this long.</summary>
+        public TimeSpan? MaxPause { get; init; }
+
+        public List<string> GetNames() => [Name, .. Others ?? []];
+    }
 
     /// <summary>The target of a move, see <see cref="VolumeCopyPass"/>.</summary>
     public sealed record ReceiveVolumeCopy(VolumeSpec Spec, long RequiredBytes) : StreamCommand;
+
+    /// <summary>The target of a sync. It stores the passes, and changes no copy before <see cref="SettleStandby"/>.</summary>
+    public sealed record ReceiveStandby(IReadOnlyList<VolumeSpec> Specs, DateTimeOffset SyncedAt, bool IsIncremental)
+        : StreamCommand;
+
+    /// <summary>
+    /// Completes or drops the last sync of standby copies that belong together. Returns the sync that all of them then
+    /// have; null if there is none.
+    /// </summary>
+    /// <param name="Commit">The sync that was just received for all of them, if any.</param>
+    /// <param name="IsForInstall">Also counts copies whose <see cref="InstallStandby"/> has begun.</param>
+    public sealed record SettleStandby(
+        IReadOnlyList<string> Names,
+        DateTimeOffset? Commit = null,
+        bool IsForInstall = false
+    ) : VolumeCommand<DateTimeOffset?>;
+
+    /// <summary>Turns standby copies into stale copies, which can be made current. Safe to repeat. Returns notes for the user.</summary>
+    public sealed record InstallStandby(IReadOnlyList<VolumeSpec> Specs, DateTimeOffset SyncedAt)
+        : VolumeCommand<IReadOnlyList<string>>;
+
+    /// <summary>Makes a snapshot of each volume. Returns a warning, or null.</summary>
+    /// <param name="Parents">The last good snapshot of each volume that has one.</param>
+    /// <param name="Options">For <c>restic backup</c>: the time and the tags.</param>
+    /// <param name="MaxPause">As for <see cref="SendVolumes"/>.</param>
+    public sealed record BackUpVolumes(
+        RepositoryAccess Repository,
+        IReadOnlyList<string> Names,
+        IReadOnlyDictionary<string, string> Parents,
+        IReadOnlyList<string> Options,
+        TimeSpan? MaxPause,
+        DumpCommand? Dump
+    ) : VolumeCommand<string?>;
+
+    /// <summary>
+    /// Restores snapshots beside the volumes, stops their tasks, and replaces their data, which it keeps under another
+    /// name. Returns notes for the user.
+    /// </summary>
+    /// <param name="Snapshots">One for each spec.</param>
+    /// <param name="Path">Restores only this file or folder, and stops nothing. Null: everything.</param>
+    public sealed record RestoreVolumes(
+        RepositoryAccess Repository,
+        IReadOnlyList<VolumeSpec> Specs,
+        IReadOnlyList<string> Snapshots,
+        string? Path = null
+    ) : VolumeCommand<IReadOnlyList<string>>;
 
     /// <summary>The manager sends a Gantry binary in blocks; the worker ends with a <see cref="NodeUpgradeResult"/>.</summary>
     public sealed record ReceiveBinary : StreamCommand, IOperationCommand;
@@ -272,6 +354,16 @@ public abstract record NodeCommand<TResult> : NodeCommand;
 
 /// <summary>A command after which both sides use the stream for data.</summary>
 public abstract record StreamCommand : NodeCommand;
+
+/// <summary>A command that takes as long as its data needs. The deadline is that of its operation.</summary>
+public abstract record VolumeCommand<TResult> : NodeCommand<TResult>
+{
+    public override TimeSpan GetTimeout() => Timeout.InfiniteTimeSpan;
+}
+
+/// <summary>A command whose standard output is saved in a backup.</summary>
+/// <param name="Name">Takes the place of a volume's name.</param>
+public sealed record DumpCommand(string Name, string ContainerId, IReadOnlyList<string> Command);
 
 /// <summary>A step of a node operation, safe to repeat. The deadline is that of the operation.</summary>
 public abstract record OperationCommand<TResult> : NodeCommand<TResult>, IOperationCommand

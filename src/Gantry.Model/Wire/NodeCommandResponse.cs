@@ -3,12 +3,14 @@ using System.Text.Json;
 namespace Gantry.Model.Wire;
 
 /// <summary>
-/// One frame from a worker that runs a <see cref="NodeCommand"/>. It sends lines of output, then a result or a problem.
+/// One frame from a worker that runs a <see cref="NodeCommand"/>. It sends output and progress, then a result or a problem.
 /// An empty result accepts a <see cref="StreamCommand"/>.
 /// </summary>
 public sealed record NodeCommandResponse
 {
     public string? Output { get; init; }
+
+    public NodeOperations.TransferProgress? Progress { get; init; }
 
     public JsonElement? Result { get; init; }
 

@@ -13,6 +13,9 @@ public sealed record VolumeOperationResult(string? Problem = null)
     /// <summary>A warning about an operation that succeeded; null if there is none.</summary>
     public string? Warning { get; init; }
 
+    /// <summary>From the source of a copy: it sends only the changes since the sync that it was asked for.</summary>
+    public bool IsIncremental { get; init; }
+
     /// <summary>Name of the WebSocket sub-protocol over which clients restore volumes.</summary>
     public const string Protocol = "gantry.volume.v1";
 

@@ -28,6 +28,11 @@ internal static class WebApplications
             .ConfigureKestrel(kestrel =>
             {
                 kestrel.AddServerHeader = false;
+
+                // A worker's logs, commands and forwarded ports share one connection. With the default window of
+                // the connection, one client that stops reading blocks them all. Each stream keeps its own window.
+                kestrel.Limits.Http2.MaxStreamsPerConnection = 1_000;
+                kestrel.Limits.Http2.InitialConnectionWindowSize = int.MaxValue;
                 listen(kestrel);
             });
 

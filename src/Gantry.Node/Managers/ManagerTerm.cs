@@ -14,6 +14,7 @@ using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Manager.Transport.OpenApi;
 using Gantry.Model.Api;
+using Gantry.Model.Backups.Restic;
 using Gantry.Model.Ids;
 using Gantry.Model.Wire;
 using Gantry.Nodes.Components;
@@ -75,6 +76,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
             Token = Token,
             Blobs = host.Blobs,
             Backups = FolderBackupStorage.FromDataDirectory(node.DataDirectory),
+            Restic = new ResticProgram(node.DataDirectory, node.Time),
             Status = status,
             ListManagers = ListManagers,
             Time = node.Time,

@@ -1,5 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
+using Gantry.Model.Files;
 using Gantry.Nodes.Settings;
 
 namespace Gantry.Nodes.Replication;
@@ -7,22 +8,20 @@ namespace Gantry.Nodes.Replication;
 /// <summary>Finds the etcd program.</summary>
 internal static class EtcdBinary
 {
-    /// <summary>Where Gantry's package and image have it.</summary>
-    private const string PackagedPath = "/usr/lib/gantry/etcd";
-
     /// <summary>Where a promoted node saves the copy that it gets from the leader.</summary>
     public static string GetDownloadPath(string dataDirectory) => Path.Combine(dataDirectory, "etcd-3.5");
 
     /// <returns>The path of etcd 3.5; null if this machine has none.</returns>
     public static string? Find(ReplicationSettings settings, string dataDirectory)
     {
-        var onPath =
-            from name in (string[])["etcd-3.5", "etcd"]
-            from folder in (Environment.GetEnvironmentVariable("PATH") ?? "").Split(':')
-            select Path.GetFullPath(Path.Combine(folder, name));
         string[] candidates = settings.EtcdBinary is { } given
             ? [given]
-            : [PackagedPath, GetDownloadPath(dataDirectory), .. onPath];
+            :
+            [
+                .. ProgramLocator.FindAll("etcd"),
+                GetDownloadPath(dataDirectory),
+                .. ProgramLocator.FindAll("etcd-3.5"),
+            ];
         return candidates.Where(File.Exists).FirstOrDefault(IsSupported);
     }
 

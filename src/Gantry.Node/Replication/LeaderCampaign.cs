@@ -8,8 +8,6 @@ internal sealed class LeaderCampaign(IManagerEtcd etcd, LeaderTracker tracker, E
     private long _challenge;
     private long _challengedAt;
 
-    private TimeSpan ChallengeTimeout => 2 * etcd.ElectionTimeout;
-
     /// <returns>The state of the term that this manager has ended. It leads the next one.</returns>
     public async Task<ElectionState> WaitUntilElectedAsync(CancellationToken ct)
     {
@@ -51,10 +49,14 @@ internal sealed class LeaderCampaign(IManagerEtcd etcd, LeaderTracker tracker, E
         // Otherwise only the link from here may be broken, so the leader gets the chance to answer through etcd.
         if (state.Challenge != _challenge)
             (_challenge, _challengedAt) = (state.Challenge, time.GetTimestamp());
-        if (time.GetElapsedTime(_challengedAt) < ChallengeTimeout)
+        if (time.GetElapsedTime(_challengedAt) < GetChallengeTimeout(state))
             return false;
         if (_challenge == 0)
             await etcd.Election.ChallengeAsync(state.Term, ct);
         return _challenge != 0;
     }
+
+    // A leader that has not answered a ping yet is busiest: it loads the store and starts its loops.
+    private TimeSpan GetChallengeTimeout(ElectionState state) =>
+        (state.Term == tracker.Term ? 2 : 6) * etcd.ElectionTimeout;
 }

@@ -1,4 +1,5 @@
 using Gantry.Model.Api;
+using Gantry.Model.Backups.Restic;
 using Gantry.Model.Ids;
 using Gantry.Model.Wire;
 using Gantry.Nodes.Components;
@@ -7,6 +8,8 @@ using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
 using Gantry.Worker.Session.Https;
 using Gantry.Worker.Tasks;
+using Gantry.Worker.Volumes.Backups;
+using Gantry.Worker.Volumes.Files;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 
@@ -109,7 +112,15 @@ internal sealed partial class LocalWorker(ServerSettings settings, NodePlatform 
         if (Components is not null || !settings.HasWorker)
             return;
         var meshKey = await platform.Network.LoadMeshKeyAsync(settings.DataDirectory, settings.MeshPort, ct);
-        Components = new WorkerComponents(settings.Worker, identity, clusterId, _link, meshKey, platform);
+        var restic = new ResticProgram(settings.DataDirectory, platform.Time);
+        ScratchFolder.Delete(restic.WorkFolder);
+        var repositories = new RepositoryConnector(
+            restic,
+            () => Remote?.Credentials.Id,
+            token =>
+                Remote?.OpenConnectionAsync(token) ?? SocketDialer.ConnectUnixAsync(settings.SocketPath, token).AsTask()
+        );
+        Components = new WorkerComponents(settings.Worker, identity, clusterId, _link, repositories, meshKey, platform);
         var api = new WorkerApi(this, Components, clusterId, settings.DataDirectory, platform.Time.GetUtcNow());
         _running = RunAsync(Components, api);
     }

@@ -22,6 +22,7 @@ using Gantry.Worker.Session;
 using Gantry.Worker.StateFiles;
 using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes;
+using Gantry.Worker.Volumes.Backups;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 
@@ -45,6 +46,7 @@ internal sealed class WorkerComponents : IDisposable
         WorkerIdentity identity,
         string clusterId,
         IManagerClient managerClient,
+        RepositoryConnector repositories,
         WireGuardKey? meshKey,
         NodePlatform platform
     )
@@ -222,8 +224,9 @@ internal sealed class WorkerComponents : IDisposable
         commands.Add<NodeCommand.ReadNetworkStatus, NodeNetworkStatus>(
             (_, call) => networkStatus.ReadAsync(call.Aborted)
         );
+        new TunnelCommands(engine, Tasks, repositories.WorkFolder, time).AddTo(commands);
         new ImageCommands(_context, imageCollector).AddTo(commands);
-        new VolumeCommands(_context, time).AddTo(commands);
+        new VolumeCommands(_context, repositories, time).AddTo(commands);
         new ProvisioningCommands(provisioned, engine.Json).AddTo(commands);
         new ImportCommands(engine, engine.Json, volumes, time).AddTo(commands);
         platform.Process.CreateUpgrader(Ingress.IsCurrentAsync).AddTo(commands);

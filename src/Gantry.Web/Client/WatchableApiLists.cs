@@ -15,6 +15,11 @@ public static class WatchableApiLists
 
     public static WatchableApiList<StackItem> Stacks { get; } = new(StackApi.List, s => s.Name);
 
+    public static WatchableApiList<SourceItem> Sources { get; } = new(SourceApi.List, source => source.Stack);
+
+    public static WatchableApiList<DnsProviderItem> DnsProviders { get; } =
+        new(IngressApi.ListDnsProviders, item => item.Domain);
+
     public static WatchableApiList<ChannelItem> Channels { get; } = new(NotificationApi.ListChannels, c => c.Name);
 
     public static WatchableApiList<NodeOperationItem> Operations { get; } =

@@ -1,3 +1,4 @@
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Wire;
 
 namespace Gantry.Worker.Commands;
@@ -44,4 +45,8 @@ internal sealed record NodeCall(Stream Stream, CancellationToken Aborted)
 {
     /// <summary>Adds a line to the output of the operation.</summary>
     public Task LogAsync(string line) => new NodeCommandResponse { Output = line }.WriteAsync(Stream, Aborted);
+
+    /// <summary>Sets the progress of the operation.</summary>
+    public Task ReportAsync(TransferProgress progress) =>
+        new NodeCommandResponse { Progress = progress }.WriteAsync(Stream, Aborted);
 }

@@ -124,13 +124,22 @@ internal sealed class DockerContainerApi(EngineHttpClient http) : IEngineContain
             ct
         );
 
-    public async Task WriteFilesAsync(string container, string folder, Stream tar, CancellationToken ct)
+    public async Task WriteFilesAsync(
+        string container,
+        string folder,
+        Stream tar,
+        bool keepsTypes,
+        CancellationToken ct
+    )
     {
         // As with an image load, the engine responds only after it has read everything.
         await using var response = await http.OpenAsync(
             new EngineCallDescription("copy files to container", container),
             HttpMethod.Put,
-            EngineApiPath.FromSegments("containers", container, "archive").With("path", folder),
+            EngineApiPath
+                .FromSegments("containers", container, "archive")
+                .With("path", folder)
+                .With("noOverwriteDirNonDir", keepsTypes ? "true" : null),
             EngineRequestBody.FromTar(tar),
             Timeout.InfiniteTimeSpan,
             http.Deadlines.PullSilence,

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
+using Gantry.Model.Wire;
 
 namespace Gantry.Worker.Docker;
 
@@ -248,18 +249,9 @@ internal sealed class EngineHttpClient(EngineAddress engine, TimeProvider time, 
             MaxConnectionsPerServer = connections,
             ConnectCallback = async (_, ct) =>
             {
-                var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-                try
-                {
-                    await socket.ConnectAsync(new UnixDomainSocketEndPoint(engine.SocketPath), ct);
-                    onOpened?.Invoke(socket);
-                    return new NetworkStream(socket, ownsSocket: true);
-                }
-                catch
-                {
-                    socket.Dispose();
-                    throw;
-                }
+                var stream = (NetworkStream)await SocketDialer.ConnectUnixAsync(engine.SocketPath, ct);
+                onOpened?.Invoke(stream.Socket);
+                return stream;
             },
         };
 

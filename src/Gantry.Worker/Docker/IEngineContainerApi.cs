@@ -50,8 +50,8 @@ internal interface IEngineContainerApi
     /// <summary>
     /// Extracts a tar archive into a folder of a container, which need not run. Its volumes are mounted.
     /// </summary>
-    /// <remarks>A folder that the archive has as a file is removed with its content first.</remarks>
-    Task WriteFilesAsync(string container, string folder, Stream tar, CancellationToken ct);
+    /// <param name="keepsTypes">Fails if the archive has a folder as a file. Otherwise that folder is removed with its content.</param>
+    Task WriteFilesAsync(string container, string folder, Stream tar, bool keepsTypes, CancellationToken ct);
 
     /// <summary>
     /// Waits until the container is not running; returns at once if it is not running now. No timeout.

@@ -38,7 +38,7 @@ internal sealed partial class ImageGarbageCollector(
         if (_keep is not { } keep || pulled.All.Count == 0)
             return;
 
-        _engineFolder ??= (await engine.GetInfoAsync(ct)).DockerRootDir;
+        _engineFolder = new EngineHostSettings().FindImageFolder(await engine.GetInfoAsync(ct));
         var images = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
         var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
         var plan = ImageGarbageCollectionPlan.Create(

@@ -17,6 +17,9 @@ internal sealed class IncomingImageArchive(
 {
     private const int Mebibyte = 1 << 20;
 
+    /// <summary>An engine writes a whole image to its disk before it sends the first byte.</summary>
+    private static readonly TimeSpan StartTimeout = TimeSpan.FromMinutes(5);
+
     private long _received;
     private long _reported = -1;
 
@@ -30,7 +33,8 @@ internal sealed class IncomingImageArchive(
 
     public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
     {
-        using var timeoutCts = new CancellationTokenSource(idleTimeout, time);
+        var timeout = _received == 0 ? StartTimeout : idleTimeout;
+        using var timeoutCts = new CancellationTokenSource(timeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(cancellationToken, timeoutCts.Token);
         try
         {
@@ -51,7 +55,7 @@ internal sealed class IncomingImageArchive(
             Failure =
                 ex as WorkerConnectionException
                 ?? new WorkerConnectionException(
-                    $"The transfer of image {name} stopped: {(timeoutCts.IsCancellationRequested ? $"no data for {idleTimeout.TotalSeconds:0} s" : ex.Message)}.",
+                    $"The transfer of image {name} stopped: {(timeoutCts.IsCancellationRequested ? $"no data for {timeout.TotalSeconds:0} s" : ex.Message)}.",
                     ex
                 );
             throw Failure;

@@ -1,4 +1,3 @@
-using System.Net.Sockets;
 using System.Text.Json;
 using Gantry.Model.Ingress;
 using Gantry.Model.Wire;
@@ -15,20 +14,7 @@ internal sealed class IngressControlClient(IngressRuntimeFolder folder) : IDispo
         {
             // Do not reuse connections, so that each request reaches the newest process.
             PooledConnectionLifetime = TimeSpan.Zero,
-            ConnectCallback = async (_, ct) =>
-            {
-                var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-                try
-                {
-                    await socket.ConnectAsync(new UnixDomainSocketEndPoint(folder.Control), ct);
-                    return new NetworkStream(socket, ownsSocket: true);
-                }
-                catch
-                {
-                    socket.Dispose();
-                    throw;
-                }
-            },
+            ConnectCallback = (_, ct) => SocketDialer.ConnectUnixAsync(folder.Control, ct),
         }
     )
     {

@@ -168,17 +168,7 @@ internal sealed partial class IngressProcessSupervisor(
             return Terminate();
         }
 
-        var httpsPort = FindPublisher(settings.Https, desired) is null ? settings.Https?.Port ?? 0 : 0;
-        var (config, missing) = await secrets.CompleteAsync(
-            desired with
-            {
-                Services = SelectServices(desired),
-                HttpsPort = httpsPort,
-                TrustedProxies = settings.TrustedProxies,
-                Limits = settings.Limits,
-            },
-            ct
-        );
+        var (config, missing) = await secrets.CompleteAsync(AddLocalSettings(desired), ct);
         if (missing is not null && missing != _missing)
             LogMissing(missing);
         _missing = missing;
@@ -191,6 +181,16 @@ internal sealed partial class IngressProcessSupervisor(
                 : await FindProblemAsync(desired, ct);
         return isRunning;
     }
+
+    private IngressConfig AddLocalSettings(IngressConfig desired) =>
+        desired with
+        {
+            Services = SelectServices(desired),
+            HttpsPort = FindPublisher(settings.Https, desired) is null ? settings.Https?.Port ?? 0 : 0,
+            TrustedProxies = settings.TrustedProxies,
+            ProxyProtocolPeers = settings.ProxyProtocolPeers is [] ? null : settings.ProxyProtocolPeers,
+            Limits = settings.Limits,
+        };
 
     private List<IngressBackendService> SelectServices(IngressConfig desired) =>
         [.. desired.Services.Select(service => service with { Backends = SelectBackends(service.Backends) })];
@@ -357,6 +357,9 @@ internal sealed record IngressListenerSettings(IPEndPoint? Http, IPEndPoint? Htt
 {
     /// <summary>The address ranges of trusted proxies, in CIDR notation.</summary>
     public IReadOnlyList<string> TrustedProxies { get; init; } = [];
+
+    /// <inheritdoc cref="IngressConfig.ProxyProtocolPeers"/>
+    public IReadOnlyList<string> ProxyProtocolPeers { get; init; } = [];
 
     public IngressLimits Limits { get; init; } = IngressLimits.Default;
 

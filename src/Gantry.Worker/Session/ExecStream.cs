@@ -108,7 +108,7 @@ internal sealed class ExecStream(TaskRunnerContext context, NodeTaskReconciler t
 
     private async Task ExecAsync(string container, ExecRequest request, Stream stream, CancellationToken ct)
     {
-        var exec = await context.Engine.Execs.CreateAsync(container, ToEngineRequest(request), ct);
+        var exec = await context.VolumeContents.Pauser.CreateExecAsync(container, ToEngineRequest(request), ct);
         if (request.Detach)
         {
             await context.Engine.Execs.StartDetachedAsync(exec, request.Tty, ct);

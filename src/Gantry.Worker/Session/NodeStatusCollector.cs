@@ -134,13 +134,22 @@ internal sealed class NodeStatusCollector(
     {
         var lost = engine.Lost;
         if (_known is { } known && (known.Lost == lost || engine.Problem is not null))
-            return WithAddresses(known);
+            return WithAddresses(WithFullestDisk(known));
         var timeout = _known is null ? Timeout.InfiniteTimeSpan : QueryTimeout;
         try
         {
             var version = await TimeoutRunner.RunAsync(timeout, time, context.Engine.GetVersionAsync, ct);
             var info = await TimeoutRunner.RunAsync(timeout, time, context.Engine.GetInfoAsync, ct);
-            var folder = Directory.Exists(info.DockerRootDir) ? info.DockerRootDir : "/";
+            var host = new EngineHostSettings();
+            context.OpenFileLimit = host.FindOpenFileLimit(version.Version);
+            List<string> folders =
+            [
+                .. new[] { info.DockerRootDir, host.FindImageFolder(info) }
+                    .OfType<string>()
+                    .Distinct()
+                    .Where(Directory.Exists),
+            ];
+            var folder = folders.FirstOrDefault("/");
             var properties = new ReportedNodeProperties(
                 info.OsType ?? "linux",
                 NormalizeArchitecture(info.Architecture),
@@ -156,13 +165,25 @@ internal sealed class NodeStatusCollector(
                 Kernel = info.KernelVersion ?? "",
                 Gpus = NodePropertiesMapper.CountGpus(info, NodePropertiesMapper.DriverFolder),
             };
-            return WithAddresses(new CachedNodeProperties(properties, folder, lost));
+            return WithAddresses(WithFullestDisk(new CachedNodeProperties(properties, folder, folders, lost)));
         }
         catch (Exception ex) when (ex is EngineException or TimeoutException)
         {
             return _known?.Facts ?? ReportedNodeProperties.Unknown;
         }
     }
+
+    // A node has one figure for its disk, and fails when either that of its volumes or that of its images is full.
+    private static CachedNodeProperties WithFullestDisk(CachedNodeProperties known) =>
+        known.Folders.Count > 1
+        && known.Folders.MaxBy(HostDiskUsageReader.GetUsedShare) is { } fullest
+        && fullest != known.Folder
+            ? known with
+            {
+                Folder = fullest,
+                Facts = known.Facts with { DiskBytes = new DriveInfo(fullest).TotalSize },
+            }
+            : known;
 
     // Addresses change while the engine stays up, and must be reported even while it is down.
     private ReportedNodeProperties WithAddresses(CachedNodeProperties known)
@@ -212,6 +233,11 @@ internal sealed class NodeStatusCollector(
             _ => kernel,
         };
 
-    /// <param name="Folder">A folder on the disk that the engine uses.</param>
-    private sealed record CachedNodeProperties(ReportedNodeProperties Facts, string Folder, int Lost);
+    /// <param name="Folder">The one of <paramref name="Folders"/> whose disk is reported.</param>
+    private sealed record CachedNodeProperties(
+        ReportedNodeProperties Facts,
+        string Folder,
+        List<string> Folders,
+        int Lost
+    );
 }

@@ -3,12 +3,14 @@ using Gantry.Model.Volumes;
 using Gantry.Worker.Commands;
 using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes;
+using Gantry.Worker.Volumes.Backups;
+using Gantry.Worker.Volumes.Standbys;
 using static Gantry.Model.Wire.NodeCommand;
 
 namespace Gantry.Worker.Session;
 
 /// <summary>The manager's commands about volumes.</summary>
-internal sealed class VolumeCommands(TaskRunnerContext context, TimeProvider time)
+internal sealed class VolumeCommands(TaskRunnerContext context, RepositoryConnector repositories, TimeProvider time)
 {
     public void AddTo(NodeCommandTable table)
     {
@@ -37,11 +39,46 @@ internal sealed class VolumeCommands(TaskRunnerContext context, TimeProvider tim
                 archiver.ReceiveAsync(receive.Spec, receive.IsForced, receive.MustBePlain, stream, ct)
         );
         table.AddStream<SendVolumeCopy>(
-            (send, stream, ct) => new VolumeMoveSource(engine, volumes, time).RunAsync(send.Name, stream, ct)
+            new VolumeCopySource(volumes, archiver.Pauser, repositories.WorkFolder, time).RunAsync
         );
         table.AddStream<ReceiveVolumeCopy>(
             (receive, stream, ct) =>
                 new VolumeMoveTarget(engine, volumes, time).RunAsync(receive.Spec, receive.RequiredBytes, stream, ct)
         );
+        var standbys = new StandbyTarget(volumes, time);
+        table.AddStream<ReceiveStandby>(standbys.ReceiveAsync);
+        table.Add<SettleStandby, DateTimeOffset?>((settle, call) => standbys.SettleAsync(settle, call.Aborted));
+        table.Add<InstallStandby, IReadOnlyList<string>>(
+            (install, call) => standbys.InstallAsync(install, call.Aborted)
+        );
+        table.Add<BackUpVolumes, string?>(BackUpAsync);
+        table.Add<RestoreVolumes, IReadOnlyList<string>>(RestoreAsync);
     }
+
+    private Task<string?> BackUpAsync(BackUpVolumes command, NodeCall call) =>
+        repositories.RunAsync(
+            command.Repository,
+            restic =>
+                new VolumeUploader(
+                    context,
+                    command,
+                    restic with
+                    {
+                        IsLowPriority = true,
+                        OnProgress = call.ReportAsync,
+                    },
+                    time
+                ).RunAsync(call.Aborted),
+            call.Aborted
+        );
+
+    private Task<IReadOnlyList<string>> RestoreAsync(RestoreVolumes command, NodeCall call) =>
+        repositories.RunAsync(
+            command.Repository,
+            restic =>
+                new VolumeRestorer(context, command, restic with { OnProgress = call.ReportAsync }, time).RunAsync(
+                    call.Aborted
+                ),
+            call.Aborted
+        );
 }

@@ -9,6 +9,8 @@ namespace Gantry.Worker.Tasks;
 /// <summary>Creates a container of a task and connects it to its networks. Idempotent.</summary>
 internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogger log)
 {
+    private const string OpenFiles = "nofile";
+
     /// <param name="image">The name or ID of the image on this node.</param>
     /// <returns>The container's id, and the engine's warnings about settings that it ignores.</returns>
     /// <exception cref="EngineException">The container cannot be created; the message says why.</exception>
@@ -22,6 +24,11 @@ internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogge
     {
         var networks = await context.Networks.AssignAddressesAsync(task, ct);
         task = task with { Container = task.Container with { Networks = networks } };
+        if (context.OpenFileLimit is { } limit && task.Container.Ulimits.All(own => own.Name != OpenFiles))
+            task = task with
+            {
+                Container = task.Container with { Ulimits = [.. task.Container.Ulimits, new(OpenFiles, limit, limit)] },
+            };
         var body = ContainerCreateRequestBuilder.Build(task, context.ClusterId, image, GetResolvers(task)) with
         {
             Labels = labels,

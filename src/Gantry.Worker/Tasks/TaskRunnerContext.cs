@@ -39,6 +39,9 @@ internal sealed record TaskRunnerContext(
     /// <summary>Set by the session. Null until this process has received assignments.</summary>
     public FollowedRevision? Followed { get; set; }
 
+    /// <summary>Set when the engine's version is read: see <see cref="EngineHostSettings.FindOpenFileLimit"/>.</summary>
+    public long? OpenFileLimit { get; set; }
+
     public StorageHandoverCheck Handover { get; } = new(Engine, ClusterId);
 
     /// <summary>The containers that published ports route to.</summary>

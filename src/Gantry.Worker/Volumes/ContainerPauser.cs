@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 
@@ -19,7 +20,11 @@ internal sealed class ContainerPauser(
     /// <summary>The watchdog acts only if this process has missed the limit.</summary>
     private static readonly TimeSpan WatchdogDelay = TimeSpan.FromSeconds(5);
 
-    public static bool IsWriter(ContainerSummary user) => user.State != "paused";
+    private static readonly TimeSpan WaitInterval = TimeSpan.FromMilliseconds(100);
+
+    private readonly VolumeTransferLock _pauses = new();
+    private readonly ConcurrentDictionary<string, bool> _pausedContainers = new();
+    private volatile bool _isClean;
 
     /// <summary>Resumes those of the containers that exist and are paused.</summary>
     /// <exception cref="EngineException">The engine has failed.</exception>
@@ -39,16 +44,66 @@ internal sealed class ContainerPauser(
         }
     }
 
-    /// <summary>Runs the work during a pause. The caller must hold the transfer locks of the volumes.</summary>
-    /// <param name="work">
-    /// Must call <see cref="ThrowIfWritableAsync"/> before it trusts what it has read. The pause ends at the limit even
-    /// if the work ignores its token.
-    /// </param>
-    /// <exception cref="InvalidDataException">The work took longer than the limit.</exception>
+    /// <summary>Runs the work during a pause. It waits for other pauses of the same volumes.</summary>
+    /// <param name="limit">Null runs the work without a pause.</param>
+    /// <param name="work">The pause ends at the limit even if the work ignores its token.</param>
+    /// <exception cref="InvalidDataException">The work took longer than the limit, or a container did not stay paused.</exception>
     public async Task RunAsync(
         IReadOnlyList<string> names,
+        TimeSpan? limit,
+        Func<VolumePause, Task> work,
+        CancellationToken ct
+    )
+    {
+        if (limit is null)
+        {
+            await work(new VolumePause(() => Task.CompletedTask, ct));
+            return;
+        }
+
+        while (!await _pauses.RunIfIdleAsync(names, () => PauseAsync(names, limit.Value, work, ct)))
+            await Task.Delay(WaitInterval, time, ct);
+    }
+
+    /// <summary>Creates an exec. If one of these pauses is in the way, it waits for its end.</summary>
+    /// <inheritdoc cref="IEngineExecApi.CreateAsync"/>
+    public async Task<string> CreateExecAsync(string container, CreateExecRequest request, CancellationToken ct)
+    {
+        while (true)
+        {
+            var wasPaused = _pausedContainers.ContainsKey(container);
+            try
+            {
+                return await engine.Execs.CreateAsync(container, request, ct);
+            }
+            catch (EngineException ex) when (ex.IsConflict && (wasPaused || _pausedContainers.ContainsKey(container)))
+            {
+                await Task.Delay(WaitInterval, time, ct);
+            }
+        }
+    }
+
+    /// <summary>Whether a container that uses one of the volumes runs, and is not paused.</summary>
+    public async Task<bool> HasWritersAsync(IReadOnlyList<string> names, CancellationToken ct) =>
+        (await ListUsersAsync(names, ct)).Exists(IsWriter);
+
+    /// <summary>Ends the pauses that a killed worker or a failed engine has left.</summary>
+    /// <exception cref="EngineException">The engine has failed; retry later.</exception>
+    public async Task RecoverAsync(CancellationToken ct)
+    {
+        if (_isClean)
+            return;
+        foreach (var file in Directory.Exists(folder) ? new DirectoryInfo(folder).GetFiles() : [])
+            await _pauses.RunIfIdleAsync(file.Name, () => EndPauseAsync(file.Name, ct));
+        _isClean = !Directory.Exists(folder) || Directory.GetFiles(folder) is [];
+    }
+
+    private static bool IsWriter(ContainerSummary user) => user.State != "paused";
+
+    private async Task PauseAsync(
+        IReadOnlyList<string> names,
         TimeSpan limit,
-        Func<CancellationToken, Task> work,
+        Func<VolumePause, Task> work,
         CancellationToken ct
     )
     {
@@ -56,68 +111,66 @@ internal sealed class ContainerPauser(
         var running = (await ListUsersAsync(names, ct)).FindAll(IsWriter).ConvertAll(container => container.Id);
         Directory.CreateDirectory(folder);
         await File.WriteAllLinesAsync(GetPath(names[0]), running, ct);
-        using var watchdog = startWatchdog(running, limit + WatchdogDelay);
-        using var limitCts = new CancellationTokenSource(limit, time);
+        using var watchdog = running.Count == 0 ? null : startWatchdog(running, limit + WatchdogDelay);
+        using var limitCts = new CancellationTokenSource(running.Count == 0 ? Timeout.InfiniteTimeSpan : limit, time);
         using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct, limitCts.Token);
         var working = Task.CompletedTask;
+        running.ForEach(container => _pausedContainers[container] = true);
         try
         {
             // The engine might carry out a cancelled request after the containers were resumed.
             foreach (var container in running)
                 await engine.Containers.PauseAsync(container, CancellationToken.None);
-            working = work(stopCts.Token);
+            working = WorkAsync(stopCts.Token);
             await working.WaitAsync(stopCts.Token);
         }
         catch (OperationCanceledException ex) when (limitCts.IsCancellationRequested)
         {
             throw new InvalidDataException(
-                $"The pause reached its limit of {limit.TotalSeconds:0} s, so the containers were resumed. Allow a longer one with x-gantry.backup.max_pause or --max-pause.",
+                $"The pause reached its limit of {limit.TotalSeconds:0} s, so the containers were resumed. Allow a longer one with max_pause in the compose file, or with --max-pause.",
                 ex
             );
         }
         finally
         {
             var resuming = EndPauseAsync(names[0], CancellationToken.None);
-            await working.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await Task.WhenAll(working, resuming).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            running.ForEach(container => _pausedContainers.TryRemove(container, out _));
+            if (!resuming.IsCompletedSuccessfully)
+                _isClean = false;
             await resuming;
+        }
+
+        async Task WorkAsync(CancellationToken ended)
+        {
+            var users = await ListUsersAsync(names, ended);
+            var pause = new VolumePause(() => ThrowIfWritableAsync(names, users, ended), ended);
+            await work(pause);
+            await pause.ThrowIfBrokenAsync();
         }
     }
 
-    /// <summary>A user, a signal or the watchdog can resume a container, a stop thaws it, and a new one can start.</summary>
-    /// <param name="before">The result of <see cref="ListUsersAsync"/> before the volumes were read.</param>
-    /// <exception cref="InvalidDataException">A container may have written to one of the volumes since.</exception>
-    public async Task ThrowIfWritableAsync(
+    // A user, a signal or the watchdog can resume a container, a stop thaws it, and a new one can start.
+    private async Task ThrowIfWritableAsync(
         IReadOnlyList<string> names,
         List<ContainerSummary> before,
-        CancellationToken ct
+        CancellationToken ended
     )
     {
-        var now = await ListUsersAsync(names, ct);
-        if (
-            (
-                now.Concat(before).FirstOrDefault(IsWriter)
-                ?? before.ExceptBy(now.Select(user => user.Id), user => user.Id).FirstOrDefault()
-            ) is
-            { } writer
-        )
+        var now = await ListUsersAsync(names, ended);
+        var running = now.Concat(before).FirstOrDefault(IsWriter);
+        var stopped = before.ExceptBy(now.Select(user => user.Id), user => user.Id).FirstOrDefault();
+        if ((running ?? stopped) is { } writer)
             throw new InvalidDataException(
                 $"Container {writer.Name} did not stay paused, so the files may not be consistent. Repeat the backup."
             );
+        ended.ThrowIfCancellationRequested();
     }
 
-    /// <summary>Lists the running and paused containers that use one of the volumes.</summary>
-    public async Task<List<ContainerSummary>> ListUsersAsync(IReadOnlyList<string> names, CancellationToken ct)
+    private async Task<List<ContainerSummary>> ListUsersAsync(IReadOnlyList<string> names, CancellationToken ct)
     {
         var users = await Task.WhenAll(names.Select(name => volumes.ListRunningUsersAsync(name, ct)));
         return [.. users.SelectMany(list => list).DistinctBy(user => user.Id)];
-    }
-
-    /// <summary>Ends the pauses that a killed worker or a failed engine has left.</summary>
-    /// <exception cref="EngineException">The engine has failed; retry later.</exception>
-    public async Task RecoverAsync(CancellationToken ct)
-    {
-        foreach (var file in Directory.Exists(folder) ? new DirectoryInfo(folder).GetFiles() : [])
-            await volumes.Transfers.RunIfIdleAsync(file.Name, () => EndPauseAsync(file.Name, ct));
     }
 
     private async Task EndPauseAsync(string volume, CancellationToken ct)
@@ -130,3 +183,8 @@ internal sealed class ContainerPauser(
 
     private string GetPath(string volume) => Path.Combine(folder, volume);
 }
+
+/// <summary>A pause that is under way.</summary>
+/// <param name="ThrowIfBrokenAsync">Checks that nothing has written to the volumes so far. It also runs at the end.</param>
+/// <param name="Ended">Cancelled at the limit.</param>
+internal sealed record VolumePause(Func<Task> ThrowIfBrokenAsync, CancellationToken Ended);

@@ -104,6 +104,14 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
             _ => throw new ArgumentOutOfRangeException(nameof(volume)),
         };
 
+    /// <exception cref="EngineException">The engine has no such volume.</exception>
+    /// <exception cref="InvalidDataException">No task may use this copy.</exception>
+    public async Task<VolumeDetails> GetCurrentAsync(string volume, CancellationToken ct)
+    {
+        var found = await engine.Volumes.InspectAsync(volume, ct);
+        return FindProblem(found) is { } problem ? throw new InvalidDataException(problem) : found;
+    }
+
     /// <summary>Lists the running and paused containers that mount a volume.</summary>
     public Task<IReadOnlyList<ContainerSummary>> ListRunningUsersAsync(string volume, CancellationToken ct) =>
         engine.Containers.ListAsync(EngineObjectFilter.None.With("volume", volume), all: false, ct);
@@ -174,7 +182,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
         var assigned = _assigned;
         var volumes = (await engine.Volumes.ListAsync(EngineObjectFilter.None, ct))
             .Where(v =>
-                !v.Labels.ContainsKey(VolumeMoveTarget.StagingLabel)
+                !v.Labels.ContainsKey(StagingVolume.Label)
                 && (IsOurs(v) || assigned.ContainsKey(v.Name) || !IsNamedByEngine(v))
             )
             .OrderBy(v => v.Name, StringComparer.Ordinal)

@@ -20,17 +20,35 @@ internal sealed class StaleCopyPreserver(NodeVolumeProvisioner volumes, TimeProv
     public async Task<string?> SetAsideAsync(VolumeDetails volume, string? stack, CancellationToken ct)
     {
         var path = VolumeFolder.GetPlain(volume).DataPath;
-        var spec = new VolumeSpec(SetAsideVolumeName.Create(volume.Name, time.GetUtcNow())) { Stack = stack };
         var aside =
             Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).Any()
-                ? await volumes.CreateAsync(spec, mustBePlain: false, ct)
+                ? await CreateAsideAsync(volume.Name, stack, ct)
                 : null;
         volumes.Markers.Write(volume, _ => new VolumeCopy(volume.Name, 0, VolumeCopyState.Incomplete));
         if (aside is null)
             return null;
         LibC.Check(LibC.Rename(path, VolumeFolder.GetPlain(aside).DataPath), "rename", path);
         Directory.CreateDirectory(path);
-        return $"The earlier copy of {volume.Name} on the target is kept as volume {aside.Name}. "
-            + $"Remove it with: gantry volume rm {aside.Name}";
+        return Describe(volume.Name, aside);
     }
+
+    /// <summary>Like <see cref="SetAsideAsync"/>, and then makes a folder of the same disk the data of the volume.</summary>
+    public async Task<string?> ReplaceAsync(VolumeDetails volume, string? stack, string folder, CancellationToken ct)
+    {
+        var note = await SetAsideAsync(volume, stack, ct);
+        LibC.Check(LibC.Rename(folder, VolumeFolder.GetPlain(volume).DataPath), "rename", folder);
+        return note;
+    }
+
+    /// <summary>Creates the empty volume that takes replaced data.</summary>
+    public Task<VolumeDetails> CreateAsideAsync(string volume, string? stack, CancellationToken ct) =>
+        volumes.CreateAsync(
+            new VolumeSpec(SetAsideVolumeName.Create(volume, time.GetUtcNow())) { Stack = stack },
+            mustBePlain: false,
+            ct
+        );
+
+    public static string Describe(string replaced, VolumeDetails aside) =>
+        $"The earlier copy of {replaced} on the target is kept as volume {aside.Name}. "
+        + $"Remove it with: gantry volume rm {aside.Name}";
 }

@@ -1,5 +1,4 @@
 using System.Formats.Tar;
-using Gantry.Model.Faults;
 using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
@@ -29,6 +28,8 @@ internal sealed class VolumeArchiver(
 
     private volatile bool _isClean;
 
+    public ContainerPauser Pauser => pauser;
+
     /// <inheritdoc cref="NodeCommand.SendVolumes"/>
     public async Task SendAsync(NodeCommand.SendVolumes command, Stream stream, CancellationToken ct)
     {
@@ -38,7 +39,7 @@ internal sealed class VolumeArchiver(
             if (command.MustBePlain)
                 Array.ForEach(found, volumes.RequirePlain);
             if (command.MaxPause is { } limit)
-                await CleanUpAsync(() => SendPausedAsync(found, limit, stream, ct));
+                await SendPausedAsync(found, limit, stream, ct);
             else
                 foreach (var volume in found)
                     await SendArchiveAsync(seal => ReadAsync(volume, seal, ct), warning: null, stream, ct);
@@ -95,17 +96,7 @@ internal sealed class VolumeArchiver(
                     stopsTasks: isForced,
                     ct
                 );
-            if (VolumeFolder.Find(found) is { HasPlainData: true } local)
-                await ReplaceAsync(found, spec, () =>
-                    BlockingStream.RunAsync(checkedFile, archive => Extract(archive, local, ct), ct)
-                );
-            else
-                await WithHelperAsync(
-                    volume,
-                    isReadOnly: false,
-                    helper => ReplaceAsync(found, spec, () => WriteByEngineAsync(helper, volume, checkedFile, ct)),
-                    ct
-                );
+            await WriteAsync(found, checkedFile, write => ReplaceAsync(found, spec, write), ct);
         });
         volumes.RequestReport();
         await stream.WriteMessageAsync(new VolumeOperationResult(problem) { Warning = warning }, ct);
@@ -118,12 +109,12 @@ internal sealed class VolumeArchiver(
     /// <exception cref="EngineException">Recovery failed; retry later.</exception>
     public async Task RecoverAsync(CancellationToken ct)
     {
+        await pauser.RecoverAsync(ct);
         if (_isClean)
             return;
         _isClean = true;
         await CleanUpAsync(async () =>
         {
-            await pauser.RecoverAsync(ct);
             foreach (
                 var helper in await engine.Containers.ListAsync(
                     EngineObjectFilter.FromLabel($"{ClusterLabel}={volumes.ClusterId}"),
@@ -136,10 +127,48 @@ internal sealed class VolumeArchiver(
                 await volumes.Transfers.RunIfIdleAsync(volume, () => RemoveHelperAsync(volume, ct));
             }
 
-            await VolumeMoveTarget.RemoveAbandonedAsync(engine, volumes, ct);
+            await StagingVolume.RemoveAbandonedAsync(engine, volumes, ct);
             await VolumeSnapshot.RemoveAbandonedAsync(engine, volumes, ct);
         });
     }
+
+    /// <summary>Passes the content of a volume to a reader, as a tar archive.</summary>
+    public async Task ReadAsync(VolumeDetails volume, Func<Stream, Task> read, CancellationToken ct)
+    {
+        if (VolumeFolder.Find(volume) is { HasPlainData: true } local)
+        {
+            using var root = local.OpenData();
+            await FolderTarWriter.PipeAsync(root, read, ct);
+            return;
+        }
+
+        await WithHelperAsync(
+            volume.Name,
+            isReadOnly: true,
+            async helper =>
+            {
+                await using var content = await engine.Containers.ReadFilesAsync(
+                    helper,
+                    $"{Parent}/{VolumeArchiveChecksum.Root}",
+                    ct
+                );
+                await read(content);
+            },
+            ct
+        );
+    }
+
+    /// <summary>Replaces the content of a volume with a tar archive.</summary>
+    /// <param name="guard">Runs the step that changes the files, once nothing else can fail before it.</param>
+    public Task WriteAsync(VolumeDetails volume, Stream archive, Func<Func<Task>, Task> guard, CancellationToken ct) =>
+        VolumeFolder.Find(volume) is { HasPlainData: true } local
+            ? guard(() => BlockingStream.RunAsync(archive, blocking => Extract(blocking, local, ct), ct))
+            : WithHelperAsync(
+                volume.Name,
+                isReadOnly: false,
+                helper => guard(() => WriteByEngineAsync(helper, volume.Name, archive, ct)),
+                ct
+            );
 
     /// <param name="read">Passes a tar archive to its argument.</param>
     private static async Task SendArchiveAsync(
@@ -164,107 +193,26 @@ internal sealed class VolumeArchiver(
 
     private async Task SendPausedAsync(VolumeDetails[] found, TimeSpan limit, Stream stream, CancellationToken ct)
     {
+        using var copies = new VolumeSnapshotSet(pauser, volumes.ClusterId, time);
         List<string> names = [.. found.Select(volume => volume.Name)];
-        if (!(await pauser.ListUsersAsync(names, ct)).Exists(ContainerPauser.IsWriter))
-        {
-            await SendOriginalsAsync(warning: null, ct);
-            return;
-        }
-
-        var snapshots = new List<VolumeSnapshot>();
-        try
-        {
-            if (await TryStartSnapshotsAsync() is { } obstacle)
-            {
-                DeleteSnapshots();
-                var warning =
-                    $"The containers stay paused until the backup is stored, for at most {limit.TotalSeconds:0} s. {obstacle}";
-                await pauser.RunAsync(names, limit, paused => SendOriginalsAsync(warning, paused), ct);
-                return;
-            }
-
-            await pauser.RunAsync(names, limit, CompleteSnapshotsAsync, ct);
-            foreach (var snapshot in snapshots)
-                await SendArchiveAsync(
-                    seal => FolderTarWriter.PipeAsync(snapshot.Root, seal, ct),
-                    warning: null,
-                    stream,
-                    ct
-                );
-        }
-        finally
-        {
-            DeleteSnapshots();
-        }
-
-        async Task<string?> TryStartSnapshotsAsync()
-        {
-            try
-            {
-                foreach (var volume in found)
-                    snapshots.Add(await VolumeSnapshot.StartAsync(volume, volumes.ClusterId, time, ct));
-
-                // These have changed while the others were copied.
-                foreach (var snapshot in snapshots.SkipLast(1))
-                    await snapshot.CopyAheadAsync(ct);
-                return null;
-            }
-            catch (IOException ex)
-            {
-                return ex.Message;
-            }
-        }
-
-        async Task CompleteSnapshotsAsync(CancellationToken paused)
-        {
-            Failpoint.Hit("backup.paused");
-            var users = await pauser.ListUsersAsync(names, paused);
-            await Task.WhenAll(snapshots.Select(snapshot => snapshot.CompleteAsync(paused)));
-            await pauser.ThrowIfWritableAsync(names, users, paused);
-        }
+        string? warning = null;
+        if (await pauser.HasWritersAsync(names, ct) && await copies.TryCreateAsync(found, limit, ct) is { } obstacle)
+            warning =
+                $"The containers stay paused until the backup is stored, for at most {limit.TotalSeconds:0} s. {obstacle}";
+        if (copies.Snapshots is [])
+            await pauser.RunAsync(names, limit, SendOriginalsAsync, ct);
+        foreach (var copy in copies.Snapshots)
+            await SendArchiveAsync(seal => FolderTarWriter.PipeAsync(copy.Root, seal, ct), warning: null, stream, ct);
 
         // Only the reading ends with the pause: a cancelled write would leave no way to send the reason.
-        async Task SendOriginalsAsync(string? warning, CancellationToken paused)
+        async Task SendOriginalsAsync(VolumePause pause)
         {
-            var users = await pauser.ListUsersAsync(names, paused);
             foreach (var volume in found)
             {
-                await SendArchiveAsync(seal => ReadAsync(volume, seal, paused), warning, stream, ct);
-                await pauser.ThrowIfWritableAsync(names, users, paused);
-                paused.ThrowIfCancellationRequested();
+                await SendArchiveAsync(seal => ReadAsync(volume, seal, pause.Ended), warning, stream, ct);
+                await pause.ThrowIfBrokenAsync();
             }
         }
-
-        void DeleteSnapshots()
-        {
-            snapshots.ForEach(snapshot => snapshot.Dispose());
-            snapshots.Clear();
-        }
-    }
-
-    private async Task ReadAsync(VolumeDetails volume, Func<Stream, Task> read, CancellationToken ct)
-    {
-        if (VolumeFolder.Find(volume) is { HasPlainData: true } local)
-        {
-            using var root = local.OpenData();
-            await FolderTarWriter.PipeAsync(root, read, ct);
-            return;
-        }
-
-        await WithHelperAsync(
-            volume.Name,
-            isReadOnly: true,
-            async helper =>
-            {
-                await using var content = await engine.Containers.ReadFilesAsync(
-                    helper,
-                    $"{Parent}/{VolumeArchiveChecksum.Root}",
-                    ct
-                );
-                await read(content);
-            },
-            ct
-        );
     }
 
     // The marker keeps tasks from starting on a part of the data, also if this process is killed.
@@ -302,7 +250,7 @@ internal sealed class VolumeArchiver(
     private async Task WriteByEngineAsync(string helper, string volume, Stream archive, CancellationToken ct)
     {
         await ClearAsync(helper, volume, ct);
-        await engine.Containers.WriteFilesAsync(helper, Parent, archive, ct);
+        await engine.Containers.WriteFilesAsync(helper, Parent, archive, keepsTypes: false, ct);
     }
 
     /// <summary>Removes all files of the volume.</summary>
@@ -321,7 +269,7 @@ internal sealed class VolumeArchiver(
         var reason = "";
         try
         {
-            await engine.Containers.WriteFilesAsync(helper, Parent, file, ct);
+            await engine.Containers.WriteFilesAsync(helper, Parent, file, keepsTypes: false, ct);
         }
         catch (EngineException ex) when (ex.Failure == EngineFailureReason.Refused)
         {

@@ -32,6 +32,9 @@ internal sealed partial class VolumeFolder
 
     public string DataPath { get; }
 
+    /// <summary>Contains <see cref="DataPath"/>. Containers do not see it, and it is removed with the volume.</summary>
+    public string ParentPath => Path.GetDirectoryName(DataPath)!;
+
     /// <summary>
     /// Whether <see cref="DataPath"/> has the files as containers see them. It does not if the engine mounts something
     /// there on demand, or shifts user IDs (<c>userns-remap</c>).

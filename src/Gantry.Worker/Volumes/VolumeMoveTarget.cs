@@ -2,7 +2,6 @@ using Gantry.Model.Faults;
 using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
-using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.Volumes;
@@ -14,35 +13,29 @@ namespace Gantry.Worker.Volumes;
 /// </remarks>
 internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner volumes, TimeProvider time)
 {
-    /// <summary>The label that marks a staging volume. Its value is the cluster ID.</summary>
-    public const string StagingLabel = "dev.gantry.incoming";
-
-    private const string StagingPrefix = "gantry-incoming.";
-
     /// <param name="requiredBytes">Disk space that the copy takes.</param>
     public async Task RunAsync(VolumeSpec spec, long requiredBytes, Stream stream, CancellationToken ct)
     {
         string? warning = null;
+        var (staging, installer) = (
+            new StagingVolume(engine, volumes, spec.Name),
+            new StaleCopyInstaller(volumes, time)
+        );
         string? leftover = null;
         var problem = await volumes.Transfers.TryRunAsync(spec.Name, async () =>
         {
-            await FindReplaceableAsync(spec.Name, ct);
-            await RemoveStagingAsync(engine, spec.Name, ct);
+            await installer.FindReplaceableAsync(spec.Name, ct);
             try
             {
-                var request = new CreateVolumeRequest(StagingPrefix + spec.Name)
-                {
-                    Labels = new Dictionary<string, string> { [StagingLabel] = volumes.ClusterId },
-                };
-                var staging = VolumeFolder.GetPlain(await engine.Volumes.CreateAsync(request, ct));
-                await ReceiveAsync(staging, requiredBytes, stream, ct);
+                var folder = VolumeFolder.GetPlain(await staging.CreateAsync(ct));
+                await ReceiveAsync(folder, requiredBytes, stream, ct);
                 Failpoint.Hit("move.target-verified");
-                warning = await InstallAsync(spec, staging, ct);
+                warning = await installer.InstallAsync(spec, folder, ct);
                 Failpoint.Hit("move.target-installed");
             }
             finally
             {
-                leftover = await TryRemoveStagingAsync(spec.Name);
+                leftover = await staging.TryRemoveAsync();
             }
         });
         if (leftover is not null)
@@ -52,46 +45,6 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
         // Closing the stream while the manager still writes could reset it before the reason has arrived.
         if (problem is not null)
             await stream.CopyToAsync(Stream.Null, ct);
-    }
-
-    /// <summary>Removes the partial copies of moves whose worker was killed.</summary>
-    /// <exception cref="EngineException">The removal failed; retry later.</exception>
-    public static async Task RemoveAbandonedAsync(IEngine engine, NodeVolumeProvisioner volumes, CancellationToken ct)
-    {
-        foreach (
-            var staging in await engine.Volumes.ListAsync(
-                EngineObjectFilter.FromLabel($"{StagingLabel}={volumes.ClusterId}"),
-                ct
-            )
-        )
-        {
-            if (
-                staging.Name.StartsWith(StagingPrefix, StringComparison.Ordinal)
-                && staging.Name[StagingPrefix.Length..] is var volume
-            )
-                await volumes.Transfers.RunIfIdleAsync(volume, () => RemoveStagingAsync(engine, volume, ct));
-        }
-    }
-
-    /// <returns>Why it failed, or null. An exception would hide why the move has failed.</returns>
-    private async Task<string?> TryRemoveStagingAsync(string volume)
-    {
-        try
-        {
-            await RemoveStagingAsync(engine, volume, CancellationToken.None);
-            return null;
-        }
-        catch (EngineException ex)
-        {
-            return $"The volume {StagingPrefix}{volume} remains on the target: {ex.Message}";
-        }
-    }
-
-    private static async Task RemoveStagingAsync(IEngine engine, string volume, CancellationToken ct)
-    {
-        var staging = await engine.Volumes.ListAsync(EngineObjectFilter.FromLabel(StagingLabel), ct);
-        if (staging.Any(v => v.Name == StagingPrefix + volume))
-            await engine.Volumes.RemoveAsync(StagingPrefix + volume, force: false, ct);
     }
 
     private static async Task ReceiveAsync(
@@ -124,38 +77,5 @@ internal sealed class VolumeMoveTarget(IEngine engine, NodeVolumeProvisioner vol
             await blocks.CopyToAsync(Stream.Null, ct);
             Failpoint.Hit("move.target-copy");
         }
-    }
-
-    /// <returns>The earlier copy of the volume on this node; null if there is none.</returns>
-    /// <exception cref="InvalidDataException">A volume of this name has another owner, or is in use.</exception>
-    private async Task<VolumeDetails?> FindReplaceableAsync(string volume, CancellationToken ct)
-    {
-        if (await volumes.FindAsync(volume, ct) is not { } found)
-            return null;
-        if (!volumes.IsOurs(found) && VolumeFolder.GetPlain(found).ReadMarker() is not { Generation: > 0 })
-            throw new InvalidDataException(
-                $"It already has a volume {volume} that Gantry did not create. If its data is not needed, remove it on that node: docker volume rm {volume}"
-            );
-        if (await volumes.ListRunningUsersAsync(volume, ct) is { Count: > 0 } users)
-            throw new InvalidDataException(
-                $"Running containers use its stale copy of volume {volume}: {string.Join(", ", users.Select(u => u.Name))}. Stop them first."
-            );
-        return found;
-    }
-
-    /// <returns>A message that says where an earlier copy was put. Null if there was none.</returns>
-    private async Task<string?> InstallAsync(VolumeSpec spec, VolumeFolder staging, CancellationToken ct)
-    {
-        var volume = await FindReplaceableAsync(spec.Name, ct)
-            ?? await volumes.CreateAsync(spec, mustBePlain: false, ct);
-        var note = await new StaleCopyPreserver(volumes, time).SetAsideAsync(volume, spec.Stack, ct);
-        LibC.Check(LibC.Rename(staging.DataPath, VolumeFolder.GetPlain(volume).DataPath), "rename", staging.DataPath);
-
-        // The engine cannot remove a volume without this folder.
-        Directory.CreateDirectory(staging.DataPath);
-
-        // Writing the marker flushes its folder, and with it the new name of the data.
-        volumes.Markers.Write(volume, _ => new VolumeCopy(spec.Name, 0, VolumeCopyState.Stale));
-        return note;
     }
 }

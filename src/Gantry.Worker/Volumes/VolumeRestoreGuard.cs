@@ -25,8 +25,8 @@ internal sealed class VolumeRestoreGuard(NodeVolumeProvisioner volumes, TimeProv
         var folder = VolumeFolder.Find(volume);
         var marker = folder?.ReadMarker();
         var mustPreserve = VolumeCopyRules.MustPreserve(spec, marker);
-        if (stopsTasks && !mustPreserve && marker is not null)
-            await StopTasksAsync(volume, marker, ct);
+        if (stopsTasks && !mustPreserve)
+            await StopTasksAsync([volume], ct);
         else
             await volumes.ThrowIfUsedAsync(volume.Name, allowsTasks: false, ct);
 
@@ -40,28 +40,43 @@ internal sealed class VolumeRestoreGuard(NodeVolumeProvisioner volumes, TimeProv
             );
     }
 
-    // The manager stops the tasks on an incomplete copy, and their successors wait until it is complete.
-    private async Task StopTasksAsync(VolumeDetails volume, VolumeCopy marker, CancellationToken ct)
+    /// <summary>Marks the volumes as incomplete, so that the manager stops their tasks, and no new one starts.</summary>
+    /// <returns>Takes the marks back.</returns>
+    /// <exception cref="InvalidDataException">A container goes on using one. The volumes are as before.</exception>
+    public async Task<Action> StopTasksAsync(IReadOnlyList<VolumeDetails> replaced, CancellationToken ct)
     {
-        volumes.Markers.Write(volume, _ => marker with { State = VolumeCopyState.Incomplete });
-        volumes.RequestReport();
+        var markers = replaced.Select(volume => (volume, VolumeFolder.Find(volume)?.ReadMarker())).ToList();
         try
         {
+            Mark(marker => marker with { State = VolumeCopyState.Incomplete });
             var started = time.GetTimestamp();
-            while ((await volumes.ListRunningUsersAsync(volume.Name, ct)).Count > 0)
+            foreach (var (volume, marker) in markers)
             {
-                await volumes.ThrowIfUsedAsync(
-                    volume.Name,
-                    allowsTasks: time.GetElapsedTime(started) < StopTimeout,
-                    ct
-                );
-                await Task.Delay(PollInterval, time, ct);
+                while ((await volumes.ListRunningUsersAsync(volume.Name, ct)).Count > 0)
+                {
+                    var isStopping = marker is not null && time.GetElapsedTime(started) < StopTimeout;
+                    await volumes.ThrowIfUsedAsync(volume.Name, allowsTasks: isStopping, ct);
+                    await Task.Delay(PollInterval, time, ct);
+                }
             }
+
+            return () => Mark(marker => marker);
         }
         catch
         {
-            volumes.Markers.Write(volume, _ => marker);
+            Mark(marker => marker);
             throw;
+        }
+
+        void Mark(Func<VolumeCopy, VolumeCopy> change)
+        {
+            foreach (var (volume, marker) in markers)
+            {
+                if (marker is not null)
+                    volumes.Markers.Write(volume, _ => change(marker));
+            }
+
+            volumes.RequestReport();
         }
     }
 }

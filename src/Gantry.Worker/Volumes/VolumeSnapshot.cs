@@ -1,5 +1,6 @@
 using System.IO.Pipelines;
 using Gantry.Model.Api;
+using Gantry.Model.Backups.Restic;
 using Gantry.Model.Files;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
@@ -24,7 +25,6 @@ internal sealed class VolumeSnapshot : IDisposable
 
     private static readonly TimeSpan ShortPass = TimeSpan.FromSeconds(1);
 
-    private readonly string _path;
     private readonly FolderHandle _source;
     private readonly TimeProvider _time;
     private readonly FolderSyncSender _sender;
@@ -32,10 +32,13 @@ internal sealed class VolumeSnapshot : IDisposable
 
     private VolumeSnapshot(VolumeFolder volume, string path, TimeProvider time)
     {
-        (_path, _source, _time) = (path, volume.OpenData(), time);
-        Root = FolderHandle.Open(Directory.CreateDirectory(path).FullName);
+        (Path, _source, _time) = (path, volume.OpenData(), time);
+        Root = FolderHandle.Open(Directory.CreateDirectory($"{path}/{ResticClient.DataFolder}").FullName);
         (_sender, _receiver) = (new FolderSyncSender(_source, time), new FolderSyncReceiver(Root));
     }
+
+    /// <summary>The folder that contains <see cref="Root"/>, under the name that it has in a volume.</summary>
+    public string Path { get; }
 
     /// <summary>The copy. It is consistent only after <see cref="CompleteAsync"/>.</summary>
     public FolderHandle Root { get; }
@@ -56,7 +59,7 @@ internal sealed class VolumeSnapshot : IDisposable
             Stream.Null,
             _ =>
             {
-                Delete(path);
+                ScratchFolder.Delete(path);
                 ThrowIfNoRoom(volume, new DriveInfo(folder.DataPath), ct);
             },
             ct
@@ -86,7 +89,7 @@ internal sealed class VolumeSnapshot : IDisposable
                 && Directory.Exists(path)
             )
                 await volumes.Transfers.TryRunAsync(volume.Name, () =>
-                    BlockingStream.RunAsync(Stream.Null, _ => Delete(path), ct)
+                    BlockingStream.RunAsync(Stream.Null, _ => ScratchFolder.Delete(path), ct)
                 );
         }
     }
@@ -112,18 +115,12 @@ internal sealed class VolumeSnapshot : IDisposable
         _receiver.Dispose();
         _source.Dispose();
         Root.Dispose();
-        Delete(_path);
+        ScratchFolder.Delete(Path);
     }
 
     // Several clusters can share an engine.
     private static string GetPath(VolumeFolder volume, string clusterId) =>
-        Path.Combine(Path.GetDirectoryName(volume.DataPath)!, $"gantry-snapshot.{clusterId}");
-
-    private static void Delete(string path)
-    {
-        using var parent = FolderHandle.Open(Path.GetDirectoryName(path)!);
-        new FolderWriter(parent).Remove(Path.GetFileName(path));
-    }
+        $"{volume.ParentPath}/gantry-snapshot.{clusterId}";
 
     private static void ThrowIfNoRoom(VolumeDetails volume, DriveInfo disk, CancellationToken ct)
     {
@@ -141,7 +138,7 @@ internal sealed class VolumeSnapshot : IDisposable
         using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
         var (pipe, token) = (new Pipe(BlockingStream.PipeOptions), stopCts.Token);
         var sending = BlockingStream.RunAsync(
-            new DiskReserveStream(pipe.Writer.AsStream(), new DriveInfo(_path), share: 1),
+            new DiskReserveStream(pipe.Writer.AsStream(), new DriveInfo(Path), share: 1),
             changes => _sender.SendPass(new BinaryWriter(changes), isFinal, token),
             token
         );

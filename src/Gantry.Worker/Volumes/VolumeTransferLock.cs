@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Gantry.Model.NodeOperations;
 using Gantry.Worker.Docker;
 
 namespace Gantry.Worker.Volumes;
@@ -27,10 +28,20 @@ internal sealed class VolumeTransferLock
         }
     }
 
+    /// <exception cref="NodeOperationException">The work failed, or did not start.</exception>
+    public async Task<T> RunAsync<T>(IReadOnlyList<string> volumes, Func<Task<T>> work)
+    {
+        T result = default!;
+        return await TryRunAsync(volumes, async () => result = await work()) is { } problem
+            ? throw new NodeOperationException(problem) { IsTransient = volumes.Any(_busy.ContainsKey) }
+            : result;
+    }
+
     /// <returns>False if the volume is busy: the work did not run.</returns>
     public Task<bool> RunIfIdleAsync(string volume, Func<Task> work) => RunIfIdleAsync([volume], work);
 
-    private async Task<bool> RunIfIdleAsync(IReadOnlyList<string> volumes, Func<Task> work)
+    /// <inheritdoc cref="RunIfIdleAsync(string, Func{Task})"/>
+    public async Task<bool> RunIfIdleAsync(IReadOnlyList<string> volumes, Func<Task> work)
     {
         var locked = volumes.TakeWhile(volume => _busy.TryAdd(volume, true)).ToList();
         try

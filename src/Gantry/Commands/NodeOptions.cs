@@ -158,15 +158,15 @@ internal sealed class NodeOptions(NodeRole role)
         }
     }
 
-    public LayeredConfiguration ReadConfiguration(ParseResult parseResult, CliEnvironment environment)
-    {
-        var names = ManagerOptions.Concat([_join, _token, _logFormat]).Select(ServerAndWorkerOptions.GetSettingName);
-        return new LayeredConfiguration(
-            parseResult,
-            environment,
-            ServerConfigFile.Read(parseResult.GetValue(_config), [.. _machine.Names, .. names])
-        );
-    }
+    /// <summary>The keys that the configuration file may have.</summary>
+    public List<string> GetSettingNames() =>
+        [
+            .. _machine.Names,
+            .. ManagerOptions.Concat([_join, _token, _logFormat]).Select(ServerAndWorkerOptions.GetSettingName),
+        ];
+
+    public LayeredConfiguration ReadConfiguration(ParseResult parseResult, CliEnvironment environment) =>
+        new(parseResult, environment, ServerConfigFile.Read(parseResult.GetValue(_config), GetSettingNames()));
 
     public ServerSettings Read(LayeredConfiguration configuration)
     {

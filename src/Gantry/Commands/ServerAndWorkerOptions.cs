@@ -64,6 +64,12 @@ internal sealed class ServerAndWorkerOptions
         "CIDR[,CIDR]"
     );
 
+    private readonly Option<string?> _proxyProtocol = TextOption.Create(
+        "--ingress-proxy-protocol",
+        "IP addresses or ranges of load balancers that begin each connection to the ingress with the PROXY protocol, version 1 or 2 (default: none)",
+        "CIDR[,CIDR]"
+    );
+
     private readonly Option<string?> _operations = TextOption.Create(
         "--node-operations",
         "Whether administrators may reboot, upgrade, provision or import from this machine: allow (default) or refuse",
@@ -86,6 +92,7 @@ internal sealed class ServerAndWorkerOptions
             _ingress,
             _ingressTls,
             _ingressProxies,
+            _proxyProtocol,
             .. _ingressLimits.All,
             _advertise,
             _name,
@@ -129,7 +136,8 @@ internal sealed class ServerAndWorkerOptions
                 ParseListener(configuration, _ingressTls, $"[::]:{HttpsPort}")
             )
             {
-                TrustedProxies = [.. ParseRanges(configuration.GetValue(_ingressProxies, ""))],
+                TrustedProxies = [.. ParseRanges(configuration, _ingressProxies)],
+                ProxyProtocolPeers = [.. ParseRanges(configuration, _proxyProtocol)],
                 Limits = _ingressLimits.Read(configuration),
             },
         };
@@ -161,12 +169,14 @@ internal sealed class ServerAndWorkerOptions
             },
         };
 
-    private IEnumerable<string> ParseRanges(string text) =>
-        from word in text.Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
+    private static IEnumerable<string> ParseRanges(LayeredConfiguration configuration, Option<string?> option) =>
+        from word in configuration
+            .GetValue(option, "")
+            .Split(',', StringSplitOptions.RemoveEmptyEntries | StringSplitOptions.TrimEntries)
         select IpRangeNormalizer.Normalize(word)
             ?? throw new CliException(
                 ExitCode.Usage,
-                $"{_ingressProxies.Name} must contain IP addresses or ranges such as 192.0.2.0/24, but '{word}' is neither."
+                $"{option.Name} must contain IP addresses or ranges such as 192.0.2.0/24, but '{word}' is neither."
             );
 
     private EngineAddress ParseEngineAddress(LayeredConfiguration configuration)

@@ -15,7 +15,7 @@ internal static class BackupCheck
         foreach (var backup in status.Backups)
             yield return Evaluate(backup, now);
         if (ClusterStatusCommand.NeedsKeyExport(status))
-            yield return DoctorCheck.Warn("recovery key", ClusterStatusCommand.KeyWarning, "gantry cluster backup key");
+            yield return DoctorCheck.Warn("recovery key", ClusterStatusCommand.KeyWarning, "gantry backup key");
     }
 
     private static DoctorCheck Evaluate(BackupItem backup, DateTimeOffset now)
@@ -26,22 +26,30 @@ internal static class BackupCheck
             return DoctorCheck.Fail(
                 name,
                 $"{problem} ({age})",
-                $"Fix the cause, then run: gantry cluster backup run {backup.Name}"
+                $"Fix the cause, then run: gantry backup run {backup.Name}"
             );
+        if (backup.Drill?.Problem is { } failure)
+            return DoctorCheck.Fail(name, $"Its drill failed. {failure}", $"gantry backup verify {backup.Name}");
         if (!backup.IsInProgress && backup.NextAt < now - MaxDelay)
             return DoctorCheck.Warn(
                 name,
                 $"It is overdue, probably behind another backup ({age}).",
                 "gantry cluster status"
             );
-        if (backup.Schedule == BackupSettings.Off)
+        if (backup.IsOnSameMachine)
+            return DoctorCheck.Warn(
+                name,
+                $"It is on the same machine as its data ({age}).",
+                "gantry backup configure --s3 URL"
+            );
+        if (backup is { Schedule: BackupSettings.Off, Name: BackupStatus.Cluster })
             return DoctorCheck.Warn(
                 name,
                 $"Scheduled backups are off ({age}).",
-                "gantry cluster backup configure --schedule @hourly"
+                "gantry backup configure --schedule @hourly"
             );
         return backup.LastSuccessAt is null
-            ? DoctorCheck.Warn(name, "There is none yet.", $"gantry cluster backup run {backup.Name}")
+            ? DoctorCheck.Warn(name, "There is none yet.", $"gantry backup run {backup.Name}")
             : DoctorCheck.Pass(name, age);
     }
 }

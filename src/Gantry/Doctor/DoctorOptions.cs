@@ -4,6 +4,7 @@ using Gantry.Cli.Commands;
 using Gantry.Cli.Commands.Nodes;
 using Gantry.Cli.Output;
 using Gantry.Commands;
+using Gantry.Model.Nodes;
 using Gantry.Worker.Docker;
 
 namespace Gantry.Doctor;
@@ -14,34 +15,6 @@ namespace Gantry.Doctor;
 /// </summary>
 internal sealed class DoctorOptions
 {
-    // All settings that a server's or worker's file may have; doctor ignores most of them.
-    private static readonly string[] FileNames =
-    [
-        "data-dir",
-        "engine",
-        "dns-listen",
-        "advertise",
-        "name",
-        "socket",
-        "api-listen",
-        "ui-listen",
-        "telemetry-listen",
-        "tls-san",
-        "join",
-        "token",
-        "mesh-port",
-        "ingress-listen",
-        "ingress-tls-listen",
-        "ingress-trusted-proxies",
-        "ingress-max-header-bytes",
-        "ingress-header-timeout",
-        "ingress-keepalive-timeout",
-        "acme-directory",
-        "acme-email",
-        "acme-ca",
-        "secrets-passphrase-file",
-    ];
-
     private readonly Option<string?> _dataDir = TextOption.Create(
         "--data-dir",
         "Data directory of the server or worker (default /var/lib/gantry)",
@@ -66,7 +39,7 @@ internal sealed class DoctorOptions
 
     public MachineProbeSettings Read(CommandContext context)
     {
-        var file = ServerConfigFile.Read(context.Get(_config), FileNames);
+        var file = ServerConfigFile.Read(context.Get(_config), new NodeOptions(NodeRole.Manager).GetSettingNames());
         return new MachineProbeSettings(
             Path.GetFullPath(ResolveValue(context.Get(_dataDir), "data-dir", "/var/lib/gantry")),
             ParseEngineAddress(context, ResolveValue(context.Get(_engine), "engine", "")),

@@ -47,7 +47,10 @@ internal sealed class EngineProbe(EngineAddress address, TimeProvider time)
                 info.DockerRootDir,
                 networks.FirstOrDefault(n => n.Name == OwnNetwork)?.Options.GetValueOrDefault(BridgeName),
                 [.. networks.SelectMany(GetGateways)]
-            );
+            )
+            {
+                ImageFolder = new EngineHostSettings().FindImageFolder(info),
+            };
         }
         catch (EngineException ex)
         {
@@ -91,6 +94,9 @@ internal sealed record EngineProbeResult(
     IReadOnlyList<IPAddress> Gateways
 )
 {
+    /// <summary>Where the images are, which can be outside <see cref="RootFolder"/>.</summary>
+    public string? ImageFolder { get; init; }
+
     public static EngineProbeResult FromConnection(EngineConnectionResult result) => new(result, null, null, []);
 }
 

@@ -26,6 +26,9 @@ internal sealed class MachineProbe(MachineProbeSettings target, TimeProvider tim
         [
             DiskSpaceProbe.Read("data disk", target.DataDirectory),
             engine.RootFolder is { } root && Directory.Exists(root) ? DiskSpaceProbe.Read("engine disk", root) : null,
+            engine.ImageFolder is { } images && images != engine.RootFolder
+                ? DiskSpaceProbe.Read("image disk", images)
+                : null,
         ];
         return new MachineProbeResult(
             Environment.IsPrivilegedProcess,

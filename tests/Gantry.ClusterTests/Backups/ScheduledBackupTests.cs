@@ -12,7 +12,7 @@ public sealed class ScheduledBackupTests(LocalEngine engine)
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task The_guide_backs_up_a_database_to_S3_and_a_failed_dump_keeps_the_earlier_backup()
+    public async Task The_guide_backs_up_a_database_to_S3_drills_it_and_gets_it_back_with_and_without_Gantry()
     {
         using var s3 = await S3Server.StartAsync(Ct);
         await using var server = await ServerProcess.StartAsync(engine, Ct);
@@ -20,38 +20,50 @@ public sealed class ScheduledBackupTests(LocalEngine engine)
         foreach (var (name, value) in s3.Variables)
             admin[name] = value;
         var compose = Guide
-            .ReadBlocks("backups.md", "Back up volumes", "yaml")
+            .ReadBlocks("backups.md", "Back up a dump", "yaml")
             .Single()
-            .Replace("postgres:15", ShopImages.Postgres, StringComparison.Ordinal)
-            .Replace("keep: 14", "keep: 1", StringComparison.Ordinal);
+            .Replace("postgres:15", ShopImages.Postgres, StringComparison.Ordinal);
         await File.WriteAllTextAsync(Path.Combine(server.Folder, "compose.yaml"), compose, Ct);
 
-        await RunAsync("AWS_SECRET_ACCESS_KEY=wrong gantry cluster backup configure --s3 s3://backups", ExitCode.Error);
+        await RunAsync("AWS_SECRET_ACCESS_KEY=wrong gantry backup configure --s3 s3://backups", ExitCode.Error);
         await RunAsync(Guide.ReadScript("backups.md", "Set up backups"));
         await RunAsync(Guide.ReadScript("backups.md", "Make a backup by hand"));
         await RunAsync(
-            $"""
-            gantry secret set db-password --generate 16
-            gantry deploy {stack}
-            gantry cluster backup run shop_db
-            gantry exec shop_db psql -U postgres -c 'create table orders as select 42 as id' shop
-            """
+            $"gantry secret set db-password --generate 16; gantry deploy {stack}; gantry backup run shop_db"
         );
-        await RunAsync(Guide.ReadScript("backups.md", "Back up volumes"));
+
+        // The dump of a database without tables is not empty, so only the drill can tell.
+        var drill = await RunAsync("gantry backup verify shop_db", ExitCode.Error);
+        Assert.Contains("relation \"public.orders\" does not exist", drill.Errors, StringComparison.Ordinal);
+
+        await RunAsync("gantry exec shop_db psql -U postgres -c 'create table orders as select 42 as id' shop");
+        await RunAsync(Guide.ReadScript("backups.md", "Back up a dump"));
         Assert.Equal(
             "42\n",
             (await RunAsync("gantry exec shop_db psql -U postgres -Atc 'table orders' restored")).Output
         );
-        var kept = Assert.Single(ListDumps());
 
-        var failed = await RunAsync(
-            "gantry exec shop_db dropdb -U postgres shop; gantry cluster backup run shop_db",
-            ExitCode.Error
+        await RunAsync(
+            Guide
+                .ReadScript("backups.md", "Restore without Gantry")
+                .Replace("https://s3.amazonaws.com", "$AWS_ENDPOINT_URL", StringComparison.Ordinal)
+                .Replace(
+                    "CLUSTER_ID/shop",
+                    $"{(await server.WaitForStatusAsync(_ => true, Ct)).ClusterId}/{stack}",
+                    StringComparison.Ordinal
+                )
+                .Replace("shop_data", "shop_db.1.dump", StringComparison.Ordinal)
         );
-        Assert.Contains("database \"shop\" does not exist", failed.Errors, StringComparison.Ordinal);
-        Assert.Equal([kept], ListDumps());
+        Assert.Contains(
+            "orders",
+            await File.ReadAllTextAsync($"{server.Folder}/restored/_data/dump", Ct),
+            StringComparison.Ordinal
+        );
 
-        string[] ListDumps() => Directory.GetFiles(s3.GetFile("gantry"), "*.tar", SearchOption.AllDirectories);
+        s3.Kill();
+        var listed = await RunAsync("gantry backup ls", ExitCode.Partial);
+        Assert.Contains($"{stack}_db.1.dump", listed.Output, StringComparison.Ordinal);
+        Assert.Contains("as they were last seen", listed.Errors, StringComparison.Ordinal);
 
         async Task<CommandOutcome> RunAsync(string script, int exitCode = 0) =>
             (await admin.RunScriptAsync(script.Replace("shop_", $"{stack}_", StringComparison.Ordinal), Ct)).Expect(
@@ -76,7 +88,7 @@ public sealed class ScheduledBackupTests(LocalEngine engine)
         );
 
         var owners = await server.RunScriptAsync(
-            $"for file in $(gantry cluster backup run {stack}_db); do tar -xOf $file volume/owner; done",
+            $"for id in $(gantry cluster backup run {stack}_db); do gantry backup cat $id owner; done",
             Ct
         );
         var failed = await server.CreateAdmin().RunAsync(Ct, "cluster", "backup", "run", $"{stack}_slow");

@@ -196,6 +196,7 @@ public sealed class PageActionTests
         _problems.AddRange(await _browser.InspectAsync("recovery-key"));
         await _browser.OpenAsync("");
         await Page.GetByText("Last good backup").Locator("time").WaitForAsync();
+        await Page.GetByText("Data without a backup").WaitForAsync();
     }
 
     private async Task UseJobsAsync()

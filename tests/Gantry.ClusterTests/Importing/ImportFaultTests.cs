@@ -1,8 +1,10 @@
 using Gantry.ClusterTests.Provisioning;
+using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Importing;
 
 /// <summary>An import that fails or is interrupted leaves the old services running, and deletes no volume.</summary>
+[Trait(Tier.Name, Tier.Faults)]
 public sealed class ImportFaultTests
 {
     // Each replica writes its name once. With the file 'picky', it fails on the addresses of Gantry's networks.

@@ -80,6 +80,7 @@ public sealed class AcrossLeadersTests
                 Directory.CreateDirectory($"{node.Folder}/bin").FullName,
                 Ct
             );
+        cluster.TolerateLoad();
         await cluster.StartAsync();
         var m1 = cluster.Nodes[0];
         await cluster.DeployAsync("app", RoutedStack.Compose);

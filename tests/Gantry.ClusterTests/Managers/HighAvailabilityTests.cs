@@ -17,6 +17,7 @@ public sealed class HighAvailabilityTests
     public async Task A_rolling_update_and_its_clients_ride_through_promotion_a_killed_leader_and_demotion()
     {
         await using var cluster = await ManagerCluster.CreateInLabAsync(size: 4, Ct);
+        cluster.TolerateLoad();
         await cluster.StartAsync();
         var (m1, m2, worker) = (cluster.Nodes[0], cluster.Nodes[1], cluster.Nodes[3]);
         await cluster.DeployAsync("app", RoutedStack.Compose);
@@ -133,10 +134,16 @@ public sealed class HighAvailabilityTests
         Assert.True(File.Exists(Path.Combine(lost[0].DataDirectory, "etcd.json")));
         var givenUp = Assert.Single(lost[1].Machine.Engine.Running()).Name;
         await cluster.RunAsync(survivor, steps[1]);
+
+        // Until the manager knows that the replacement runs, a node that returns keeps its task.
         await cluster.WaitUntilAsync(
-            () => CountContainers() == before.Count + 1,
+            async () =>
+                (await survivor.Api.GetAsync(TaskApi.List, Ct)).Items.Count(task =>
+                    task.InService && task.Node != lost[1].Name
+                ) == before.Count,
             "the task of the silent node is replaced"
         );
+        Assert.Equal(before.Count + 1, CountContainers());
 
         lost[1].Start();
         await cluster.WaitUntilAsync(

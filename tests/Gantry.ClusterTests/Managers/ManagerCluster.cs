@@ -15,6 +15,9 @@ internal sealed class ManagerCluster(Lab? lab, int size, CancellationToken ct) :
     public static async Task<ManagerCluster> CreateInLabAsync(int size, CancellationToken ct) =>
         new(await Lab.StartAsync(size, ct), size, ct);
 
+    /// <summary>Before the start: keeps the load of other tests from causing elections, for a test that says who leads.</summary>
+    public void TolerateLoad() => Nodes[0].Variables["GANTRY_ELECTION_TIMEOUT"] = "1s";
+
     /// <summary>Starts the first node, and sets the others to join it: as workers in a lab, otherwise as managers.</summary>
     public async Task FoundAsync(string failpoint = "")
     {
@@ -42,9 +45,16 @@ internal sealed class ManagerCluster(Lab? lab, int size, CancellationToken ct) :
     /// <inheritdoc cref="RunAsync(ManagerNode, string)"/>
     public async Task<string> RunAsync(GantryCommand gantry, string script)
     {
-        var outcome = await gantry.RunScriptAsync(script, ct);
-        Assert.True(outcome.ExitCode == 0, Describe($"{script}\n{outcome}"));
-        return outcome.Output.Trim();
+        try
+        {
+            var outcome = await gantry.RunScriptAsync(script, ct);
+            Assert.True(outcome.ExitCode == 0, Describe($"{script}\n{outcome}"));
+            return outcome.Output.Trim();
+        }
+        catch (TimeoutException ex)
+        {
+            throw new TimeoutException(Describe($"{script}\ndid not end."), ex);
+        }
     }
 
     /// <summary>Deploys through the first node, and waits for the result.</summary>

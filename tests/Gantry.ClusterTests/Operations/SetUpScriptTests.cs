@@ -19,7 +19,10 @@ public sealed class SetUpScriptTests : IDisposable
     public void Dispose() => _folder.Delete(recursive: true);
 
     [Theory]
-    [InlineData("apt-get", "apt-get -q update|apt-get -q -y install --no-install-recommends docker.io")]
+    [InlineData(
+        "apt-get",
+        "apt-get -q update|apt-get -q -y -o DPkg::Lock::Timeout=300 install --no-install-recommends docker.io apparmor ca-certificates tzdata"
+    )]
     [InlineData("dnf", "dnf -q -y install moby-engine")]
     [InlineData("apk", "apk add --quiet docker")]
     public async Task Docker_is_installed_if_missing_and_started(string installer, string asked)
@@ -33,7 +36,7 @@ public sealed class SetUpScriptTests : IDisposable
             RemoteScript.InstallDocker,
             "for file in $(command -v dockerd); do mount --bind /dev/null $file; done",
             "",
-            [installer]
+            [installer, "worker"]
         );
 
         Assert.Equal("28.0.0\n", version);

@@ -21,6 +21,9 @@ public sealed class RemoteScriptTests
                 RemoteScript.StartWithSystemd,
                 RemoteScript.StartWithoutSystemd,
                 RemoteScript.AwaitJoin,
+                RemoteScript.OpenFirewall,
+                RemoteScript.PutSettings,
+                RemoteScript.StartServer,
             ];
             foreach (var script in scripts)
                 await File.WriteAllTextAsync(

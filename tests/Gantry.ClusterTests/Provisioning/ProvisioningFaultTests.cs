@@ -1,9 +1,11 @@
 using Gantry.ClusterTests.Shop;
 using Gantry.Model.Api;
+using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Provisioning;
 
 /// <summary>Each fault ends in a clear error on the resource, and in nothing that a retry or a removal cannot finish.</summary>
+[Trait(Tier.Name, Tier.Faults)]
 public sealed class ProvisioningFaultTests
 {
     private const string LastOperation = "$(gantry operation ls -q --filter state=failed | tail -n 1)";

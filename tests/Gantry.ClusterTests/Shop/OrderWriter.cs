@@ -15,17 +15,18 @@ internal sealed class OrderWriter : IAsyncDisposable
 {
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan RequestTimeout = TimeSpan.FromSeconds(10);
-    private static readonly Uri Orders = new("https://shop.test/orders");
 
     private readonly CancellationTokenSource _stop = new();
     private readonly ConcurrentQueue<int> _acknowledged = [];
+    private readonly Uri _orders;
     private readonly HttpClient _http;
     private readonly Task _writing;
 
     /// <param name="from">The network of the customer.</param>
     /// <param name="authority">PEM of the CA that issued the certificate of the shop.</param>
-    public OrderWriter(HostNamespace from, LabMachine to, string authority)
+    public OrderWriter(HostNamespace from, LabMachine to, string authority, string host = "shop.test")
     {
+        _orders = new($"https://{host}/orders");
         var handler = SecureClient.Trusting(authority);
         handler.ConnectCallback = (_, ct) => ConnectAsync(from, to, ct);
         _http = new HttpClient(handler) { Timeout = RequestTimeout };
@@ -58,7 +59,7 @@ internal sealed class OrderWriter : IAsyncDisposable
         {
             try
             {
-                using var response = await _http.PostAsync(Orders, content: null, CancellationToken.None);
+                using var response = await _http.PostAsync(_orders, content: null, CancellationToken.None);
                 using var body = JsonDocument.Parse(
                     await response.EnsureSuccessStatusCode().Content.ReadAsStringAsync(CancellationToken.None)
                 );
@@ -78,7 +79,7 @@ internal sealed class OrderWriter : IAsyncDisposable
         var socket = NetworkNamespace.Open($"/run/netns/{from.Name}", SocketType.Stream, ProtocolType.Tcp);
         try
         {
-            await socket.ConnectAsync(IPAddress.Parse(to.Address), Orders.Port, ct);
+            await socket.ConnectAsync(IPAddress.Parse(to.Address), 443, ct);
             return new NetworkStream(socket, ownsSocket: true);
         }
         catch

@@ -36,7 +36,6 @@ public sealed class FaultsFirst : XunitTestFramework
             typeof(Monitoring.MonitorStackTests),
             typeof(Shop.ShopTests),
             typeof(Importing.ShopImportTests),
-            typeof(Provisioning.ProvisioningFaultTests),
             typeof(Hosts.PageActionTests),
             typeof(Managers.MembershipTests),
             typeof(Operations.SingleSignOnTests),

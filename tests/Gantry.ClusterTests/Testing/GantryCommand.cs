@@ -11,7 +11,7 @@ internal sealed class GantryCommand(string home)
     /// <summary>
     /// Longer than anything here takes: a server that should have refused to start must not run for ever.
     /// </summary>
-    private static readonly TimeSpan MaxRun = TimeSpan.FromMinutes(3);
+    private static readonly TimeSpan MaxRun = TimeSpan.FromMinutes(5);
 
     private readonly Dictionary<string, string> _variables = [];
 

@@ -67,10 +67,15 @@ internal sealed class S3Server : IDisposable
 
     public string GetFile(string key) => Path.Combine(_folder.FullName, Bucket, key);
 
-    public void Dispose()
+    public void Kill()
     {
         _process.Kill();
         _process.WaitForExit();
+    }
+
+    public void Dispose()
+    {
+        Kill();
         _process.Dispose();
         _folder.Delete(recursive: true);
     }

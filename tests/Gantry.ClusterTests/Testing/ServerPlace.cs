@@ -21,6 +21,9 @@ internal sealed record ServerPlace(DockerEngine Engine, string EngineSocket)
     /// <summary>Null: a free port on loopback.</summary>
     public string? ApiListen { get; init; }
 
+    /// <summary>Null: a free port on loopback.</summary>
+    public string? IngressTlsListen { get; init; }
+
     public bool HasWebUi { get; init; }
 
     /// <summary>The name of the server's node.</summary>

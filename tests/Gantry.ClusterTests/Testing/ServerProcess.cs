@@ -61,6 +61,8 @@ internal sealed class ServerProcess : IAsyncDisposable
     /// <summary>The output of the process, across all restarts.</summary>
     public string Log => _process.Log;
 
+    public int ProcessId => _process.Id;
+
     public bool HasExited => _process.HasExited;
 
     /// <param name="engineSocket">Overrides the default engine socket.</param>
@@ -217,7 +219,7 @@ internal sealed class ServerProcess : IAsyncDisposable
                 "--ingress-listen",
                 $"127.0.0.1:{_ports[2]}",
                 "--ingress-tls-listen",
-                $"127.0.0.1:{_ports[3]}",
+                _place.IngressTlsListen ?? $"127.0.0.1:{_ports[3]}",
                 "--advertise",
                 _place.Advertise,
                 "--name",

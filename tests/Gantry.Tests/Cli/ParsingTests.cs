@@ -46,7 +46,7 @@ public sealed class ParsingTests
     )]
     [InlineData(
         "stack",
-        "error: 'gantry stack' needs a subcommand: deploy, ls, ps, services, config, history, diff, rollback, rm, stop, start, redeploy.\nhint: See gantry stack --help.\n"
+        "error: 'gantry stack' needs a subcommand: deploy, ls, ps, services, config, history, diff, rollback, key, rm, stop, start, redeploy.\nhint: See gantry stack --help.\n"
     )]
     [InlineData("ps -o xml", "error: -o xml: must be table, wide, json, yaml or name.\n")]
     [InlineData(

@@ -1,5 +1,6 @@
 using Gantry.Cli.Output;
 using Gantry.Tests.Cluster.Simulation;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Cluster;
 
@@ -53,6 +54,7 @@ public sealed class DurableOperationTests
     [Fact]
     public async Task A_backup_finishes_under_the_next_leader()
     {
+        await Restic.SkipIfMissingAsync();
         await using var cluster = await StartAsync();
         // The old leader waits for the volume in vain.
         cluster["one"].Disconnect(cluster["two"]);
@@ -66,11 +68,7 @@ public sealed class DurableOperationTests
         var backup = await cluster.RunAsync("cluster backup run shop_db", on: cluster["three"]);
 
         Assert.False(cluster["one"].IsRunning);
-        Assert.Contains(
-            "42 apples",
-            await File.ReadAllTextAsync(backup.Out.Trim(), TestContext.Current.CancellationToken),
-            StringComparison.Ordinal
-        );
+        Assert.Equal("42 apples", (await cluster.RunAsync($"backup cat {backup.Out.Trim()} order")).Out);
     }
 
     [Fact]

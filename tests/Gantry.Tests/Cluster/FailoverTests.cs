@@ -43,6 +43,28 @@ public sealed class FailoverTests
     }
 
     [Fact]
+    public async Task A_successor_that_is_slow_to_start_still_becomes_the_leader()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);
+        DateTimeOffset? handedOverAt = null;
+        cluster.Stepped += () =>
+        {
+            if (handedOverAt is null && cluster["one"].Log.Any(line => line.Contains("Handing the leadership over")))
+            {
+                handedOverAt = cluster["one"].Clock.GetUtcNow();
+                cluster["three"].Disconnect();
+            }
+
+            if (cluster["one"].Clock.GetUtcNow() - handedOverAt > TimeSpan.FromSeconds(2.5))
+                cluster["three"].Reconnect();
+        };
+
+        await cluster.RunAsync("cluster transfer-leader three");
+
+        Assert.NotNull(handedOverAt);
+    }
+
+    [Fact]
     public async Task A_leader_that_is_cut_off_accepts_no_change_and_later_follows_the_majority()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3, managers: 3);

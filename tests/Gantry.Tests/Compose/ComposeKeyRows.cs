@@ -208,6 +208,54 @@ internal static class ComposeKeyRows
             "x-gantry: {backup: {command: pg_dump shop}}",
             "\"command\":[\"pg_dump\",\"shop\"]"
         ),
+        (
+            "services.*.x-gantry.backup.dump",
+            "x-gantry: {backup: {dump: pg_dump shop}}",
+            "\"dump\":[\"pg_dump\",\"shop\"]"
+        ),
+        ("services.*.x-gantry.backup.keep_daily", "x-gantry: {backup: {keep_daily: 3}}", "\"keepDaily\":3"),
+        ("services.*.x-gantry.backup.keep_hourly", "x-gantry: {backup: {keep_hourly: 3}}", "\"keepHourly\":3"),
+        ("services.*.x-gantry.backup.keep_monthly", "x-gantry: {backup: {keep_monthly: 3}}", "\"keepMonthly\":3"),
+        ("services.*.x-gantry.backup.keep_weekly", "x-gantry: {backup: {keep_weekly: 3}}", "\"keepWeekly\":3"),
+        (
+            "services.*.x-gantry.backup.verify",
+            "x-gantry: {backup: {verify: {}}}",
+            "\"verify\":{\"schedule\":\"@weekly\"}"
+        ),
+        (
+            "services.*.x-gantry.backup.verify.command",
+            "x-gantry: {backup: {verify: {command: check}}}",
+            "\"command\":[\"check\"]"
+        ),
+        (
+            "services.*.x-gantry.backup.verify.schedule",
+            "x-gantry: {backup: {verify: {schedule: '@daily'}}}",
+            "\"verify\":{\"schedule\":\"@daily\"}"
+        ),
+        (
+            "services.*.x-gantry.backup.verify.timeout",
+            "x-gantry: {backup: {verify: {timeout: 5m}}}",
+            "\"timeout\":\"00:05:00\""
+        ),
+        (
+            "services.*.x-gantry.backup.verify.wait_healthy",
+            "x-gantry: {backup: {verify: {wait_healthy: false}}}",
+            "\"skipsHealthCheck\":true"
+        ),
+        (
+            "services.*.x-gantry.image_update",
+            "x-gantry: {image_update: {}}",
+            "\"imageUpdate\":{\"schedule\":\"@daily\"}"
+        ),
+        ("services.*.x-gantry.image_update.action", "x-gantry: {image_update: {action: deploy}}", "\"deploys\":true"),
+        (
+            "services.*.x-gantry.image_update.schedule",
+            "x-gantry: {image_update: {schedule: '0 4 * * *'}}",
+            "\"schedule\":\"0 4 * * *\""
+        ),
+        ("services.*.x-gantry.standby", "x-gantry: {standby: {}}", "\"standby\":{\"interval\":\"00:01:00\"}"),
+        ("services.*.x-gantry.standby.interval", "x-gantry: {standby: {interval: 5m}}", "\"interval\":\"00:05:00\""),
+        ("services.*.x-gantry.standby.max_pause", "x-gantry: {standby: {max_pause: 5s}}", "\"maxPause\":\"00:00:05\""),
         ("services.*.x-gantry.backup.keep", "x-gantry: {backup: {keep: 3}}", "\"keep\":3"),
         (
             "services.*.x-gantry.backup.max_pause",
@@ -1268,6 +1316,16 @@ internal static class ComposeKeyRows
             "\"secrets\":[{\"name\":\"k\",\"external\":true"
         ),
         ("secrets.*.file", "secrets: [k]\nFILE secrets: {k: {file: ./k.txt}}", "\"file\":\"./k.txt\""),
+        (
+            "secrets.*.x-gantry",
+            "secrets: [k]\nFILE secrets: {k: {file: ./k, x-gantry: {variable: A}}}",
+            "\"variable\":\"A\""
+        ),
+        (
+            "secrets.*.x-gantry.variable",
+            "secrets: [k]\nFILE secrets: {k: {file: ./k, x-gantry: {variable: B}}}",
+            "\"variable\":\"B\""
+        ),
         ("secrets.*.labels", "secrets: [k]\nFILE secrets: {k: {file: ./k, labels: [a=b]}}", "\"labels\":{\"a\":\"b\"}"),
         ("secrets.*.name", "secrets: [k]\nFILE secrets: {k: {file: ./k, name: mine}}", "\"source\":\"mine\""),
         ("configs.*.content", "configs: [k]\nFILE configs: {k: {content: a b}}", "\"content\":\"a b\""),

@@ -76,7 +76,6 @@ public sealed class IngressKeyTests
         );
 
     [Theory]
-    [InlineData("x-gantry: {ingress: {host: '*.a.test', port: 80, tls: auto}}", "bad_tls")]
     [InlineData("x-gantry: {ingress: {port: 80, tls: internal}}", "bad_tls")]
     [InlineData("x-gantry: {ingress: {port: 80, rate_limit: 10/d}}", "bad_rate")]
     [InlineData("x-gantry: {ingress: {port: 80, allow: 10.0.0.x/8}}", "bad_address")]

@@ -197,6 +197,7 @@ public sealed class JsonWithoutDefaultsTests
         type switch
         {
             _ when type == typeof(string) => "",
+            _ when type == typeof(TimeProvider) => TimeProvider.System,
             { IsValueType: true } => Activator.CreateInstance(type),
             { IsArray: true } => Array.CreateInstance(type.GetElementType()!, 0),
             { IsInterface: true } => type.GetGenericArguments() switch

@@ -5,6 +5,7 @@ using Gantry.Manager.Hosting;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Backups.Restic;
 
 namespace Gantry.Tests.Manager;
 
@@ -29,6 +30,7 @@ internal static class TestManagerOptions
             Token = AdminToken.Open(keys),
             Blobs = new BlobStore(folder, time),
             Backups = FolderBackupStorage.FromDataDirectory(folder),
+            Restic = new ResticProgram(folder, time),
             Status = new ServerRuntimeStatus(
                 "1.2.3",
                 "memory",

@@ -60,7 +60,7 @@ public sealed class RemoteScriptTests
         const string message =
             "Welcome!\nos=Linux\narch=x86_64\nsystem=Debian GNU/Linux 12 (bookworm)\nroot=sudo\ninstaller=apt-get\ntools=yes\nengine=\nnode=nnnnnnnnnnnnnnnn\n";
 
-        Assert.Equal(
+        Assert.Equivalent(
             new RemoteMachine(
                 "Linux",
                 "x86_64",
@@ -74,7 +74,8 @@ public sealed class RemoteScriptTests
                 HasServer: false,
                 NodeId.Parse("nnnnnnnnnnnnnnnn")
             ),
-            RemoteMachine.Parse(message)
+            RemoteMachine.Parse(message),
+            strict: true
         );
     }
 }

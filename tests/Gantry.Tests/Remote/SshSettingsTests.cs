@@ -1,5 +1,6 @@
 using Gantry.Cli.Output;
 using Gantry.Cli.Remote;
+using Gantry.Model.Sources;
 
 namespace Gantry.Tests.Remote;
 
@@ -66,7 +67,7 @@ public sealed class SshSettingsTests
     public void A_fingerprint_matches_the_ssh_keygen_format() =>
         Assert.Equal(
             "SHA256:qrRw7A2GSw/VSMLtATiigxr/M1pJPm3S9wVpDTElHKg",
-            SshHostKeyReader.ComputeFingerprint(
+            SshHostKey.ComputeFingerprint(
                 "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIGUlmOFhRf6tSVqBMMEGTJr/uM+EnpYFcBtR4VxmIzWE"
             )
         );

@@ -3,6 +3,7 @@ using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Stacks;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
+using Gantry.Compose.Projects;
 using Gantry.Model.Api;
 using Gantry.Model.Images;
 using Gantry.Model.Services;

@@ -13,14 +13,13 @@ namespace Gantry.Cli.Commands.Cluster;
 internal static class ClusterCommands
 {
     public static Command Create(SharedArguments shared) =>
-        new Command("cluster", "Manage the settings and backups of the cluster").With(
+        new Command("cluster", "Create a cluster, and manage its settings and backups").With(
             ClusterStatusCommand.Create(shared),
             ManagerCommands.CreateTransferLeader(shared),
             ManagerCommands.CreateRecover(shared),
             CreateInspect(shared),
             CreateUpdate(shared),
             ClusterUpgradeCommand.Create(shared),
-            ClusterBackupCommands.Create(shared),
             ConfirmRestoreCommand.Create(shared)
         );
 

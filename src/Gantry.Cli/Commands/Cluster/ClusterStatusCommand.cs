@@ -64,14 +64,24 @@ internal static class ClusterStatusCommand
     /// <summary>Whether there are backups, or will be in S3, whose key nobody has saved.</summary>
     public static bool NeedsKeyExport(ClusterStatus status) =>
         !status.IsRecoveryKeyExported
-        && (status.S3 is not null || (status.Backups[0].LastSuccessAt ?? status.Backups[0].LastDownloadAt) is not null);
+        && (
+            status.S3 is not null
+            || status.Backups.Any(backup => (backup.LastSuccessAt ?? backup.LastDownloadAt) is not null)
+        );
 
     public static void WarnAboutKey(Printer printer, ClusterStatus status)
     {
         printer.Flush();
         if (NeedsKeyExport(status))
-            printer.WriteWarning($"{KeyWarning} Save the output of 'gantry cluster backup key' elsewhere.");
+            printer.WriteWarning($"{KeyWarning} Save the output of 'gantry backup key' elsewhere.");
     }
+
+    /// <summary>Returns, for example, <c>6 hours ago, in 41 s</c>.</summary>
+    public static string FormatRestore(DateTimeOffset at, TimeSpan duration, DateTimeOffset now) =>
+        $"{AgeFormatter.FormatAgo(now, at)}, in {Math.Ceiling(duration.TotalSeconds):0} s";
+
+    public static string DescribeSameMachine(string names) =>
+        $"The backup of {names} is on the same machine as its data, and would be lost with it. Use S3 storage elsewhere: gantry backup configure --s3 URL";
 
     public static void PrintDifferences(Printer printer, RestoreItem restore)
     {
@@ -140,24 +150,26 @@ internal static class ClusterStatusCommand
 
     private static void PrintBackups(Printer printer, ClusterStatus status, DateTimeOffset now)
     {
-        var table = new TextTable(["BACKUP", "SCHEDULE", "KEEP", "LAST GOOD", "NEXT"]);
+        var table = new TextTable(["BACKUP", "SCHEDULE", "KEEP", "LAST GOOD", "LAST RESTORED", "NEXT"]);
         foreach (var backup in status.Backups)
             table.Add([
                 backup.Name,
                 backup.Schedule,
-                $"{backup.Keep}",
+                backup.AlsoKeeps is { } others ? $"{backup.Keep}, {others}" : $"{backup.Keep}",
                 backup.LastSuccessAt is { } at ? AgeFormatter.FormatAgo(now, at) : "none yet",
+                backup.Drill is { LastSuccessAt: { } restoredAt, Duration: { } duration }
+                    ? FormatRestore(restoredAt, duration, now)
+                    : "never",
                 FormatNext(backup, now),
             ]);
         foreach (var line in table.FormatLines())
             printer.WriteLine(line);
-        foreach (var backup in status.Backups.Where(b => b.Problem is not null))
-            printer.WriteWarningLine($"The last backup of {backup.Name} failed. {backup.Problem}");
+        WarnAboutBackups(printer, status.Backups);
         printer.WriteLine();
         printer.WriteLine(
             status.S3 is { } s3
-                ? $"Backups are uploaded to {s3.Url}."
-                : "Backups stay on the manager. To upload them, run: gantry cluster backup configure --s3 URL"
+                ? $"Backups are uploaded to {s3.Url}. A node has the access key while it makes one, and could delete those of all stacks with it: turn on versioning for the bucket."
+                : "Backups stay on the manager. To upload them, run: gantry backup configure --s3 URL"
         );
         if (status.Backups[0].LastDownloadAt is { } downloadedAt)
             printer.WriteLine($"A backup was downloaded {AgeFormatter.FormatAgo(now, downloadedAt)}.");
@@ -170,4 +182,16 @@ internal static class ClusterStatusCommand
             { NextAt: { } next } => next <= now ? "due" : $"in {AgeFormatter.Format(next - now)}".ToLowerInvariant(),
             _ => "none",
         };
+
+    private static void WarnAboutBackups(Printer printer, IReadOnlyList<BackupItem> backups)
+    {
+        foreach (var backup in backups.Where(b => b.Problem is not null))
+            printer.WriteWarningLine($"The last backup of {backup.Name} failed. {backup.Problem}");
+        foreach (var warning in backups.Select(b => b.Warning).OfType<string>())
+            printer.WriteWarningLine(warning);
+        foreach (var backup in backups.Where(b => b.Drill?.Problem is not null))
+            printer.WriteWarningLine($"The last drill of {backup.Name} failed. {backup.Drill!.Problem}");
+        if (backups.Where(b => b.IsOnSameMachine).Select(b => b.Name).ToList() is [_, ..] exposed)
+            printer.WriteWarningLine(DescribeSameMachine(string.Join(", ", exposed)));
+    }
 }

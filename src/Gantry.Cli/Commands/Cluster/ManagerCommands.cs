@@ -101,6 +101,14 @@ internal static class ManagerCommands
                 return ExitCode.Ok;
             });
 
+    /// <summary>Promotes workers, and waits until they are managers.</summary>
+    /// <returns>The exit code.</returns>
+    public static async Task<int> PromoteAsync(
+        CommandContext context,
+        IEnumerable<string> names,
+        CancellationToken ct
+    ) => await WaitUntilPromotedAsync(context, await SendAsync(context, ClusterApi.Promote, names, ct), ct);
+
     /// <summary>Demotes a node without any output, if it is a manager that is down.</summary>
     /// <returns>Whether it was one.</returns>
     public static async Task<bool> DemoteIfLostAsync(CommandContext context, string name, CancellationToken ct)

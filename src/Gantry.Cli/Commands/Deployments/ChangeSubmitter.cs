@@ -1,3 +1,4 @@
+using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Cli.Output.Progress;
 using Gantry.Client;
@@ -12,6 +13,11 @@ namespace Gantry.Cli.Commands.Deployments;
 /// <summary>Sends a change and waits until the resulting deployment has finished.</summary>
 internal sealed class ChangeSubmitter(CommandContext context)
 {
+    public static readonly TimeSpan FetchTimeout = TimeSpan.FromMinutes(10);
+
+    /// <summary>Whether the server downloads a repository before it responds.</summary>
+    public bool Fetches { get; init; }
+
     /// <summary>With <c>--dry-run</c>, only prints the plan.</summary>
     public async Task<int> RunAsync(ApiRequest<StackChangeResponse> change, CancellationToken ct)
     {
@@ -39,6 +45,7 @@ internal sealed class ChangeSubmitter(CommandContext context)
     private Task<StackChangeResponse> SendAsync(ApiRequest<StackChangeResponse> change, CancellationToken ct) =>
         context.Api.CallAsync(
             context.IsGiven(context.Common.Output) ? change : change.WithHeader("Prefer", "return=minimal"),
+            Fetches ? FetchTimeout : ApiClient.CallTimeout,
             ct
         );
 

@@ -25,7 +25,7 @@ internal static class DeploymentTableDefinition
                 new("BY", (deployment, _) => deployment.CreatedBy),
                 new("CREATED", (deployment, cell) => AgeFormatter.FormatAgo(cell.Now, deployment.CreatedAt)),
                 new("REASON", (deployment, cell) => cell.Truncate(GetReason(deployment), 60)),
-                new("MESSAGE", (deployment, cell) => cell.Truncate(deployment.Message ?? "", 40)),
+                new("MESSAGE", (deployment, cell) => cell.Truncate(deployment.FormatMessage() ?? "", 40)),
                 new(
                     "TOOK",
                     (deployment, _) =>

@@ -1,8 +1,8 @@
 using System.CommandLine;
 using System.Text;
-using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
+using Gantry.Compose.Projects;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Ingress;
@@ -16,7 +16,8 @@ internal static class CertificateCommands
             CreateStore(shared, isNew: false),
             CreateLs(shared, "ls"),
             CreateInspect(shared),
-            CreateRm(shared)
+            CreateRm(shared),
+            DnsProviderCommands.Create(shared)
         );
 
     /// <param name="name">The same list is also <c>gantry ingress certs</c>.</param>

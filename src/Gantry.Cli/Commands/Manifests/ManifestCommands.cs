@@ -2,6 +2,7 @@ using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Compose.Manifests;
+using Gantry.Compose.Projects;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Manifests;

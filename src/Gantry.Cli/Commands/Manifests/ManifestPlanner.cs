@@ -1,4 +1,3 @@
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Commands.Nodes;
 using Gantry.Cli.Commands.Provisioning;
@@ -7,6 +6,7 @@ using Gantry.Cli.Output;
 using Gantry.Cli.Remote;
 using Gantry.Client.Routes;
 using Gantry.Compose.Manifests;
+using Gantry.Compose.Projects;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Provisioning;
@@ -102,7 +102,7 @@ internal sealed class ManifestPlanner(CommandContext context, InfrastructureMani
                 context,
                 target,
                 ssh,
-                entry.HostKey,
+                entry.HostKey is { } hostKey ? [hostKey] : [],
                 new NodeAddOptions(
                     NodeOptionParser.ParseName(entry.Name),
                     Join: null,

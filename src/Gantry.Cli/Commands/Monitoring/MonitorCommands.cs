@@ -1,9 +1,9 @@
 using System.CommandLine;
-using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Commands.Stacks;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
+using Gantry.Compose.Projects;
 using Gantry.Model.Api;
 
 namespace Gantry.Cli.Commands.Monitoring;

@@ -1,6 +1,9 @@
 using System.CommandLine;
+using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Output;
 using Gantry.Cli.Remote;
+using Gantry.Client.Routes;
+using Gantry.Model.Files;
 
 namespace Gantry.Cli.Commands.Nodes;
 
@@ -11,126 +14,76 @@ internal static class NodeAddCommand
     {
         var machine = new Argument<string>("[USER@]HOST[:PORT]")
         {
-            Description =
-                "SSH address of the machine, or a host in your SSH config. The user must be root or have sudo without a password",
+            Description = RemoteInstallOptions.MachineDescription,
         };
         var name = TextOption.Create("--name", "Node name (default: hostname of the machine)", "NAME");
         var role = new Option<string?>("--role")
         {
-            Description = "Role of the node. Only worker is supported",
+            Description = "Role of the node: worker (default) or manager",
             HelpName = "ROLE",
-            CompletionSources = { "worker" },
+            CompletionSources = { "worker", "manager" },
         };
         var labels = new Option<string[]>("--label")
         {
             Description = "Node label; can be repeated",
             HelpName = "KEY=VALUE",
         };
-        var identity = TextOption.Create(
-            "--identity",
-            "File with the SSH private key (default: the keys that ssh uses)",
-            "FILE"
-        );
-        var options = new Option<string[]>("--ssh-option")
-        {
-            Description = "SSH option, as for ssh -o; can be repeated",
-            HelpName = "KEY=VALUE",
-        };
-        var hostKey = TextOption.Create(
-            "--host-key",
-            "Expected fingerprint of the machine's host key (default: checked with your known_hosts and SSH config)",
-            "SHA256:…"
-        );
+        var install = new RemoteInstallOptions();
         var join = TextOption.Create(
             "--join",
             "Address of the manager as seen from the new machine (default: the manager's advertised address)",
             "https://HOST:4000"
         );
-        var binary = TextOption.Create(
-            "--binary",
-            "gantry binary to copy to the machine, for example if it has another CPU architecture (default: the binary of this command)",
-            "FILE"
-        );
-        var noInstall = new Option<bool>("--no-install")
-        {
-            Description = "Do not install Docker, nft or wg; fail if they are missing",
-        };
         return new Command(
             "add",
             "Add a machine to the cluster over SSH: install Docker if needed, copy gantry to it, start the worker and join"
         )
-            .With(
-                machine,
-                name,
-                role,
-                labels,
-                identity,
-                options,
-                hostKey,
-                join,
-                binary,
-                noInstall,
-                shared.Common.DryRun,
-                shared.Common.Quiet
-            )
+            .With([machine, name, role, labels, join, .. install.All, shared.Common.DryRun, shared.Common.Quiet])
             .WithAction(shared, async (context, ct) =>
             {
-                if (context.Get(role) is { } other and not "worker")
-                    throw CliException.CreateUsageError($"--role {other}: must be worker.");
-                var target = SshTarget.Parse(context.Get(machine));
-                var settings = new SshSettings(
-                    context.Get(identity),
-                    context.GetAll(options),
-                    context.Environment.InIsTerminal
-                );
-                settings.Validate();
-                var request = new NodeAddOptions(
-                    context.Get(name) is { } specified ? NodeOptionParser.ParseName(specified) : null,
-                    context.Get(join) is { } address
-                        ? NodeOptionParser.ParseManagerAddress("--join", address).ToString().TrimEnd('/')
-                        : null,
-                    !context.Get(noInstall),
-                    ParseLabels(context.GetAll(labels)),
-                    await BinaryUpload.CreateAsync(context.Get(binary), ct)
-                );
-                return await AddAsync(context, target, settings, context.Get(hostKey), request, ct);
+                if (context.Get(role) is { } other and not ("worker" or "manager"))
+                    throw CliException.CreateUsageError($"--role {other}: must be worker or manager.");
+                var (target, settings) = (SshTarget.Parse(context.Get(machine)), install.ReadSshSettings(context));
+                var nodeName = context.Get(name) is { } specified ? NodeOptionParser.ParseName(specified) : null;
+                var manager = context.Get(join) is { } address
+                    ? NodeOptionParser.ParseManagerAddress("--join", address).ToString().TrimEnd('/')
+                    : null;
+                var nodeLabels = RemoteInstallOptions.ParsePairs(context, labels);
+                var request = await install.ReadAsync(context, ct) with
+                {
+                    Name = nodeName,
+                    Join = manager,
+                    Labels = nodeLabels,
+                    IsManager = context.Get(role) == "manager",
+                };
+                return await AddAsync(context, target, settings, context.GetAll(install.HostKeys), request, ct);
             });
     }
 
-    /// <param name="hostKey">The expected fingerprint; null uses the user's known hosts.</param>
+    /// <param name="hostKeys">The expected fingerprints; none uses the user's known hosts.</param>
     public static async Task<int> AddAsync(
         CommandContext context,
         SshTarget target,
         SshSettings settings,
-        string? hostKey,
+        IReadOnlyList<string> hostKeys,
         NodeAddOptions request,
         CancellationToken ct
     )
     {
-        var folder = Directory.CreateTempSubdirectory("gantry-node-add-");
-        try
-        {
-            if (hostKey is not null)
-                settings = await SshHostKeyReader.AcceptAsync(target, settings, hostKey, folder.FullName, ct);
-            return await new RemoteNodeInstaller(context, new RemoteShell(target, settings), request).RunAsync(ct);
-        }
-        finally
-        {
-            folder.Delete(recursive: true);
-        }
-    }
+        using var folder = new WorkFolder("ssh");
+        if (hostKeys.Count > 0)
+            settings = await SshHostKeyReader.AcceptAsync(target, settings, hostKeys, folder.FullPath, ct);
 
-    private static SortedDictionary<string, string> ParseLabels(IReadOnlyList<string> texts)
-    {
-        var labels = new SortedDictionary<string, string>(StringComparer.Ordinal);
-        foreach (var text in texts)
-        {
-            if (text.Split('=', 2) is not [{ Length: > 0 } key, var value])
-                throw CliException.CreateUsageError($"Invalid label '{text}' for --label.", "Use KEY=VALUE.");
-            labels[key] = value;
-        }
-
-        return labels;
+        // Contact the cluster first, so that nothing is changed on the machine if the cluster does not respond.
+        var nodes = (await context.Api.CallAsync(NodeApi.List, ct)).Items;
+        var machine = await MachineInstaller.InspectAsync(context, new RemoteShell(target, settings), request, ct);
+        var installer = new RemoteNodeInstaller(context, machine);
+        installer.Validate(nodes);
+        if (await installer.RunAsync(ct) is not { } node)
+            return ExitCode.Ok;
+        if (context.IsQuiet)
+            context.Printer.WriteLine($"{node.Id}");
+        return request.IsManager ? await ManagerCommands.PromoteAsync(context, [node.Name], ct) : ExitCode.Ok;
     }
 }
 
@@ -146,4 +99,11 @@ internal sealed record NodeAddOptions(
     bool MayInstall,
     IReadOnlyDictionary<string, string> Labels,
     BinaryUpload Binary
-);
+)
+{
+    /// <summary>Whether the machine also gets the programs that a manager runs.</summary>
+    public bool IsManager { get; init; }
+
+    /// <summary>The content of its configuration file.</summary>
+    public IReadOnlyDictionary<string, string> Settings { get; init; } = new Dictionary<string, string>();
+}

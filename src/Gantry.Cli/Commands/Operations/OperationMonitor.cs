@@ -9,10 +9,8 @@ namespace Gantry.Cli.Commands.Operations;
 /// <summary>Follows the operations of one request until all have ended, and prints their progress.</summary>
 internal sealed class OperationMonitor(CommandContext context, int batch)
 {
-    private const int BarWidth = 30;
-    private const string ClearLine = "\r\e[K";
     private readonly SortedDictionary<int, NodeOperationItem> _operations = [];
-    private bool _hasBar;
+    private readonly TransferBar _bar = new(context.Printer);
 
     /// <summary>Leaves out the name and the final state of each operation, for a command that reports the result itself.</summary>
     public bool PrintsOnlyOutput { get; init; }
@@ -60,6 +58,8 @@ internal sealed class OperationMonitor(CommandContext context, int batch)
     {
         if (failed.Type == NodeOperationType.MoveVolume)
             return "The data is where it was. Run 'gantry volume move' again.";
+        if (failed.Type is NodeOperationType.RestoreVolumes or NodeOperationType.FailOverVolume)
+            return "No data was deleted. Fix the cause, and run the command again.";
         if (failed.Type == NodeOperationType.Reboot)
             return $"Check with 'gantry node ls' whether {failed.Node} is still drained. To go on, run: gantry operation retry {failed.Id}";
         if (failed.Type == NodeOperationType.UndoImport)
@@ -123,23 +123,13 @@ internal sealed class OperationMonitor(CommandContext context, int batch)
         _operations[operation.Id] = operation;
         if (context.IsQuiet)
             return;
-        if (_hasBar)
-            context.Printer.WriteRaw(ClearLine);
+        _bar.Show(null);
         var prefix = PrintsOnlyOutput
             ? ""
             : $"{operation.Id} {operation.Type}{(operation.Node is { } node ? $" on {node}" : "")}: ";
         foreach (var line in GetNewLines(before, operation))
             context.Printer.WriteLine(TerminalTextSanitizer.Sanitize(prefix + line));
-        _hasBar = context.Printer.IsTerminal && operation.Progress is not null;
-        if (_hasBar)
-            context.Printer.WriteRaw(FormatBar(operation.Progress!));
-    }
-
-    private static string FormatBar(TransferProgress progress)
-    {
-        var copied = Math.Min(progress.Bytes, progress.TotalBytes);
-        var bar = new string('=', (int)(BarWidth * copied / progress.TotalBytes)).PadRight(BarWidth);
-        return $"[{bar}] {ByteSizeFormatter.Format(copied)} of {ByteSizeFormatter.Format(progress.TotalBytes)}";
+        _bar.Show(operation.Progress);
     }
 
     private List<string> GetNewLines(NodeOperationItem? before, NodeOperationItem operation)

@@ -4,6 +4,7 @@ using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Compose;
+using Gantry.Compose.Projects;
 using Gantry.Model.Stacks;
 using Gantry.Model.Wire;
 

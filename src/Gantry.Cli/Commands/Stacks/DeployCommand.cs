@@ -1,9 +1,12 @@
 using System.CommandLine;
 using Gantry.Cli.Commands.Deployments;
+using Gantry.Cli.Commands.Sources;
 using Gantry.Cli.Commands.Volumes;
 using Gantry.Cli.Output;
+using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
+using Gantry.Model.Sources;
 
 namespace Gantry.Cli.Commands.Stacks;
 
@@ -52,6 +55,8 @@ internal static class DeployCommand
             .AddToDeploy(command)
             .With(stack, prune, strict, resolve, build, message, labels, planOnly, allowEmpty, shared.Common.Yes)
             .WithChangeOptions(shared);
+        var git = new GitOptions();
+        command.With(git.All);
         if (isDocker)
         {
             var withAuth = new Option<bool>("--with-registry-auth")
@@ -63,6 +68,10 @@ internal static class DeployCommand
 
         return command.WithAction(shared, (context, ct) =>
         {
+            git.CheckCombination(context, [resolve, build, message, labels, allowEmpty, .. files.LocalOnly]);
+            if (context.Get(git.Url) is { } url)
+                return DeployFromGitAsync(context, url, ct);
+
             var request = new DeployRequestBuilder(
                 context,
                 files,
@@ -80,6 +89,52 @@ internal static class DeployCommand
                 ? PlanCommand.RunAsync(context, request, detailedExitCode: false, ct)
                 : RunAsync(context, request, context.Get(allowEmpty), ct);
         });
+
+        async Task<int> DeployFromGitAsync(CommandContext context, string url, CancellationToken ct)
+        {
+            var stackName = context.Get(stack)
+                ?? context.Get(files.ProjectName)
+                ?? throw CliException.CreateUsageError(
+                    "--git needs the name of the stack.",
+                    "For example: gantry deploy shop --git URL"
+                );
+            var settings = new GitSettings(url)
+            {
+                Files = context.GetAll(files.Files),
+                EnvFiles = context.GetAll(files.EnvFiles),
+                Profiles = context.GetAll(files.Profiles),
+                ProjectDirectory = context.Get(files.ProjectDirectory),
+                KeepsServices = !context.Get(prune),
+                IsStrict = context.Get(strict),
+            };
+            new ChangeSubmitter(context).CheckOptions();
+            var request = SourceApi.Put.Bind(stackName, await git.CreateRequestAsync(context, settings, ct));
+            return await SubmitFromGitAsync(context, request, context.Get(planOnly) || context.IsDryRun, ct);
+        }
+    }
+
+    private static async Task<int> SubmitFromGitAsync(
+        CommandContext context,
+        ApiRequest<StackChangeResponse> deploy,
+        bool isPlan,
+        CancellationToken ct
+    )
+    {
+        if (isPlan || !context.Get(context.Common.Yes))
+        {
+            var preview = await context.Api.CallAsync(deploy.AsDryRun(), ChangeSubmitter.FetchTimeout, ct);
+            if (isPlan)
+            {
+                StackChangePlanFormatter.PrintAs(context, preview);
+                return ExitCode.Ok;
+            }
+
+            if (!await ConfirmAsync(context, preview, ct))
+                return ExitCode.Error;
+            deploy = deploy.ExpectUnchanged(preview.Plan.FromTag);
+        }
+
+        return await new ChangeSubmitter(context) { Fetches = true }.DeployAsync(deploy, ct);
     }
 
     public static async Task<int> RunAsync(

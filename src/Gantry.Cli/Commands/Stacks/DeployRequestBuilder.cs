@@ -1,6 +1,7 @@
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Compose;
+using Gantry.Compose.Projects;
 using Gantry.Compose.Values;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
@@ -99,7 +100,7 @@ internal sealed class DeployRequestBuilder(
     /// <summary>Reads the files with their secrets, and builds the images if requested. It needs no server.</summary>
     public async Task<GatheredComposeBundle> GatherAndBuildAsync(CancellationToken ct)
     {
-        var gathered = PrintNotes(await new ComposeBundleGatherer(context.Environment).GatherWholeAsync(Source, ct));
+        var gathered = PrintNotes(await new LocalProject(context.Environment, Source).GatherWholeAsync(ct));
         if (
             builds
             && gathered is { Reading: ComposeReadResult.ValidStack(var stack, _), Bundle.ProjectDirectory: { } folder }
@@ -122,12 +123,8 @@ internal sealed class DeployRequestBuilder(
     /// <summary>
     /// Like <see cref="GatherAsync"/>, but without registry logins, for commands that do not contact the server.
     /// </summary>
-    public async Task<GatheredComposeBundle> GatherOfflineAsync(CancellationToken ct)
-    {
-        var gatherer = new ComposeBundleGatherer(context.Environment);
-        var gathered = PrintNotes(await gatherer.GatherAsync(Source, ct));
-        return gathered with { ContentProblems = gatherer.FindContentProblems(Source, gathered) };
-    }
+    public async Task<GatheredComposeBundle> GatherOfflineAsync(CancellationToken ct) =>
+        PrintNotes(await new LocalProject(context.Environment, Source).GatherAsync(ct));
 
     private GatheredComposeBundle PrintNotes(GatheredComposeBundle gathered)
     {

@@ -1,6 +1,7 @@
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Compose;
+using Gantry.Compose.Projects;
 using Gantry.Compose.Reading;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;

@@ -22,6 +22,7 @@ internal static class StackCommands
             StackHistoryCommands.CreateHistory(shared),
             StackHistoryCommands.CreateDiff(shared),
             StackHistoryCommands.CreateRollback(shared),
+            CreateKey(shared),
             CreateRm(shared),
             CreateSwitch(shared, "stop", StackApi.Stop, "Stop a stack's containers without removing the stack"),
             CreateSwitch(shared, "start", StackApi.Start, "Start a stopped stack"),
@@ -50,6 +51,20 @@ internal static class StackCommands
             .WithAction(shared, (context, ct) =>
                 context.ListAsync(StackApi.ListServices.Bind(context.Get(stack)), ServiceTableDefinition.Create, ct)
             );
+    }
+
+    private static Command CreateKey(SharedArguments shared)
+    {
+        var stack = shared.CreateStackArgument("Stack name. The stack need not exist yet");
+        return new Command("key", "Print the public age key with which sops encrypts files for a stack")
+            .With(stack)
+            .WithAction(shared, async (context, ct) =>
+            {
+                context.Printer.WriteLine(
+                    (await context.Api.CallAsync(StackApi.CreateKey.Bind(context.Get(stack)), ct)).Recipient
+                );
+                return ExitCode.Ok;
+            });
     }
 
     private static Command CreateRm(SharedArguments shared)

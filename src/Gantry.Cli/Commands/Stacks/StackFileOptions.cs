@@ -71,6 +71,9 @@ internal sealed class StackFileOptions
             HelpName = "NODE",
         };
 
+    /// <summary>The options that make no sense for the files of a git repository.</summary>
+    public Option[] LocalOnly => [AllowOutside, ProjectRoot, MaxMountSize, ReplaceFiles, InPlace];
+
     /// <summary>Also adds the options for relative mounts.</summary>
     public Command AddToDeploy(Command command) =>
         AddTo(command).With(ProjectRoot, MaxMountSize, ReplaceFiles, InPlace);

@@ -4,6 +4,7 @@ using Gantry.Cli.Commands.Operations;
 using Gantry.Cli.Commands.Provisioning;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
+using Gantry.Compose.Projects;
 using Gantry.Model.Api;
 using Gantry.Model.Provisioning;
 
@@ -73,7 +74,7 @@ internal static class SwarmCommands
                     ProjectDirectory: null,
                     AllowsOutside: false
                 );
-                var gathered = await new ComposeBundleGatherer(context.Environment).GatherWholeAsync(source, ct);
+                var gathered = await new LocalProject(context.Environment, source).GatherWholeAsync(ct);
                 var operation = await context.ChangeAsync(
                     ResourceApi.DeployToSwarm.Bind(
                         context.Get(name),

@@ -38,7 +38,8 @@ internal static class ExecCommand
             });
     }
 
-    private static async Task<string> ResolveTaskAsync(
+    /// <summary>Returns a running task of the service. Any other subject is taken for a task.</summary>
+    public static async Task<string> ResolveTaskAsync(
         CommandContext context,
         string subject,
         bool isOfTask,

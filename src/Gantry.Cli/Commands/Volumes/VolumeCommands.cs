@@ -43,8 +43,11 @@ internal static class VolumeCommands
                         ),
                     ]
                     : Array.Empty<ListTableColumn<VolumeItem>>(),
-                new("NODES", (volume, _) => FormatNodes(volume)),
+                new("NODES", (volume, cell) => FormatNodes(volume, cell.Now)),
                 new("USED BY", (volume, _) => string.Join(", ", volume.UsedBy)),
+                new("BACKUP", (volume, cell) => volume.BackedUpAt is { } at ? AgeFormatter.FormatAgo(cell.Now, at)
+                    : volume.LacksBackup ? "none"
+                    : "-"),
             ],
             new Dictionary<string, FilterKeyDefinition<VolumeItem>>
             {
@@ -56,9 +59,11 @@ internal static class VolumeCommands
             }
         );
 
-    private static string FormatNodes(VolumeItem volume)
+    private static string FormatNodes(VolumeItem volume, DateTimeOffset now)
     {
         var nodes = string.Join(", ", volume.Nodes.Concat(volume.StaleNodes.Select(node => $"{node} (stale)")));
+        if (volume.StandbySyncedAt is { } syncedAt)
+            nodes += $", {volume.StandbyNode} (standby, {AgeFormatter.FormatShort(now - syncedAt)} old)";
         return volume.SharedOn is { } server ? $"{server} (shared)"
             : volume.Move is { Message: null } move ? $"{nodes}; moving to {move.To}"
             : volume.Problem is not null ? $"{nodes}; unusable, see inspect".TrimStart(';', ' ')

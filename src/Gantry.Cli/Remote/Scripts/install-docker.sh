@@ -1,34 +1,33 @@
-# Installs what is missing of Docker, nft and WireGuard's tools from the distribution's own packages, and starts the engine.
-# $1: apt-get, dnf or apk
+# Installs what is missing of Docker and Gantry's other needs from the distribution's own packages, and starts the engine.
+# $1: apt-get, dnf or apk   $2: worker or manager
 set -eu
 PATH=$PATH:/usr/local/sbin:/usr/local/bin:/usr/sbin:/sbin
 
 have() { command -v "$1" >/dev/null 2>&1; }
 
-if ! have dockerd || ! have nft || ! have wg; then
-  case "$1" in
-  apt-get)
-    export DEBIAN_FRONTEND=noninteractive
-    apt-get -q update >&2
-    if ! have dockerd; then apt-get -q -y install --no-install-recommends docker.io >&2; fi
-    if ! have nft; then apt-get -q -y install --no-install-recommends nftables >&2; fi
-    if ! have wg; then apt-get -q -y install --no-install-recommends wireguard-tools wireguard-go >&2; fi
-    ;;
-  dnf)
-    if ! have dockerd; then dnf -q -y install moby-engine >&2; fi
-    if ! have nft; then dnf -q -y install nftables >&2; fi
-    if ! have wg; then dnf -q -y install wireguard-tools >&2; fi
-    ;;
-  apk)
-    if ! have dockerd; then apk add --quiet docker >&2; fi
-    if ! have nft; then apk add --quiet nftables >&2; fi
-    if ! have wg; then apk add --quiet wireguard-tools-wg >&2; fi
-    ;;
-  *)
-    echo "This machine has neither apt-get nor dnf nor apk." >&2
-    exit 1
-    ;;
-  esac
+# Prints the one of three texts that is for apt-get, dnf or apk.
+installer=$1
+choose() { case "$installer" in apt-get) echo "$1" ;; dnf) echo "$2" ;; *) echo "$3" ;; esac; }
+
+packages=$(
+  have dockerd || choose 'docker.io apparmor ca-certificates tzdata' moby-engine docker
+  have nft || echo nftables
+  have wg || choose 'wireguard-tools wireguard-go' wireguard-tools wireguard-tools-wg
+  if [ "$2" = manager ]; then
+    have git || echo git
+    have ssh || choose openssh-client openssh-clients openssh-client
+    ldconfig -p 2>/dev/null | grep -q libsqlite3.so.0 || choose libsqlite3-0 sqlite-libs sqlite-libs
+  fi
+)
+
+export DEBIAN_FRONTEND=noninteractive
+install=$(choose 'apt-get -q -y -o DPkg::Lock::Timeout=300 install --no-install-recommends' 'dnf -q -y install' 'apk add --quiet')
+if [ -n "$packages" ]; then
+  [ "$installer" != apt-get ] || apt-get -q update >&2
+  # shellcheck disable=SC2086 # Each word is a package.
+  $install $packages >&2
+  # Since Debian 13, the client is a package of its own.
+  have docker || $install docker-cli >&2
 fi
 
 if ! docker version >/dev/null 2>&1; then

@@ -2,12 +2,13 @@ using Gantry.Backup.Archive;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
+using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
 
 namespace Gantry.Manager.Features.Backups;
 
-/// <summary>Requests and downloads backups, and exports the recovery key. Each leaves an event.</summary>
+/// <summary>Requests and downloads backups, and exports and changes the recovery key. Each leaves an event.</summary>
 internal sealed class BackupOperations(
     StateStore store,
     ClusterArchiveBuilder builder,
@@ -15,29 +16,52 @@ internal sealed class BackupOperations(
     TimeProvider time
 )
 {
-    /// <summary>Makes a scheduled backup due now.</summary>
-    public ValueTask<BackupPlan> RequestAsync(string name, RequestContext call, CancellationToken ct) =>
+    /// <summary>Makes a scheduled backup, or its drill, due now.</summary>
+    public ValueTask<BackupItem> RequestAsync(string name, bool isDrill, RequestContext call, CancellationToken ct) =>
         store.UpdateAsync(
             tx =>
             {
-                if (BackupPlan.FindAll(tx.State).FirstOrDefault(p => p.Name == name) is not { } plan)
+                if (BackupPlan.FindAll(tx.State).All(plan => plan.Name != name))
                     throw ApiProblemFactory.CreateNotFound(
                         $"No service '{name}' with x-gantry.backup found. List the backups with 'gantry cluster status'."
                     );
-                var status = plan.Status with { Requests = plan.Status.Requests + 1 };
-                tx.Put(status);
-                tx.AddEvent(
-                    call.Actor.CreateEvent(
-                        time.GetUtcNow(),
-                        BackupEventType.Requested,
-                        $"{call.Actor} requested a backup of {name}."
-                    )
+                tx.RequestRun(isDrill ? BackupStatus.DrillPrefix + name : name);
+                RecordEvent(
+                    tx,
+                    call.Actor,
+                    BackupEventType.Requested,
+                    $"requested a {(isDrill ? "drill" : "backup")} of {name}"
                 );
-                return plan with { Status = status };
+                return ToItem(tx.State, name);
             },
             call.IsDryRun,
             ct
         );
+
+    /// <summary>Replaces the recovery key, and requests the work that gives the stored backups the new one.</summary>
+    /// <returns>The new key; empty for a dry run.</returns>
+    public async Task<string> RotateKeyAsync(RequestContext call, CancellationToken ct)
+    {
+        ApiProblemFactory.ThrowIfRestoring(store.Current);
+        if (recoveryKey.FindPrevious() is not null)
+            throw ApiProblemFactory.CreateRefused(
+                "The cluster's backups still have the key before the last change. Run 'gantry backup run' first."
+            );
+        var key = call.IsDryRun ? null : recoveryKey.Rotate();
+        return await store.UpdateAsync(
+            tx =>
+            {
+                tx.RequestRun(BackupStatus.Cluster);
+                foreach (var repository in tx.State.GetAll<BackupRepository>().ToList())
+                    tx.RequestRun(BackupStatus.MaintenancePrefix + repository.Name);
+                RecordEvent(tx, call.Actor, BackupEventType.KeyRotated, $"replaced the recovery key with {key?.Id}");
+                tx.Put(tx.State.GetBackupSettings() with { ExportedKeyId = key?.Id });
+                return key?.Export() ?? "";
+            },
+            call.IsDryRun,
+            ct
+        );
+    }
 
     /// <inheritdoc cref="ClusterArchiveBuilder.BuildAsync"/>
     public async Task<ClusterArchive> DownloadAsync(Actor actor, CancellationToken ct)
@@ -50,13 +74,7 @@ internal sealed class BackupOperations(
                 tx =>
                 {
                     tx.Put(tx.State.GetBackupStatus(BackupStatus.Cluster) with { LastDownloadAt = now });
-                    tx.AddEvent(
-                        actor.CreateEvent(
-                            now,
-                            BackupEventType.Downloaded,
-                            $"{actor} downloaded a backup of the cluster."
-                        )
-                    );
+                    RecordEvent(tx, actor, BackupEventType.Downloaded, "downloaded a backup of the cluster");
                 },
                 ct
             );
@@ -77,16 +95,16 @@ internal sealed class BackupOperations(
             tx =>
             {
                 tx.Put(tx.State.GetBackupSettings() with { ExportedKeyId = key.Id });
-                tx.AddEvent(
-                    actor.CreateEvent(
-                        time.GetUtcNow(),
-                        BackupEventType.KeyExported,
-                        $"{actor} exported the recovery key {key.Id}."
-                    )
-                );
+                RecordEvent(tx, actor, BackupEventType.KeyExported, $"exported the recovery key {key.Id}");
             },
             ct
         );
         return key.Export();
     }
+
+    private void RecordEvent(Transaction tx, Actor actor, string type, string action) =>
+        tx.AddEvent(actor.CreateEvent(time.GetUtcNow(), type, $"{actor} {action}."));
+
+    private BackupItem ToItem(Snapshot state, string name) =>
+        BackupItemMapper.ToItem(state, BackupPlan.FindAll(state).First(plan => plan.Name == name), time.GetUtcNow());
 }

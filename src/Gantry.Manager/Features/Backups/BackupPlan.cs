@@ -1,21 +1,43 @@
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
-using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Jobs;
+using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
 
 namespace Gantry.Manager.Features.Backups;
 
-/// <summary>Decides when the cluster, or the volumes of one service, are backed up next. Pure.</summary>
+/// <summary>Decides when a backup runs next, or some other recurring work: a drill, a check, a sync. Pure.</summary>
 /// <param name="Schedule">A cron expression, or <see cref="BackupSettings.Off"/>.</param>
-/// <param name="Since">The first backup is due at the first scheduled time after this.</param>
-internal sealed record BackupPlan(BackupStatus Status, string Schedule, int Keep, DateTimeOffset Since)
+/// <param name="Since">The first run is due at the first scheduled time after this.</param>
+internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTimeOffset Since)
 {
     /// <summary>A nightly backup must not wait a day after a failure, nor pause its database every few minutes.</summary>
     private static readonly TimeSpan RetryDelay = TimeSpan.FromHours(1);
 
-    /// <summary>Null for the cluster.</summary>
+    private static readonly TimeSpan MaxTimeout = TimeSpan.FromDays(30);
+
+    /// <summary>Null unless it is about a service.</summary>
     public Service? Service { get; init; }
+
+    /// <summary>The service's own policy, or the default one.</summary>
+    public VolumeBackupPolicy? Policy { get; init; }
+
+    /// <summary>The stack whose repository it uses; null if it uses none.</summary>
+    public string? Stack { get; init; }
+
+    /// <summary>If set, it replaces the schedule: the time from the end of one run to the next.</summary>
+    public TimeSpan? Interval { get; init; }
+
+    /// <summary>The limit for one run.</summary>
+    public TimeSpan Timeout
+    {
+        get;
+        init => field = value < MaxTimeout ? value : MaxTimeout;
+    } = VolumeBackupPolicy.DefaultTimeout;
+
+    /// <summary>It runs only on request for now.</summary>
+    public bool IsSuspended { get; init; }
 
     /// <summary>The current <see cref="BackupStatus.KeyState"/>; null if it does not matter.</summary>
     public string? KeyState { get; init; }
@@ -25,49 +47,55 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, int Keep
 
     public string Name => Status.Name;
 
+    /// <summary>The <see cref="NodeOperation.Subject"/> of its runs.</summary>
+    public string Subject => Name.Contains('/', StringComparison.Ordinal) ? Name : $"backup/{Name}";
+
+    /// <summary>Whether it is running, or has been requested.</summary>
+    public bool IsInProgress => Status.IsRunning || IsRequested;
+
     private bool IsRequested => Status.Requests > Status.StartedRequests;
 
-    private bool IsSuspended =>
-        Schedule == BackupSettings.Off || Service is { IsStopped: true } or { Spec.Replicas: 0 };
-
+    /// <summary>Returns the plans that make backups.</summary>
     public static IEnumerable<BackupPlan> FindAll(Snapshot state) =>
         FindForServices(state).Prepend(CreateForCluster(state));
 
     public static BackupPlan CreateForCluster(Snapshot state)
     {
-        var (settings, createdAt) = (state.GetBackupSettings(), state.Settings.CreatedAt);
+        var createdAt = state.Settings.CreatedAt;
 
         // Not at the full hour, when scheduled jobs keep the machines busy.
-        var hourly = $"{createdAt.UtcDateTime.Minute} * * * *";
-        return new BackupPlan(
-            state.GetBackupStatus(BackupStatus.Cluster),
-            settings.Schedule ?? hourly,
-            settings.Keep,
-            createdAt
-        );
+        var schedule = state.GetBackupSettings().Schedule ?? $"{createdAt.UtcDateTime.Minute} * * * *";
+        return new BackupPlan(state.GetBackupStatus(BackupStatus.Cluster), schedule, createdAt)
+        {
+            Stack = BackupRepository.Registry,
+        };
     }
 
     public static IEnumerable<BackupPlan> FindForServices(Snapshot state) =>
-        from service in state
-            .Services.Where(s => s is { IsRemoved: false, FileSpec.Backup: not null })
-            .OrderBy(s => s.FullName, StringComparer.Ordinal)
-        let policy = service.FileSpec.Backup!
-        select new BackupPlan(state.GetBackupStatus(service.FullName), policy.Schedule, policy.Keep, service.UpdatedAt)
+        from pair in FindPolicies(state)
+        let service = pair.Service
+        select new BackupPlan(state.GetBackupStatus(service.FullName), pair.Policy.Schedule, service.UpdatedAt)
         {
             Service = service,
+            Policy = pair.Policy,
+            Stack = service.Stack,
+            Timeout = pair.Policy.Timeout ?? VolumeBackupPolicy.DefaultTimeout,
+            IsSuspended =
+                IsIdle(service)
+                || (service.FileSpec.Mode.IsJob && !state.GetUses(service).Any(use => use.Volume.Homes.Count > 0)),
         };
 
-    /// <returns>A time in the past if a backup was missed; null if none is planned.</returns>
+    /// <returns>A time in the past if a run was missed; null if none is planned.</returns>
     public DateTimeOffset? GetDueTime(DateTimeOffset now)
     {
         if (IsRequested)
             return now;
-        if (IsSuspended)
+        if (IsSuspended || Schedule == BackupSettings.Off)
             return null;
 
         // An attempt in the future was made while the clock was wrong.
         var last = Status.LastAttemptAt ?? Since;
-        if (HaveKeysChanged || last > now + RetryDelay)
+        if (HaveKeysChanged || last > now + (Interval < RetryDelay ? Interval : RetryDelay))
             return now;
         var next = GetNextOccurrence(last);
         return Status.Problem is not null && last + RetryDelay < next ? last + RetryDelay : next;
@@ -86,16 +114,49 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, int Keep
             ? failed
             : now;
 
-    public BackupItem ToItem(DateTimeOffset now) =>
-        new(Name, Schedule, Keep, Status.Locations)
+    private static bool IsIdle(Service service) => service is { IsStopped: true } or { Spec.Replicas: 0 };
+
+    // A service's own policy decides for all its volumes. The default one takes each of the others once.
+    private static IEnumerable<(Service Service, VolumeBackupPolicy Policy)> FindPolicies(Snapshot state)
+    {
+        var settings = state.GetBackupSettings();
+        var (schedule, storage) = (settings.VolumeSchedule, state.FindStorageService(settings.S3));
+        var services = state
+            .Services.Where(s =>
+                s is { IsRemoved: false, OneOffOf: null } && (s.FileSpec.Backup is not null || schedule is not null)
+            )
+            .OrderBy(IsIdle)
+            .ThenBy(s => s.FileSpec.Mode.IsJob)
+            .ThenBy(s => s.FullName, StringComparer.Ordinal)
+            .ToList();
+        // The storage must not be saved into itself.
+        var taken = services
+            .Where(s => s.FileSpec.Backup is not null || s == storage)
+            .SelectMany(GetVolumes)
+            .ToHashSet();
+        foreach (var service in services)
         {
-            LastSuccessAt = Status.LastSuccessAt,
-            LastDownloadAt = Status.LastDownloadAt,
-            NextAt = GetDueTime(now),
-            IsInProgress = Status.IsRunning || IsRequested,
-            Problem = Status.Problem,
-        };
+            if (service.FileSpec.Backup is { } own)
+                yield return (service, own);
+            else if (GetVolumes(service).Where(taken.Add).ToList() is [_, ..] volumes)
+                yield return (
+                    service,
+                    new(schedule!)
+                    {
+                        Volumes = volumes,
+                        Pause = true,
+                        KeepDaily = 7,
+                        KeepWeekly = 4,
+                    }
+                );
+        }
+
+        IEnumerable<string> GetVolumes(Service service) =>
+            service
+                .GetVolumes(service.Spec.Container)
+                .Where(name => state.FindVolume(name)?.Spec.IsPersistent != false);
+    }
 
     private DateTimeOffset? GetNextOccurrence(DateTimeOffset after) =>
-        CronSchedule.TryParse(Schedule, Service?.FileSpec.Backup?.TimeZone)?.GetNextOccurrence(after);
+        after + Interval ?? CronSchedule.TryParse(Schedule, Policy?.TimeZone)?.GetNextOccurrence(after);
 }

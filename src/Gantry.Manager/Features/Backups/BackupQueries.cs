@@ -1,11 +1,16 @@
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
+using Gantry.Model.NodeOperations;
+using Gantry.Model.Services;
 
 namespace Gantry.Manager.Features.Backups;
 
-/// <summary>Reads the records of backups, which exist only once they differ from their defaults.</summary>
+/// <summary>Reads the records of backups. Settings and statuses exist only once they differ from their defaults.</summary>
 internal static class BackupQueries
 {
+    /// <summary>The key in <see cref="NodeOperation.Values"/> of the stack whose repository an operation uses.</summary>
+    public const string RepositoryKey = "repository";
+
     extension(Snapshot state)
     {
         public BackupSettings GetBackupSettings() =>
@@ -13,5 +18,47 @@ internal static class BackupQueries
 
         public BackupStatus GetBackupStatus(string name) =>
             state.FindByName<BackupStatus>(name) ?? new BackupStatus(name);
+
+        public VolumeBackup? FindBackup(string id) => state.FindByName<VolumeBackup>(id);
+
+        /// <summary>A repository is stored for as long as it has backups.</summary>
+        public BackupRepository GetRepository(VolumeBackup backup) =>
+            state.FindByName<BackupRepository>(backup.Repository)!;
+
+        /// <returns>The service of this cluster that is the S3 storage; null if that is elsewhere.</returns>
+        public Service? FindStorageService(S3Address? s3) =>
+            s3 is not null
+            && new Uri(s3.Endpoint) is var endpoint
+            && (endpoint.IsLoopback || state.Nodes.Any(node => node.Address == endpoint.IdnHost))
+                ? state.Services.FirstOrDefault(service =>
+                    service.Spec.GetAllPorts().Any(port => port.Published == endpoint.Port)
+                )
+                : null;
+
+        /// <summary>Returns the stacks that have backups of volumes, or may have.</summary>
+        public List<string> GetBackedUpStacks() =>
+            [
+                .. BackupPlan
+                    .FindForServices(state)
+                    .Select(plan => plan.Stack!)
+                    .Union(state.GetAll<BackupRepository>().Select(repository => repository.Stack)),
+            ];
+
+        /// <summary>Returns the operations that use the repository of a stack, or are about to.</summary>
+        public IEnumerable<NodeOperation> FindRepositoryUsers(string? stack) =>
+            state
+                .GetAll<NodeOperation>()
+                .Where(operation =>
+                    operation.IsActive
+                    && stack is not null
+                    && operation.Values.GetValueOrDefault(RepositoryKey) == stack
+                );
+    }
+
+    /// <summary>Makes the plan with this <see cref="BackupStatus.Name"/> due now.</summary>
+    public static void RequestRun(this Transaction tx, string name)
+    {
+        var status = tx.State.GetBackupStatus(name);
+        tx.Put(status with { Requests = status.Requests + 1 });
     }
 }

@@ -1,8 +1,12 @@
+using Gantry.Backup;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Features.Backups.Repositories;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Backups;
+using Gantry.Model.Backups.Restic;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Backups;
@@ -10,13 +14,17 @@ namespace Gantry.Manager.Features.Backups;
 /// <summary>The API routes for backups.</summary>
 internal sealed class BackupRoutes(
     StateStore store,
-    MonotonicClock clock,
     BackupOperations backups,
     UpdateBackupSettingsOperation updateSettings,
-    BackupStorageProvider storages
+    BackupStorageProvider storages,
+    BackupCatalog catalog,
+    ServerRuntimeStatus server,
+    TimeProvider time
 ) : IApiRoutes
 {
     private const string ArchiveType = "application/octet-stream";
+
+    private static readonly TimeSpan ListTimeout = TimeSpan.FromSeconds(15);
 
     public void Map(ApiRouteTable routes)
     {
@@ -60,13 +68,36 @@ internal sealed class BackupRoutes(
             {
                 NeedsCurrentState = true,
             },
-            RunAsync
+            request => RequestAsync(request, isDrill: false)
+        );
+        routes.MapMutation(
+            BackupApi.Verify,
+            new RouteMetadata(
+                AccessLevel.Operate,
+                "Starts a test restore of the newest backup now. GET /v1/cluster/status shows its result."
+            )
+            {
+                NeedsCurrentState = true,
+            },
+            request => RequestAsync(request, isDrill: true)
+        );
+        routes.MapMutation(
+            BackupApi.RotateRecoveryKey,
+            new RouteMetadata(
+                AccessLevel.Admin,
+                "Replaces the recovery key, and returns the new one. The stored backups get the new key in the background."
+            ),
+            async request =>
+            {
+                request.RejectPrecondition("The recovery key");
+                return new RecoveryKeyItem(await backups.RotateKeyAsync(request.Context, request.Aborted));
+            }
         );
         routes.MapMutation(
             BackupApi.Configure,
             new RouteMetadata(
                 AccessLevel.Admin,
-                "Changes the schedule and retention of cluster backups, and the S3 storage of all backups."
+                "Changes the schedules of backups, the retention of cluster backups, and the storage of all."
             ),
             UpdateSettingsAsync
         );
@@ -74,9 +105,58 @@ internal sealed class BackupRoutes(
 
     private async Task ListAsync(HttpContext http, CancellationToken ct)
     {
+        var files = (await BackupStorageProvider.ListAsync(storages.Local, store.Current, ct)).ToList();
+        var problem = await TryReadStorageAsync(files, ct);
         var state = store.Current;
-        var files = await storages.ListAsync(state, ct);
-        await ApiRouteTable.WriteAsync(http, new ListResponse<BackupFileItem>(files, $"{state.Revision}"));
+        files.AddRange(state.GetAll<VolumeBackup>().Select(backup => BackupItemMapper.ToItem(state, backup)));
+        var list = new ListResponse<BackupFileItem>(
+            [.. files.OrderBy(file => file.CreatedAt).ThenBy(file => file.Location, StringComparer.Ordinal)],
+            $"{state.Revision}"
+        )
+        {
+            Missing = problem is null
+                ? null
+                :
+                [
+                    new(
+                        server.NodeId() is { } id ? state.GetNodeName(id) : "manager",
+                        $"{problem} The cluster's backups in S3 are not listed, and those of volumes only as they were last seen."
+                    ),
+                ],
+        };
+        await ApiRouteTable.WriteAsync(http, list);
+    }
+
+    /// <summary>Adds the files in S3, and brings the list of the backups of volumes up to date.</summary>
+    /// <returns>Why S3 cannot be read; null if it can, or is not configured.</returns>
+    private async Task<string?> TryReadStorageAsync(List<BackupFileItem> files, CancellationToken ct)
+    {
+        using var s3 = storages.OpenS3(store.Current);
+        try
+        {
+            if (s3 is not null)
+                files.AddRange(
+                    await BackupStorageProvider.ListAsync(s3, store.Current, ct).WaitAsync(ListTimeout, time, ct)
+                );
+        }
+        catch (Exception ex) when (ex is BackupException or TimeoutException)
+        {
+            return ex is BackupException ? ex.Message : $"The storage {s3!.GetLocation("")} does not answer.";
+        }
+
+        foreach (var stack in store.Current.GetBackedUpStacks())
+        {
+            try
+            {
+                await catalog.SyncAsync([stack], ct);
+            }
+            catch (Exception ex) when (ex is ResticException or BackupException { InnerException: ResticException })
+            {
+                // One damaged repository must not hide the others. Its own backups and checks report it.
+            }
+        }
+
+        return null;
     }
 
     private async Task DownloadAsync(HttpContext http, CancellationToken ct)
@@ -93,19 +173,17 @@ internal sealed class BackupRoutes(
         return new RecoveryKeyItem(key);
     }
 
-    private async Task<BackupItem> RunAsync(MutatingApiRequest<RunBackupRequest> request)
+    private async Task<BackupItem> RequestAsync(MutatingApiRequest<RunBackupRequest> request, bool isDrill)
     {
         request.RejectPrecondition("A backup");
         var name = request.ReadBody().Name;
-        return ToResponse(await backups.RequestAsync(name, request.Context, request.Aborted));
+        return await backups.RequestAsync(name, isDrill, request.Context, request.Aborted);
     }
 
     private async Task<BackupItem> UpdateSettingsAsync(MutatingApiRequest<BackupSettingsRequest> request)
     {
         request.RejectPrecondition("The backup configuration");
         var settings = request.ReadBody();
-        return ToResponse(await updateSettings.RunAsync(settings, request.Context, request.Aborted));
+        return await updateSettings.RunAsync(settings, request.Context, request.Aborted);
     }
-
-    private BackupItem ToResponse(BackupPlan plan) => plan.ToItem(clock.Wall.GetUtcNow());
 }

@@ -4,6 +4,7 @@ using Gantry.Backup.Storage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Backups;
 
 namespace Gantry.Manager.Features.Backups;
 
@@ -14,32 +15,29 @@ internal sealed class BackupStorageProvider(FolderBackupStorage local, DataKeyCi
 
     /// <returns>Null if S3 is not configured.</returns>
     /// <exception cref="SecretsLockedException">The access key cannot be read yet.</exception>
-    public S3BackupStorage? OpenS3(Snapshot state) =>
-        state.GetBackupSettings() is { S3: { } location, SealedCredentials: { } credentials }
-            ? new S3BackupStorage(
-                location,
-                JsonSerializer.Deserialize(cipher.Open(credentials), ApiJsonContext.Default.S3Credentials)!
-            )
+    public S3Credentials? FindCredentials(Snapshot state) =>
+        state.GetBackupSettings().SealedCredentials is { } credentials
+            ? JsonSerializer.Deserialize(cipher.Open(credentials), ApiJsonContext.Default.S3Credentials)
             : null;
 
-    /// <summary>Lists the cluster's backups in all places, oldest first.</summary>
-    /// <exception cref="BackupException">A storage has failed.</exception>
-    public async Task<List<BackupFileItem>> ListAsync(Snapshot state, CancellationToken ct)
-    {
-        using var s3 = OpenS3(state);
-        var files = new List<BackupFileItem>();
-        foreach (var storage in s3 is null ? [local] : (IBackupStorage[])[local, s3])
-            files.AddRange(
-                from backup in await storage.ListAsync($"{state.Settings.ClusterId}", ct)
-                let createdAt = BackupSeries.ParseTime(backup.Path)
-                where createdAt is not null
-                select new BackupFileItem(
-                    backup.Path.Split('/')[1],
-                    storage.GetLocation(backup.Path),
-                    backup.Bytes,
-                    createdAt.Value
-                )
-            );
-        return [.. files.OrderBy(file => file.CreatedAt).ThenBy(file => file.Location, StringComparer.Ordinal)];
-    }
+    /// <inheritdoc cref="FindCredentials"/>
+    public S3BackupStorage? OpenS3(Snapshot state) =>
+        state.GetBackupSettings().S3 is { } location ? new S3BackupStorage(location, FindCredentials(state)!) : null;
+
+    /// <summary>Lists the backups that are files, in one place.</summary>
+    /// <exception cref="BackupException">The storage has failed.</exception>
+    public static async Task<IEnumerable<BackupFileItem>> ListAsync(
+        IBackupStorage storage,
+        Snapshot state,
+        CancellationToken ct
+    ) =>
+        from backup in await storage.ListAsync($"{state.Settings.ClusterId}", ct)
+        let createdAt = BackupSeries.ParseTime(backup.Path)
+        where createdAt is not null
+        select new BackupFileItem(
+            backup.Path.Split('/')[1],
+            storage.GetLocation(backup.Path),
+            backup.Bytes,
+            createdAt.Value
+        );
 }

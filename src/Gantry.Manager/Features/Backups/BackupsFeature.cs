@@ -1,3 +1,7 @@
+using System.Diagnostics.CodeAnalysis;
+using Gantry.Manager.Features.Backups.Drills;
+using Gantry.Manager.Features.Backups.Repositories;
+using Gantry.Manager.Features.Backups.Restores;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Transport;
@@ -15,9 +19,27 @@ internal static class BackupsFeature
             .AddSingleton<ClusterArchiveBuilder>()
             .AddSingleton<RecoveryKeyFile>()
             .AddSingleton<UpdateBackupSettingsOperation>()
-            .AddSingleton<LeaderLoop, ClusterBackupLoop>()
-            .AddSingleton<INodeOperationHandler, ClusterBackupLoop>()
-            .AddSingleton<LeaderLoop, VolumeBackupLoop>()
-            .AddSingleton<INodeOperationHandler, VolumeBackupLoop>()
-            .AddSingleton<IApiRoutes, BackupRoutes>();
+            .AddSingleton<RepositoryProvider>()
+            .AddSingleton<BackupCatalog>()
+            .AddSingleton<RegistryBackups>()
+            .AddSingleton<RestorePlanner>()
+            .AddSingleton<RepositoryGateway>()
+            .AddBackupPlan<ClusterBackupHandler>()
+            .AddBackupPlan<VolumeBackupHandler>()
+            .AddBackupPlan<DrillHandler>()
+            .AddBackupPlan<RepositoryMaintenanceHandler>()
+            .AddSingleton<INodeOperationHandler, RestoreHandler>()
+            .AddSingleton<LeaderLoop, BackupLoop>()
+            .AddSingleton<LeaderLoop, DrillCleanupLoop>()
+            .AddSingleton<LeaderLoop, RestoredCatalogLoop>()
+            .AddSingleton<IApiRoutes, BackupRoutes>()
+            .AddSingleton<IApiRoutes, VolumeBackupRoutes>()
+            .AddSingleton<IApiRoutes>(provider => provider.GetRequiredService<RepositoryGateway>());
+
+    /// <summary>Registers one kind of recurring work.</summary>
+    public static IServiceCollection AddBackupPlan<
+        [DynamicallyAccessedMembers(DynamicallyAccessedMemberTypes.PublicConstructors)] THandler
+    >(this IServiceCollection services)
+        where THandler : BackupPlanHandler =>
+        services.AddSingleton<BackupPlanHandler, THandler>().AddSingleton<INodeOperationHandler, THandler>();
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using Gantry.Backup;
 using Gantry.Backup.Archive;
 using Gantry.Manager.Crypto;
@@ -10,13 +11,34 @@ namespace Gantry.Manager.Features.Backups;
 internal sealed class RecoveryKeyFile(EncryptionKeyStore keys)
 {
     private const string Name = "recovery.key";
+    private const string PreviousName = "recovery-previous.key";
 
     private readonly Lock _lock = new();
 
+    /// <summary>Returns the key files of a backup with another recovery key.</summary>
+    public static Dictionary<string, byte[]> Replace(IReadOnlyDictionary<string, byte[]> files, RecoveryKey key) =>
+        new(files.Where(file => file.Key != PreviousName)) { [Name] = Encoding.UTF8.GetBytes(key.Export()) };
+
     /// <returns>Null if no key was needed yet.</returns>
     /// <exception cref="BackupException">The file is damaged.</exception>
-    public RecoveryKey? Find() =>
-        Path.Combine(keys.Path, Name) is var path && File.Exists(path) ? RecoveryKey.ReadFile(path) : null;
+    public RecoveryKey? Find() => Read(Name);
+
+    /// <returns>The key before the last change, until the stored cluster backups have the new one. Otherwise null.</returns>
+    public RecoveryKey? FindPrevious() => Read(PreviousName) is { } previous && !HasKey(previous.Id) ? previous : null;
+
+    public void DeletePrevious() => keys.Delete(PreviousName);
+
+    /// <summary>Replaces the key with a new one.</summary>
+    public RecoveryKey Rotate()
+    {
+        lock (_lock)
+        {
+            keys.Write(PreviousName, GetOrCreate().Export());
+            var key = RecoveryKey.Create();
+            keys.Write(Name, key.Export());
+            return key;
+        }
+    }
 
     /// <summary>Whether the file is intact, and holds the key with this ID.</summary>
     public bool HasKey(string? id)
@@ -43,4 +65,7 @@ internal sealed class RecoveryKeyFile(EncryptionKeyStore keys)
             return key;
         }
     }
+
+    private RecoveryKey? Read(string name) =>
+        Path.Combine(keys.Path, name) is var path && File.Exists(path) ? RecoveryKey.ReadFile(path) : null;
 }

@@ -18,7 +18,7 @@ internal sealed class UpdateBackupSettingsOperation(StateStore store, DataKeyCip
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(30);
 
     /// <remarks>A dry run validates the request, but does not contact the S3 server.</remarks>
-    public async Task<BackupPlan> RunAsync(BackupSettingsRequest request, RequestContext call, CancellationToken ct)
+    public async Task<BackupItem> RunAsync(BackupSettingsRequest request, RequestContext call, CancellationToken ct)
     {
         if (
             (
@@ -47,12 +47,16 @@ internal sealed class UpdateBackupSettingsOperation(StateStore store, DataKeyCip
     {
         if (request.Keep < 1)
             return "Keep at least 1 backup. To stop scheduled backups, set the schedule to 'off'.";
-        return
-            request.Schedule is not (null or BackupSettings.Off)
-            && CronSchedule.TryParse(request.Schedule, timeZone: null)?.GetNextOccurrence(time.GetUtcNow()) is null
-            ? $"'{request.Schedule}' is not a valid schedule. Use a cron expression such as '0 3 * * *', @hourly, @daily, or off."
-            : null;
+        if (request.UploadBytesPerSecond is < 1024 and not 0)
+            return "The rate limit must be at least 1 KiB a second, or 0 for none.";
+        return ValidateSchedule(request.Schedule) ?? ValidateSchedule(request.VolumeSchedule);
     }
+
+    private string? ValidateSchedule(string? schedule) =>
+        schedule is not (null or BackupSettings.Off)
+        && CronSchedule.TryParse(schedule, timeZone: null)?.GetNextOccurrence(time.GetUtcNow()) is null
+            ? $"'{schedule}' is not a valid schedule. Use a cron expression such as '0 3 * * *', @hourly, @daily, or off."
+            : null;
 
     /// <returns>Why backups would fail in the requested storage; null if they would not.</returns>
     private async Task<string?> ProbeAsync(BackupSettingsRequest request, CancellationToken ct)
@@ -80,13 +84,19 @@ internal sealed class UpdateBackupSettingsOperation(StateStore store, DataKeyCip
         }
     }
 
-    private BackupPlan Apply(Transaction tx, BackupSettingsRequest request, Actor actor)
+    private BackupItem Apply(Transaction tx, BackupSettingsRequest request, Actor actor)
     {
         var settings = tx.State.GetBackupSettings();
         settings = settings with
         {
             Schedule = request.Schedule ?? settings.Schedule,
             Keep = request.Keep ?? settings.Keep,
+            VolumeSchedule =
+                request.VolumeSchedule == BackupSettings.Off ? null : request.VolumeSchedule ?? settings.VolumeSchedule,
+            UploadBytesPerSecond =
+                request.UploadBytesPerSecond == 0
+                    ? null
+                    : request.UploadBytesPerSecond ?? settings.UploadBytesPerSecond,
         };
         if (request.RemoveS3)
             settings = settings with { S3 = null, SealedCredentials = null };
@@ -104,9 +114,9 @@ internal sealed class UpdateBackupSettingsOperation(StateStore store, DataKeyCip
             actor.CreateEvent(
                 time.GetUtcNow(),
                 BackupEventType.Configured,
-                $"{actor} configured backups: schedule {plan.Schedule}, keep {plan.Keep}, S3 {settings.S3?.Url ?? "off"}."
+                $"{actor} configured backups: schedule {plan.Schedule}, keep {settings.Keep}, volumes {settings.VolumeSchedule ?? "off"}, S3 {settings.S3?.Url ?? "off"}."
             )
         );
-        return plan;
+        return BackupItemMapper.ToItem(tx.State, plan, time.GetUtcNow());
     }
 }

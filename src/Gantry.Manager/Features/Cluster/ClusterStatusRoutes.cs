@@ -34,7 +34,7 @@ internal sealed class ClusterStatusRoutes(
             $"{state.Settings.ClusterId}",
             state.Nodes.FirstOrDefault(node => node.Id == server.NodeId())?.Name ?? "",
             server.Version,
-            [.. BackupPlan.FindAll(state).Select(plan => plan.ToItem(clock.Wall.GetUtcNow()))],
+            [.. BackupPlan.FindAll(state).Select(plan => BackupItemMapper.ToItem(state, plan, clock.Wall.GetUtcNow()))],
             recoveryKey.HasKey(settings.ExportedKeyId),
             settings.S3,
             RestoreComparison.Compare(state, blobs.Contains)

@@ -22,13 +22,13 @@ internal sealed class ImageArchiveImporter(
     /// <param name="tag">Set only if the offer has a tag: a deploy pins the image by its ID, and moves no tag.</param>
     public async Task<ImageTransferResult> ReceiveAsync(
         Stream client,
+        ImageOffer offer,
         string repository,
-        string tag,
+        string? tag,
         Actor actor,
         CancellationToken ct
     )
     {
-        var offer = await client.ReadMessageAsync<ImageOffer>(ct);
         var files = new Dictionary<string, string>();
         var archive = new ChunkedStreamReader(client);
         try

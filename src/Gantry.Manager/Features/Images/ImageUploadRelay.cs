@@ -50,7 +50,9 @@ internal sealed class ImageUploadRelay(
         http.Caller.RequireAccess(repository, isChange: true);
         using var socket = await http.WebSockets.AcceptWebSocketAsync(ImageOffer.Protocol);
         await using var client = WebSocketStream.Create(socket, WebSocketMessageType.Binary);
-        await client.WriteMessageAsync(await importer.ReceiveAsync(client, repository, tag, http.Caller.Actor, ct), ct);
+        var offer = await client.ReadMessageAsync<ImageOffer>(ct);
+        var result = await importer.ReceiveAsync(client, offer, repository, tag, http.Caller.Actor, ct);
+        await client.WriteMessageAsync(result, ct);
         await socket.CloseOutputAsync(WebSocketCloseStatus.NormalClosure, null, ct);
     }
 

@@ -18,6 +18,7 @@ internal static class ImagesFeature
             .AddSingleton<BlobReplicas>()
             .AddSingleton<PushLeases>()
             .AddSingleton<ImageArchiveImporter>()
+            .AddSingleton<NodeImageImporter>()
             .AddSingleton<ImageDigestLookup>()
             .AddSingleton<ImagePruner>()
             .AddSingleton<ImageUploadRelay>()

@@ -122,12 +122,15 @@ internal sealed partial class IngressCertificateRenewalLoop(
             using var accountKey = await GetOrCreateAccountKeyAsync(ct);
             using var http = CreateHttpClient(acme);
             using var keyPair = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-            var chain = await OrderCertificateAsync(
-                required,
-                new AcmeClient(http, acme.Directory, accountKey, Time),
-                IngressCertificateFactory.CreateRequest(required.Host, keyPair).CreateSigningRequest(),
-                ct
-            );
+            var request = IngressCertificateFactory.CreateRequest(required.Host, keyPair).CreateSigningRequest();
+            var chain = RequiredIngressCertificateFinder.FindDnsProvider(store.Current, required.Host) is { } provider
+                ? await new LegoClient(acme, cipher, Time).ObtainAsync(provider, accountKey, request, ct)
+                : await OrderCertificateAsync(
+                    required,
+                    new AcmeClient(http, acme.Directory, accountKey, Time),
+                    request,
+                    ct
+                );
             await UpdateCertificateAsync(
                 required,
                 existing => IngressCertificateFactory.Read(existing, chain, keyPair.ExportPkcs8PrivateKeyPem(), cipher),

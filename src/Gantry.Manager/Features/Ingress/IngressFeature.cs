@@ -13,5 +13,6 @@ internal static class IngressFeature
             .AddSingleton<RemoveCertificateOperation>()
             .AddSingleton<StoreCertificateOperation>()
             .AddSingleton<LeaderLoop, IngressCertificateRenewalLoop>()
+            .AddSingleton<IApiRoutes, DnsProviderRoutes>()
             .AddSingleton<IApiRoutes, IngressApiRoutes>();
 }

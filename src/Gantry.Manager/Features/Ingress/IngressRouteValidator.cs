@@ -20,11 +20,8 @@ internal static class IngressRouteValidator
             yield return $"The route {group.Key} is defined more than once, by {string.Join(" and ", group.Select(s => $"'{s.Service}'").Distinct())}. Keep only one of these routes.";
         foreach (var (service, route) in routes)
         {
-            if (
-                route.Tls is { } name and not (IngressTlsKeywords.Auto or IngressTlsKeywords.Internal)
-                && state.FindCertificate(name) is null
-            )
-                yield return $"Service '{service}' needs the certificate '{name}', which does not exist. Store it with 'gantry certificate create {name} --cert FILE --key FILE', or use tls: auto or internal.";
+            foreach (var problem in ValidateTls(state, service, route))
+                yield return problem;
             if (stack.Secrets.Any(s => s.Name == route.BasicAuth && s.Driver is not null))
                 yield return $"Service '{service}' uses the secret '{route.BasicAuth}' for basic_auth, but it has a driver, and plug-ins give values only to tasks. Declare it with 'file', 'environment' or 'external'.";
             else if (
@@ -34,5 +31,22 @@ internal static class IngressRouteValidator
             )
                 yield return $"Service '{service}' needs the secret '{secret}' for basic_auth, which does not exist. Store it with: htpasswd -nB NAME | gantry secret set {secret}";
         }
+    }
+
+    private static IEnumerable<string> ValidateTls(Snapshot state, string service, IngressRoute route)
+    {
+        if (
+            route.Tls is { } name and not (IngressTlsKeywords.Auto or IngressTlsKeywords.Internal)
+            && state.FindCertificate(name) is null
+        )
+            yield return $"Service '{service}' needs the certificate '{name}', which does not exist. Store it with 'gantry certificate create {name} --cert FILE --key FILE', or use tls: auto or internal.";
+        foreach (
+            var host in route.Hosts.Where(host =>
+                route.Tls == IngressTlsKeywords.Auto
+                && IngressHostNameNormalizer.IsWildcard(host)
+                && RequiredIngressCertificateFinder.FindDnsProvider(state, host) is null
+            )
+        )
+            yield return $"Service '{service}' needs a certificate for {host}, which only the DNS challenge can get. Set it up with: gantry certificate dns add {host[2..]} --provider NAME --env-file FILE";
     }
 }

@@ -49,18 +49,30 @@ internal static class RequiredIngressCertificateFinder
             )
             ?.FullName;
 
+    /// <returns>The provider of the nearest domain; null if the host needs another challenge.</returns>
+    public static DnsProvider? FindDnsProvider(Snapshot state, string host) =>
+        state.GetAll<DnsProvider>().Where(provider => provider.Covers(host)).MaxBy(provider => provider.Domain.Length);
+
     private static IEnumerable<RequiredIngressCertificate> FindAll(Snapshot state)
     {
-        foreach (var host in GetHosts(state, IngressTlsKeywords.Auto))
+        var hosts = GetHosts(state, IngressTlsKeywords.Auto).ToList();
+        foreach (var host in hosts)
         {
-            yield return new RequiredIngressCertificate(
-                GeneratedIngressCertificateNames.GetAcmeName(host),
-                host,
-                IngressCertificateSource.Acme
-            );
+            // A host shares the certificate of a wildcard route, and gets its own while that one fails.
+            var wildcard = GeneratedIngressCertificateNames.GetWildcard(host);
+            var shared = state.FindCertificate(GeneratedIngressCertificateNames.GetAcmeName(wildcard));
+            if (host == wildcard || !hosts.Contains(wildcard) || shared?.Problem is not null)
+                yield return new RequiredIngressCertificate(
+                    GeneratedIngressCertificateNames.GetAcmeName(host),
+                    host,
+                    IngressCertificateSource.Acme
+                );
 
             // Served until the ACME certificate is issued.
-            if (state.FindCertificate(GeneratedIngressCertificateNames.GetAcmeName(host)) is not { Version: > 0 })
+            if (
+                shared is not { Version: > 0 }
+                && state.FindCertificate(GeneratedIngressCertificateNames.GetAcmeName(host)) is not { Version: > 0 }
+            )
                 yield return new RequiredIngressCertificate(
                     GeneratedIngressCertificateNames.GetInternalName(host),
                     host,
@@ -76,7 +88,8 @@ internal static class RequiredIngressCertificateFinder
             );
     }
 
-    private static IEnumerable<string> GetHosts(Snapshot state, string tls) =>
+    /// <summary>Lists the hosts of the routes that have this value of <c>tls</c>.</summary>
+    public static IEnumerable<string> GetHosts(Snapshot state, string tls) =>
         state
             .Services.Where(s => !s.IsRemoved)
             .SelectMany(s => s.Spec.Ingress)

@@ -60,21 +60,39 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
         if (FindProblem(service, request) is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
 
-        var own = context.Ids.CreateServiceId();
-        var spec = BuildSpec(service, $"{service.Name}-run-{own.Value.Shown}", request);
+        var run = Start(
+            context,
+            service,
+            own => BuildSpec(service, $"{service.Name}-run-{own.Value.Shown}", request),
+            request
+        );
+        context.RecordEvent(EventType.JobRequested, $"{context.Actor} requested {run.Name}.", run.Stack, run.Service);
+        return run with { Notice = request.Slot is null ? DescribeDefaultSlot(service) : null };
+    }
+
+    /// <summary>Creates a job that runs once, with the image of a service.</summary>
+    /// <param name="request">Null unless a user runs a command.</param>
+    public static JobRun Start(
+        ChangeContext context,
+        Service service,
+        Func<ServiceId, ServiceSpec> buildSpec,
+        OneOffCommandRequest? request
+    )
+    {
+        var (tx, own) = (context.Tx, context.Ids.CreateServiceId());
         var created = tx.PutRevised(
-            new Service(own, service.Stack, spec, ServiceOverrides.None, 0, context.Now, context.Now)
+            new Service(own, service.Stack, buildSpec(own), ServiceOverrides.None, 0, context.Now, context.Now)
             {
                 OneOffOf = service.Name,
-                OneOffSlot = request.Slot,
-                AwaitsClient = request.AwaitsClient,
+                OneOffSlot = request?.Slot,
+                AwaitsClient = request?.AwaitsClient is true,
             },
             context.Now
         );
 
         // The exact image that the service runs, also if its tag has moved since.
         if (
-            tx.State.FindRevision(id, service.Revision) is { } from
+            tx.State.FindRevision(service.Id, service.Revision) is { } from
             && tx.State.FindRevision(own, created.Revision) is { } to
         )
             tx.Put(
@@ -90,13 +108,7 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
             CreatedBy = context.Actor.Name,
         };
         tx.Put(run);
-        context.RecordEvent(
-            EventType.JobRequested,
-            $"{context.Actor} requested {run.Name}.",
-            created.Stack,
-            created.Name
-        );
-        return run with { Notice = request.Slot is null ? DescribeDefaultSlot(service) : null };
+        return run;
     }
 
     private static string? FindProblem(Service service, OneOffCommandRequest request)

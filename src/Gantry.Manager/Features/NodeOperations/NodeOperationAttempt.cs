@@ -36,7 +36,19 @@ internal sealed class NodeOperationAttempt(
     public Task<T> SendAsync<T>(NodeId node, NodeCommand<T> command, CancellationToken ct) =>
         State.Find(node) is null
             ? throw new NodeOperationException("Its node was removed from the cluster.")
-            : client.CallAsync(node, command, line => LogAsync(line, ct), ct);
+            : client.CallAsync(
+                node,
+                command,
+                update => update.Output is { } line ? LogAsync(line, ct) : ReportAsync(update.Progress, ct),
+                ct
+            );
+
+    /// <param name="progress">Null when nothing is being copied any more.</param>
+    public Task ReportAsync(TransferProgress? progress, CancellationToken ct) =>
+        UpdateAsync(
+            change => change.Tx.Put(change.Tx.State.FindOperation(operation.Id)! with { Progress = progress }),
+            ct
+        );
 
     /// <summary>Adds a line to the operation's output. Lines beyond the limit are dropped.</summary>
     public Task LogAsync(string line, CancellationToken ct) =>
@@ -50,6 +62,22 @@ internal sealed class NodeOperationAttempt(
                             Output = [.. current.Output, line[..Math.Min(line.Length, MaxLineLength)]],
                         }
                     );
+            },
+            ct
+        );
+
+    /// <summary>Saves progress in <see cref="NodeOperation.Values"/>.</summary>
+    public Task SetValueAsync(string key, string value, CancellationToken ct) =>
+        UpdateAsync(
+            change =>
+            {
+                var current = change.Tx.State.FindOperation(operation.Id)!;
+                change.Tx.Put(
+                    current with
+                    {
+                        Values = new Dictionary<string, string>(current.Values) { [key] = value },
+                    }
+                );
             },
             ct
         );

@@ -20,7 +20,7 @@ internal sealed class NodeOperationRoutes(StateStore store, IdGenerator ids, Tim
         routes.MapList(
             AccessLevel.Operate,
             OperationApi.List,
-            "Returns the operations that are in progress, and the last 200 that have ended. Operators get only volume moves and backups.",
+            "Returns the operations that are in progress, and the last 200 that have ended. Operators get only those that move, back up or restore data.",
             http => CreateList(http.Caller, http.GetQueryNumber("batch", int.MaxValue)),
             [],
             ("batch", "Only the operations of one request: the ID of its first operation.")

@@ -123,7 +123,13 @@ internal static class NodeOperationTransitions
         operation.State is NodeOperationState.Failed or NodeOperationState.Cancelled;
 
     private static bool CanRetry(NodeOperation operation) =>
-        operation.Type is not (NodeOperationType.Import or NodeOperationType.Upgrade or NodeOperationType.MoveVolume);
+        operation.Type
+            is not (
+                NodeOperationType.Import
+                or NodeOperationType.Upgrade
+                or NodeOperationType.MoveVolume
+                or NodeOperationType.FailOverVolume
+            );
 
     // Two at a time, so that the history shrinks faster than it grows.
     private static void RemoveOldest(Transaction tx)

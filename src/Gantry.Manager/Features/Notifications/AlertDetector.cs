@@ -1,6 +1,7 @@
 using System.Globalization;
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.Orchestration.Planning.Explaining;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
@@ -29,9 +30,12 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.BackupFailed] = "The backup of {0} failed",
         [ConditionType.CertificateExpiring] = "Certificate {0} expires",
         [ConditionType.ClockAhead] = "A manager's clock was wrong",
+        [ConditionType.CommitRefused] = "A commit for {0} was refused",
         [ConditionType.CrashLoop] = "{0} is in a crash loop",
         [ConditionType.DiskFilling] = "The disk of node {0} is filling up",
+        [ConditionType.DrillFailed] = "The backup drill of {0} has failed or is overdue",
         [ConditionType.FrequentRestarts] = "{0} keeps failing",
+        [ConditionType.ImageOutdated] = "{0} does not run the newest image",
         [ConditionType.IngressBlocked] = "The ingress of node {0} gets no requests",
         [ConditionType.JobFailed] = "Job {0} failed",
         [ConditionType.ManagerUnhealthy] = "Manager {0} is unhealthy",
@@ -41,6 +45,8 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.NodeFlapping] = "Node {0} keeps losing its connection",
         [ConditionType.RestorePending] = "A restore waits for its confirmation",
         [ConditionType.SecretsLocked] = "The secrets are locked",
+        [ConditionType.SourceUnreachable] = "Stack {0} cannot follow its repository",
+        [ConditionType.StandbyBehind] = "The standby copy of {0} is behind",
         [ConditionType.TasksRejected] = "Node {0} could not start a task",
         [ConditionType.VolumeUnavailable] = "Volume {0} cannot be used",
     };
@@ -125,7 +131,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         condition switch
         {
             { Reason: ConditionReason.NodeUnreachable or ConditionReason.NodeIsolated } => null,
-            { Reason: ConditionReason.Paused } => LongGrace,
+            { Reason: ConditionReason.Paused } or { Type: ConditionType.SourceUnreachable } => LongGrace,
             { Kind: Condition.OfManager }
                 when state.FindNode(condition.Subject)
                     is { State: NodeState.Suspected or NodeState.Down, Availability: not NodeAvailability.Drain } =>
@@ -133,7 +139,9 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
             {
                 Type: ConditionType.DiskFilling
                     or ConditionType.BackupFailed
+                    or ConditionType.DrillFailed
                     or ConditionType.CertificateExpiring
+                    or ConditionType.CommitRefused
                     or ConditionType.NodeCloned
             } => TimeSpan.Zero,
             _ => Grace,
@@ -151,10 +159,17 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         );
         var more = services.Count > MaxListedServices ? $" and {services.Count - MaxListedServices} more" : "";
         var cause = node.State == NodeState.EngineDown ? "Its Docker Engine does not respond." : "It does not respond.";
+        var failovers = state
+            .Volumes.Where(volume => volume.FindHome(node.Id) is not null)
+            .Select(state.FindFailoverCommand)
+            .OfType<string>()
+            .Take(MaxListedServices)
+            .ToList();
+        var recovery = failovers is [] ? "" : $" If it is lost: {string.Join("; ", failovers)}";
         return new(
             alert with
             {
-                Reason = services.Count == 0 ? cause : $"{cause} It ran tasks of {names}{more}.",
+                Reason = (services.Count == 0 ? cause : $"{cause} It ran tasks of {names}{more}.") + recovery,
                 Stacks = [.. services.Select(s => s.Stack).Distinct()],
             },
             node.State == NodeState.Down ? TimeSpan.Zero

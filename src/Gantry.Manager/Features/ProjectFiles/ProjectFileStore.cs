@@ -3,6 +3,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Backups;
 using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Manager.Features.ProjectFiles;
@@ -14,10 +15,34 @@ namespace Gantry.Manager.Features.ProjectFiles;
 internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLeases leases, BlobReplicas replicas)
 {
     private const int MaxNamesShown = 10;
+    private const int MaxPackBytes = 4 << 20;
 
     /// <exception cref="ApiProblemException">The blob store is full.</exception>
     public Task AddPackAsync(string stack, byte[] pack, CancellationToken ct) =>
         TranslateErrorsAsync(WriteAsync(GetPackLease(stack), pack, ct));
+
+    /// <summary>Adds those chunks that the stack lacks, for files that are on this manager.</summary>
+    /// <exception cref="ApiProblemException">The blob store is full.</exception>
+    public async Task AddMissingAsync(
+        string stack,
+        IEnumerable<string> chunks,
+        Func<string, byte[]> read,
+        CancellationToken ct
+    )
+    {
+        var packs = await OpenPacksAsync(stack, ct);
+        var missing = chunks.Distinct().Where(chunk => packs.FindPack(chunk) is null).ToList();
+        var (batch, bytes) = (new List<(string, byte[] Content)>(), 0);
+        foreach (var chunk in missing)
+        {
+            batch.Add((chunk, read(chunk)));
+            bytes += batch[^1].Content.Length;
+            if (bytes < MaxPackBytes && chunk != missing[^1])
+                continue;
+            await AddPackAsync(stack, ChunkPacks.CreatePack(batch), ct);
+            (batch, bytes) = ([], 0);
+        }
+    }
 
     /// <summary>Stores trees on a majority of the managers.</summary>
     /// <returns>The records that the deploy must commit.</returns>
@@ -124,7 +149,8 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
             .GetAll<StoredProjectTree>()
             .Where(tree => tree.Stack == stack && state.IsCurrent(tree))
             .SelectMany(tree => tree.GetBlobs());
-        return state.SelectBlobsForBackup(blobs).IsSupersetOf(needed)
+        var hasS3 = state.FindByName<BackupSettings>(BackupSettings.Name)?.S3 is not null;
+        return hasS3 || state.SelectBlobsForBackup(blobs).IsSupersetOf(needed)
             ? null
             : $"Cluster backups hold at most {ProjectTreeQueries.MaxBackupBytes >> 20} MiB of project files, and lack some of {stack}. After a restore on a new machine, deploy it again.";
     }

@@ -117,7 +117,7 @@ internal sealed class ResourceRoutes(StateStore store, SharedVolumeHandler volum
                     == s3.GetEndpoint()
             )
                 throw ApiProblemFactory.CreateRefused(
-                    $"Scheduled backups go to {resource}. Change that first with 'gantry cluster backup configure'."
+                    $"Scheduled backups go to {resource}. Change that first with 'gantry backup configure'."
                 );
             return ResourceChanges.Remove(change, resource, request.Http.GetQueryFlag("deleteData"));
         });

@@ -1,4 +1,7 @@
 using System.Text;
+using Gantry.Compose;
+using Gantry.Compose.Interpolation;
+using Gantry.Compose.Values;
 using Gantry.Manager.Crypto;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
@@ -6,27 +9,29 @@ using Gantry.Model.Stacks;
 namespace Gantry.Manager.Features.Secrets;
 
 /// <summary>Reads the values of a deploy's secrets and configs from its bundle.</summary>
-internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher)
+internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher, SopsDecryptor sops)
 {
     /// <summary>The limit is the same as in Swarm. Larger files belong in an image or a volume.</summary>
     private const int MaxSecretBytes = 500 * 1024;
     private const int MaxConfigBytes = 1000 * 1024;
 
     /// <param name="problems">Gets one sentence for each value that is missing or too large.</param>
-    public IReadOnlyList<EncryptedSecretValue> Read(StackSpec stack, Bundle bundle, List<string> problems)
+    /// <exception cref="Transport.ApiProblemException">A file cannot be decrypted.</exception>
+    public async Task<IReadOnlyList<EncryptedSecretValue>> ReadAsync(
+        StackSpec stack,
+        Bundle bundle,
+        List<string> problems,
+        CancellationToken ct
+    )
     {
+        var decrypted = new Dictionary<BundleFile, byte[]>();
         var pendingValues = new List<EncryptedSecretValue>();
         foreach (
             var secret in stack.Secrets.Where(s =>
                 s is { External: false, Driver: null } && SecretVersionSelector.IsUsed(stack, SecretKind.Secret, s.Name)
             )
         )
-            Add(
-                SecretKind.Secret,
-                secret.Name,
-                ReadValue(secret.File, secret.Environment, content: null),
-                secret.Labels
-            );
+            Add(SecretKind.Secret, secret.Name, await ReadSecretAsync(secret), secret.Labels);
         foreach (
             var config in stack.Configs.Where(c =>
                 !c.External && SecretVersionSelector.IsUsed(stack, SecretKind.Config, c.Name)
@@ -35,9 +40,10 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher)
             Add(
                 SecretKind.Config,
                 config.Name,
-                ReadValue(config.File, config.Environment, config.Content),
+                ReadValue(bundle, config.File, config.Environment, config.Content),
                 config.Labels
             );
+        problems.AddRange(FindEncryptedConfigs(stack, bundle));
         return pendingValues;
 
         void Add(
@@ -53,19 +59,18 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher)
             else if (ValidateSize(kind, name, found.Value) is { } problem)
                 problems.Add(problem);
             else
-                pendingValues.Add(Encrypt(kind, name, found.Value) with { Labels = labels });
+                pendingValues.Add(Encrypt(cipher, kind, name, found.Value) with { Labels = labels });
         }
 
-        (byte[]?, string) ReadValue(string? file, string? variable, string? content)
+        async Task<(byte[]?, string)> ReadSecretAsync(SecretSpec secret)
         {
-            if (content is not null)
-                return (Encoding.UTF8.GetBytes(content), "");
-            if (variable is not null)
-                return (
-                    bundle.Variables.TryGetValue(variable, out var value) ? Encoding.UTF8.GetBytes(value) : null,
-                    $"the environment variable {variable} is not set"
-                );
-            return (FindFile(bundle, file)?.GetBytes(), $"the file {file} was not uploaded");
+            if (FindFile(bundle, secret.File) is not { } file)
+                return ReadValue(bundle, secret.File, secret.Environment, content: null);
+            if (!decrypted.TryGetValue(file, out var content))
+                content = decrypted[file] = await sops.DecryptAsync(stack.Name, file, ct);
+            return secret.Variable is { } name
+                ? (FindVariable(content, name), $"{file.Path} does not set {name}")
+                : (content, "");
         }
     }
 
@@ -75,15 +80,35 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher)
             ? $"The {SecretKindNames.Format(kind)} {name} has {value.Length} bytes; the limit is {limit}. Put large files into an image or a volume."
             : null;
 
-    public EncryptedSecretValue Encrypt(SecretKind kind, string name, byte[] value) =>
+    public static EncryptedSecretValue Encrypt(DataKeyCipher cipher, SecretKind kind, string name, byte[] value) =>
         new(kind, name, cipher.Seal(value), cipher.ComputeFingerprint(value));
 
-    // Compose files may write nginx.conf as ./nginx.conf.
-    private static BundleFile? FindFile(Bundle bundle, string? path)
-    {
-        return bundle.Files.FirstOrDefault(f => TrimDotPrefix(f.Path) == TrimDotPrefix(path));
+    private static IEnumerable<string> FindEncryptedConfigs(StackSpec stack, Bundle bundle) =>
+        from config in stack.Configs
+        where FindFile(bundle, config.File) is { } file && SopsFile.FindFormat(file) is not null
+        select $"The config {config.Name} is encrypted with SOPS, but viewers can read configs. Declare it as a secret.";
 
-        static string? TrimDotPrefix(string? path) =>
-            path?.StartsWith("./", StringComparison.Ordinal) is true ? path[2..] : path;
+    private static (byte[]?, string) ReadValue(Bundle bundle, string? file, string? variable, string? content)
+    {
+        if (content is not null)
+            return (Encoding.UTF8.GetBytes(content), "");
+        if (variable is not null)
+            return (
+                bundle.Variables.TryGetValue(variable, out var value) ? Encoding.UTF8.GetBytes(value) : null,
+                $"the environment variable {variable} is not set"
+            );
+        return (FindFile(bundle, file)?.GetBytes(), $"the file {file} was not uploaded");
     }
+
+    // The parser's problems are dropped, because they can quote a value.
+    private static byte[]? FindVariable(byte[] envFile, string name) =>
+        DotenvParser.Parse("", Encoding.UTF8.GetString(envFile), _ => null) is { Problems: [], Values: var values }
+        && values.TryGetValue(name, out var value)
+            ? Encoding.UTF8.GetBytes(value)
+            : null;
+
+    private static BundleFile? FindFile(Bundle bundle, string? path) =>
+        path is null
+            ? null
+            : bundle.Files.FirstOrDefault(f => PathNormalizer.Clean(f.Path) == PathNormalizer.Clean(path));
 }

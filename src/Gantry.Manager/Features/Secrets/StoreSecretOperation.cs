@@ -24,7 +24,7 @@ internal sealed class StoreSecretOperation(StateStore store, DataKeyCipher ciphe
         CancellationToken ct
     )
     {
-        var encrypted = new ComposeBundleSecretReader(cipher).Encrypt(kind, name, request.Value) with
+        var encrypted = ComposeBundleSecretReader.Encrypt(cipher, kind, name, request.Value) with
         {
             Labels = request.Labels,
         };

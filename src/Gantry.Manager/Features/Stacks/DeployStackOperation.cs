@@ -18,6 +18,7 @@ using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
+using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 using Gantry.Model.Wire;
 
@@ -28,6 +29,7 @@ internal sealed class DeployStackOperation(
     ControlOperationExecutor executor,
     StackAdmissionChecks checks,
     DataKeyCipher cipher,
+    ComposeBundleSecretReader secrets,
     EncryptedRegistryLoginWriter logins,
     ImageDigestLookup images,
     RegistryAddresses addresses,
@@ -43,6 +45,30 @@ internal sealed class DeployStackOperation(
         DeployRequest request,
         StackEtagPrecondition condition,
         RequestContext call,
+        CancellationToken ct
+    )
+    {
+        var report = await RunAsync(name, request, condition, call, static (_, deploy) => deploy(), ct);
+        var isRedeploy = request is { KeepsFiles: true, ResolveImage: ImageTagResolutionMode.Always };
+        return !isRedeploy && executor.State.FindByName<GitSource>(name) is { IsPaused: false } source
+            ? report with
+            {
+                Warnings =
+                [
+                    .. report.Warnings,
+                    $"Stack {name} follows {source.Settings.Url}, whose next commit replaces this deploy. To prevent that: gantry source pause {name}",
+                ],
+            }
+            : report;
+    }
+
+    /// <param name="wrapper">Lets the caller commit its own changes together with the deploy.</param>
+    public async ValueTask<StackChangeReport> RunAsync(
+        string name,
+        DeployRequest request,
+        StackEtagPrecondition condition,
+        RequestContext call,
+        DeployWrapper wrapper,
         CancellationToken ct
     )
     {
@@ -67,13 +93,14 @@ internal sealed class DeployStackOperation(
             return CreateRejectionReport(forbidden, call.IsDryRun);
         request = UploadedImageSelector.WithoutRenamedImages(retained?.Revision, read.Stack, request);
         var problems = new List<string>();
-        var values = new ComposeBundleSecretReader(cipher).Read(
+        var values = await secrets.ReadAsync(
             read.Stack,
             request.Bundle with
             {
                 Variables = read.Variables,
             },
-            problems
+            problems,
+            ct
         );
         if (problems.Count > 0)
             return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(problems), call.IsDryRun);
@@ -85,10 +112,17 @@ internal sealed class DeployStackOperation(
         var prepared = Prepare(read.Stack, request, condition, call.Caller) with
         {
             Images = found,
-            Secrets = WithoutReplacedSecrets(retained, values),
+            IsUnattended = call.IsUnattended,
+            Secrets = await WithoutReplacedSecretsAsync(retained, values, ct),
             Trees = call.IsDryRun ? [] : await files.StoreAsync(project, ct),
         };
-        var report = await CommitAsync(prepared, [.. warnings, .. read.Notices, .. project.Warnings], call, ct);
+        var report = await CommitAsync(
+            prepared,
+            wrapper,
+            [.. warnings, .. read.Notices, .. project.Warnings],
+            call,
+            ct
+        );
         return await files.CompleteAsync(report, project, ct);
     }
 
@@ -127,6 +161,7 @@ internal sealed class DeployStackOperation(
     // A dry run shows the choice of a volume's copy with its plan, so that a client can ask the user.
     private async ValueTask<StackChangeReport> CommitAsync(
         PreparedStackDeployment prepared,
+        DeployWrapper wrapper,
         List<string> warnings,
         RequestContext call,
         CancellationToken ct
@@ -137,7 +172,7 @@ internal sealed class DeployStackOperation(
             choices.AddRange(await volumes.FindAbandonedDataAsync(prepared.Stack, prepared.Prune, ct));
         if (choices.Count > 0 && !call.IsDryRun)
             return CreateRejectionReport(StackChangeOutcome.Rejected.FromProblems(choices), call.IsDryRun);
-        var report = await executor.RunAsync(context => Apply(context, prepared), call, ct);
+        var report = await executor.RunAsync(context => wrapper(context, () => Apply(context, prepared)), call, ct);
         return report with { Warnings = [.. warnings, .. choices, .. report.Outcome.Warnings] };
     }
 
@@ -193,7 +228,7 @@ internal sealed class DeployStackOperation(
         );
         var stack = tx.State.FindStack(spec.Name);
         var ignoredKeys = StackEngineCompatibilityCheck.FindIgnoredKeys(tx.State, spec).ToList();
-        if (CheckAdmission(tx.State, spec, request, ignoredKeys) is { } rejected)
+        if (FindRejection(tx.State, spec, request, ignoredKeys) is { } rejected)
             return rejected;
 
         // Warn even if the deploy changes nothing, because existing objects differ from the file until a user removes
@@ -202,15 +237,13 @@ internal sealed class DeployStackOperation(
         [
             .. ignoredKeys,
             .. NetworkAndVolumeDriftDetector.GetWarnings(tx.State, spec),
+            .. OpenDatabasePortFinder.FindWarnings(spec),
             .. StorageSharing.FindWarnings(spec),
             .. DisruptionBudget.FindWarnings(tx.State, spec),
             .. StorageSharing.FindHostFolderWarnings(tx.State, spec),
             .. StorageSharing.FindOtherWriterWarnings(tx.State, spec),
             .. StorageSharing.FindLeftoverWarnings(tx.State, spec),
-            .. VolumeSwitchFinder
-                .Find(tx.State, spec, request.Prune)
-                .Where(MayHideData)
-                .Select(change => change.Describe()),
+            .. DescribeVolumeSwitches(tx.State, spec, request.Prune),
         ];
         StoreDependencies(context, spec, request);
         var next = StackHostPrivilegeDetector.WithPlain(
@@ -282,6 +315,31 @@ internal sealed class DeployStackOperation(
             Warnings = [.. replaced, .. warnings],
         };
     }
+
+    private StackChangeOutcome? FindRejection(
+        Snapshot state,
+        StackSpec spec,
+        PreparedStackDeployment request,
+        List<string> ignoredKeys
+    ) => CheckAdmission(state, spec, request, ignoredKeys) ?? CheckUnattended(state, spec, request);
+
+    private static StackChangeOutcome.Rejected? CheckUnattended(
+        Snapshot state,
+        StackSpec spec,
+        PreparedStackDeployment request
+    )
+    {
+        if (!request.IsUnattended)
+            return null;
+        var risk =
+            spec.Services.Count == 0 && state.GetServices(spec.Name).Any(service => !service.IsRemoved)
+                ? "The compose files have no services."
+                : DescribeVolumeSwitches(state, spec, request.Prune).FirstOrDefault();
+        return risk is null ? null : new($"Confirm this change with 'gantry source sync {spec.Name}': {risk}");
+    }
+
+    private static IEnumerable<string> DescribeVolumeSwitches(Snapshot state, StackSpec spec, bool prune) =>
+        VolumeSwitchFinder.Find(state, spec, prune).Where(MayHideData).Select(change => change.Describe());
 
     // A deploy replaces the volume of a relative mount with project files only if it has no data, or on request.
     private static bool MayHideData(VolumeSwitch change) =>
@@ -476,16 +534,17 @@ internal sealed class DeployStackOperation(
     /// <summary>
     /// Omits secret values carried over from the last deploy if a newer version has been stored since.
     /// </summary>
-    private IReadOnlyList<EncryptedSecretValue> WithoutReplacedSecrets(
+    private async Task<IReadOnlyList<EncryptedSecretValue>> WithoutReplacedSecretsAsync(
         BaseRevision? baseRevision,
-        IReadOnlyList<EncryptedSecretValue> values
+        IReadOnlyList<EncryptedSecretValue> values,
+        CancellationToken ct
     )
     {
         if (baseRevision is null)
             return values;
         var (deployed, bundle) = baseRevision;
         var retained = UploadedComposeReader.Read(deployed.Stack, bundle) is ComposeReadOutcome.ParsedCompose read
-            ? new ComposeBundleSecretReader(cipher).Read(read.Stack, bundle with { Variables = read.Variables }, [])
+            ? await secrets.ReadAsync(read.Stack, bundle with { Variables = read.Variables }, [], ct)
             : [];
         return
         [
@@ -557,6 +616,9 @@ internal sealed class DeployStackOperation(
     /// <summary>The deployed revision of a stack, with its decrypted files.</summary>
     private sealed record BaseRevision(StackRevision Revision, Bundle Bundle);
 }
+
+/// <summary>Runs in the transaction of a deploy, which it applies by calling <paramref name="deploy"/>. It must be pure.</summary>
+internal delegate StackChangeOutcome DeployWrapper(ChangeContext context, Func<StackChangeOutcome> deploy);
 
 /// <summary>The result of reading the compose files of a deploy. A closed set: the constructor is private.</summary>
 internal abstract record ComposeReadOutcome

@@ -35,6 +35,9 @@ internal sealed record PreparedStackDeployment(
     /// <inheritdoc cref="DeployRequest.AllowEmptyVolumes"/>
     public bool AllowsEmptyVolumes { get; init; }
 
+    /// <inheritdoc cref="RequestContext.IsUnattended"/>
+    public bool IsUnattended { get; init; }
+
     /// <summary>The caller's access level in the stack. The default grants nothing that needs a role.</summary>
     public AccessLevel Access { get; init; }
 

@@ -71,7 +71,7 @@ internal static class StackItemMapper
                     revision.CreatedAt,
                     revision.CreatedBy,
                     last?.State,
-                    last?.Message,
+                    last?.FormatMessage(),
                     last?.Reason
                 );
             });

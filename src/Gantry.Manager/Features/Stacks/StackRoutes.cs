@@ -110,10 +110,7 @@ internal sealed class StackRoutes(
                     request.Aborted
                 ),
             ApiRouteTable.CreationHeaders,
-            (
-                WebhookAuthenticator.KeyParameter,
-                "For webhooks: ID of the access key. Set the text of this key as the secret of the webhook. Gantry checks the signature in X-Hub-Signature-256 and ignores the content of the body."
-            )
+            WebhookAuthenticator.KeyQuery
         );
         routes.MapChange(
             StackApi.RollBack,

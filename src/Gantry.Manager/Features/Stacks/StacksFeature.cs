@@ -1,3 +1,4 @@
+using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Transport;
 using Microsoft.Extensions.DependencyInjection;
 
@@ -14,5 +15,8 @@ internal static class StacksFeature
             .AddSingleton<RollBackStackOperation>()
             .AddSingleton<StackAdmissionChecks>()
             .AddSingleton<StopStackOperation>()
+            .AddSingleton<SopsDecryptor>()
+            .AddSingleton<ComposeBundleSecretReader>()
+            .AddSingleton<IApiRoutes, StackKeyRoutes>()
             .AddSingleton<IApiRoutes, StackRoutes>();
 }

@@ -13,7 +13,13 @@ using Microsoft.AspNetCore.Http;
 namespace Gantry.Manager.Features.Tasks;
 
 /// <summary>Forwards the streams of an exec session between a WebSocket and the worker that runs the command.</summary>
-internal sealed class ExecBridge(StateStore store, NodeClient nodeClient, TimeProvider time, JobOperations jobs)
+internal sealed class ExecBridge(
+    StateStore store,
+    NodeClient nodeClient,
+    ContainerAccess access,
+    TimeProvider time,
+    JobOperations jobs
+)
 {
     private const int MaxProgramLength = 100;
 
@@ -21,16 +27,8 @@ internal sealed class ExecBridge(StateStore store, NodeClient nodeClient, TimePr
 
     public async Task RunAsync(HttpContext http, CancellationToken ct)
     {
-        var task = ResolveRunningTask(http);
-        if (!http.WebSockets.IsWebSocketRequest)
-            throw ApiProblemFactory.CreateInvalidRequest(
-                $"Commands in containers need a WebSocket with sub-protocol {TaskApi.ExecProtocol}: send an upgrade request, or use 'gantry exec'."
-            );
-        if (!http.WebSockets.WebSocketRequestedProtocols.Contains(TaskApi.ExecProtocol))
-            throw ApiProblemFactory.CreateInvalidRequest(
-                $"The WebSocket must request sub-protocol {TaskApi.ExecProtocol}."
-            );
-
+        var task = store.Current.ResolveTask(http.GetRouteText("task"));
+        access.Check(http, task, TaskApi.ExecProtocol, "run a command in");
         await using var worker = await nodeClient.OpenAsync(task.NodeId!.Value, new NodeCommand.Exec(task.Id), ct);
         using var socket = await http.WebSockets.AcceptWebSocketAsync(TaskApi.ExecProtocol);
         using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
@@ -88,26 +86,7 @@ internal sealed class ExecBridge(StateStore store, NodeClient nodeClient, TimePr
         var program = request.Command is [{ } first, ..]
             ? $"'{string.Concat(first.TakeWhile(c => !char.IsWhiteSpace(c) && !char.IsControl(c)).Take(MaxProgramLength))}'"
             : "a command";
-        var name = TaskSlotQueries.GetName(store.Current, task);
-        var begun = actor.CreateEvent(
-            time.GetUtcNow(),
-            EventType.TaskExec,
-            $"{actor} started {program} in {name}."
-        ) with
-        {
-            Stack = task.Stack,
-            Service = task.Service,
-            TaskId = task.Id,
-            NodeId = task.NodeId,
-        };
-        try
-        {
-            await store.UpdateAsync(tx => tx.AddEvent(begun), ct);
-        }
-        catch (Exception ex) when (ex is StoreUnavailableException or StoreConflictException)
-        {
-            // Run the command anyway: it may be needed to free a full disk.
-        }
+        await access.RecordAsync(task, actor, EventType.TaskExec, $"started {program} in", ct);
     }
 
     // Nothing else stops a 'gantry run -it' container whose client was killed or disconnected.
@@ -128,24 +107,5 @@ internal sealed class ExecBridge(StateStore store, NodeClient nodeClient, TimePr
         {
             // The run has ended already.
         }
-    }
-
-    private ServiceTask ResolveRunningTask(HttpContext http)
-    {
-        var state = store.Current;
-        var task = state.ResolveTask(http.GetRouteText("task"));
-        if (state.FindRevision(task.ServiceId, task.Revision) is { } revision)
-            ApiProblemFactory.ThrowIfForbidden(
-                http.Caller.CheckPrivilegedUse(
-                    StackHostPrivilegeDetector.Detect(state, task.Stack, task.Service, revision.Container)
-                )
-            );
-        return
-            task is { NodeId: not null, State: TaskState.Running }
-            || (task.State == TaskState.Ready && state.Find(task.ServiceId) is { AwaitsClient: true })
-            ? task
-            : throw ApiProblemFactory.CreateRefused(
-                $"Cannot run a command in {TaskSlotQueries.GetName(state, task)}, because it is {task.StateWord}, not running. Run 'gantry explain' to see why."
-            );
     }
 }

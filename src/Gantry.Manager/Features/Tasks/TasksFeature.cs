@@ -8,8 +8,10 @@ internal static class TasksFeature
 {
     public static IServiceCollection AddTasks(this IServiceCollection services) =>
         services
+            .AddSingleton<ContainerAccess>()
             .AddSingleton<ExecBridge>()
             .AddSingleton<TaskLogResponseWriter>()
             .AddSingleton<ExplanationBuilder>()
+            .AddSingleton<IApiRoutes, TunnelRoutes>()
             .AddSingleton<IApiRoutes, TaskRoutes>();
 }

@@ -25,7 +25,7 @@ internal sealed class UpgradeLoop(
             await Store.UpdateAsync(
                 tx =>
                     UpgradeTransitions.Advance(
-                        new ChangeContext(tx, new Actor("gantry"), Time.GetUtcNow(), ids),
+                        new ChangeContext(tx, Actor.Manager, Time.GetUtcNow(), ids),
                         server.NodeId()
                     ),
                 ct

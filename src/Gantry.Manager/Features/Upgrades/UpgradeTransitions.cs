@@ -23,8 +23,7 @@ internal static class UpgradeTransitions
     {
         if (UpgradeChecks.CheckCluster(tx.State) is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
-        var backup = tx.State.GetBackupStatus(BackupStatus.Cluster);
-        tx.Put(backup with { Requests = backup.Requests + 1 });
+        tx.RequestRun(BackupStatus.Cluster);
         tx.Put(upgrade);
         tx.AddEvent(
             actor.CreateEvent(
@@ -134,7 +133,7 @@ internal static class UpgradeTransitions
 
     private static void RecordBackup(Transaction tx, ClusterUpgrade upgrade, DateTimeOffset now)
     {
-        var backup = BackupPlan.CreateForCluster(tx.State).ToItem(now);
+        var backup = BackupItemMapper.ToItem(tx.State, BackupPlan.CreateForCluster(tx.State), now);
         if (backup.IsInProgress)
             return;
         if (backup.Problem is null)

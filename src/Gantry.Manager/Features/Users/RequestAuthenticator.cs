@@ -25,6 +25,9 @@ internal sealed class RequestAuthenticator(
     /// <exception cref="ApiProblemException">The client's certificate is invalid; the message tells it why.</exception>
     public Caller? Authenticate(HttpContext http)
     {
+        // restic sends an empty user and password if it has none.
+        if (http.Request.Headers.Authorization == "Basic Og==" && http.Request.Path.StartsWithSegments("/v1/link"))
+            http.Request.Headers.Authorization = default;
         if (IsLocalAdministrator(http))
             return new Caller("local", AccessLevel.Admin);
         return http.Request.Headers.Authorization.Count > 0 || http.Request.Cookies.ContainsKey(SessionCookie.Name)

@@ -9,12 +9,21 @@ namespace Gantry.Manager.Features.Users;
 
 /// <summary>
 /// Authenticates webhooks from GitHub, Gitea and others, which sign the request body instead of sending a token. The
-/// signing secret is an access key, whose ID is in the URL. Webhooks can only redeploy a stack, because a captured
-/// request can be replayed. source: https://docs.github.com/webhooks/using-webhooks/validating-webhook-deliveries
+/// signing secret is an access key, whose ID is in the URL. Webhooks can only redeploy a stack or wake its poll,
+/// because a captured request can be replayed.
+/// source: https://docs.github.com/webhooks/using-webhooks/validating-webhook-deliveries
 /// </summary>
 internal sealed class WebhookAuthenticator(CredentialOperations credentials)
 {
     public const string KeyParameter = "key";
+
+    /// <summary>The name and the description of the parameter, for the routes that take webhooks.</summary>
+    public static readonly (string, string) KeyQuery = (
+        KeyParameter,
+        "For webhooks: ID of the access key. Set the text of this key as the secret of the webhook. Gantry checks the signature in X-Hub-Signature-256 and ignores the content of the body."
+    );
+
+    private static readonly string[] Routes = [$"POST {StackApi.Redeploy.Path}", $"POST {SourceApi.Poll.Path}"];
 
     private const string Header = "X-Hub-Signature-256";
     private const string Algorithm = "sha256=";
@@ -25,7 +34,7 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials)
     public async Task InvokeAsync(HttpContext http, RequestDelegate next)
     {
         if (
-            http.GetEndpoint()?.DisplayName != $"{HttpMethods.Post} {StackApi.Redeploy.Path}"
+            !Routes.Contains(http.GetEndpoint()?.DisplayName)
             || http.Request.Query[KeyParameter].ToString() is not { Length: > 0 } key
         )
         {

@@ -1,13 +1,20 @@
 using Gantry.Manager.NodeCalls;
+using Gantry.Model.Faults;
+using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
-using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.VolumeMoves;
 
-/// <summary>Passes one volume from the source of a move to its target, see <see cref="VolumeCopyPass"/>.</summary>
+/// <summary>Passes volumes from the source of a move or a sync to its target, see <see cref="VolumeCopyPass"/>.</summary>
 internal sealed class VolumeCopyRelay : IAsyncDisposable
 {
+    /// <summary>After a pass that sends less than this, the next one is short enough to stop or pause the services for it.</summary>
+    private const long SmallPassBytes = 32 << 20;
+
+    /// <summary>A volume that changes faster than it is copied never has a small pass.</summary>
+    private const int MaxLivePasses = 4;
+
     private readonly byte[] _buffer = new byte[1 << 18];
     private NodeTransfer? _source;
     private NodeTransfer? _target;
@@ -15,38 +22,52 @@ internal sealed class VolumeCopyRelay : IAsyncDisposable
     /// <summary>The warning in the target's last result; null if there is none.</summary>
     public string? Warning { get; private set; }
 
+    /// <summary>Whether only the changes since the last sync of a standby copy are sent.</summary>
+    public bool IsIncremental { get; private set; }
+
+    /// <param name="receive">Creates the target's command, once <see cref="IsIncremental"/> is known.</param>
     /// <exception cref="NodeOperationException">A worker cannot be reached, or refuses.</exception>
     public async Task ConnectAsync(
         NodeClient nodeClient,
-        VolumeMove move,
-        VolumeSpec volume,
-        long requiredBytes,
+        (NodeId From, NodeId To) nodes,
+        NodeCommand.SendVolumeCopy send,
+        Func<StreamCommand> receive,
         CancellationToken ct
     )
     {
-        _source = await nodeClient.OpenTransferAsync(move.From, new NodeCommand.SendVolumeCopy(volume.Name), ct);
-        await ExpectSuccessAsync(_source, ct);
-        _target = await nodeClient.OpenTransferAsync(
-            move.To,
-            new NodeCommand.ReceiveVolumeCopy(volume, requiredBytes),
-            ct
-        );
+        _source = await nodeClient.OpenTransferAsync(nodes.From, send, ct);
+        IsIncremental = (await ExpectSuccessAsync(_source, ct)).IsIncremental;
+        _target = await nodeClient.OpenTransferAsync(nodes.To, receive(), ct);
         await ExpectSuccessAsync(_target, ct);
+    }
+
+    /// <summary>Repeats a pass while the services run, until little is left.</summary>
+    /// <param name="copyPass">Returns the bytes that it has sent.</param>
+    public static async Task CopyAheadAsync(Func<Task<long>> copyPass)
+    {
+        for (var pass = 1; pass <= MaxLivePasses && await copyPass() >= SmallPassBytes; pass++)
+            Failpoint.Hit("move.manager-copy");
     }
 
     /// <summary>Returns when the target has the pass on its disk.</summary>
     /// <param name="progress">Called with the length of each block.</param>
+    /// <returns>The bytes that were sent.</returns>
     /// <exception cref="NodeOperationException">A worker was lost, or reports a problem.</exception>
-    public async Task CopyPassAsync(bool isFinal, Func<int, CancellationToken, Task> progress, CancellationToken ct)
+    public async Task<long> CopyPassAsync(
+        bool isFinal,
+        Func<int, CancellationToken, Task>? progress,
+        CancellationToken ct
+    )
     {
         var (source, target) =
             _source is not null && _target is not null
                 ? (_source, _target)
                 : throw new InvalidOperationException("Not connected.");
         await source.WriteMessageAsync(new VolumeCopyPass(isFinal), ct);
+        long bytes = 0;
         var result = await target.SendAsync<VolumeOperationResult>(CopyAsync, ct);
-        ThrowIfFailed(target, result);
-        Warning = result.Warning;
+        Warning = ThrowIfFailed(target, result).Warning;
+        return bytes;
 
         async Task CopyAsync(Stream to, CancellationToken token)
         {
@@ -58,7 +79,9 @@ internal sealed class VolumeCopyRelay : IAsyncDisposable
             )
             {
                 await to.WriteAsync(_buffer.AsMemory(0, count), token);
-                await progress(count, token);
+                bytes += count;
+                if (progress is not null)
+                    await progress(count, token);
             }
 
             // The target treats the pass as complete only after the source has confirmed it.
@@ -74,12 +97,11 @@ internal sealed class VolumeCopyRelay : IAsyncDisposable
             await _target.DisposeAsync();
     }
 
-    private static async Task ExpectSuccessAsync(NodeTransfer worker, CancellationToken ct) =>
+    private static async Task<VolumeOperationResult> ExpectSuccessAsync(NodeTransfer worker, CancellationToken ct) =>
         ThrowIfFailed(worker, await worker.ReadMessageAsync<VolumeOperationResult>(ct));
 
-    private static void ThrowIfFailed(NodeTransfer worker, VolumeOperationResult result)
-    {
-        if (result.Problem is { } problem)
-            throw new NodeOperationException($"Node {worker.NodeName} reports: {problem}");
-    }
+    private static VolumeOperationResult ThrowIfFailed(NodeTransfer worker, VolumeOperationResult result) =>
+        result.Problem is { } problem
+            ? throw new NodeOperationException($"Node {worker.NodeName} reports: {problem}")
+            : result;
 }

@@ -2,6 +2,7 @@ using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
+using Gantry.Model.Backups;
 using Gantry.Model.Faults;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
@@ -22,14 +23,6 @@ internal sealed class VolumeMoveRun(
     TimeProvider time
 )
 {
-    /// <summary>
-    /// A pass that sends less than this is short enough for the services to be stopped during the next one.
-    /// </summary>
-    private const long SmallPassBytes = 32 << 20;
-
-    /// <summary>A volume that changes faster than it is copied never has a small pass.</summary>
-    private const int MaxLivePasses = 4;
-
     private static readonly TimeSpan ProgressInterval = TimeSpan.FromSeconds(1);
 
     private readonly List<VolumeCopyRelay> _relays = [];
@@ -37,6 +30,9 @@ internal sealed class VolumeMoveRun(
     private long _totalBytes;
     private long _reportedAt;
     private VolumeMovePhase _phase;
+
+    /// <summary>Set if the target has a standby copy: the move is then its last sync, with this time.</summary>
+    private DateTimeOffset? _syncedAt;
 
     /// <exception cref="NodeOperationException">A node was lost, or reports a problem.</exception>
     public async Task RunAsync(CancellationToken ct)
@@ -64,6 +60,7 @@ internal sealed class VolumeMoveRun(
         var volumes = attempt.State.FindMoving(move.Id);
         var isRepeated = move.Phase != VolumeMovePhase.Queued;
         await attempt.WaitUntilAsync(state => state.Find(move.To)?.State == NodeState.Ready, ct);
+        await attempt.WaitUntilAsync(state => !IsSyncing(state, volumes), ct);
         try
         {
             await ConnectAsync(volumes, ct);
@@ -75,8 +72,7 @@ internal sealed class VolumeMoveRun(
         }
         await attempt.LogAsync($"Copying {(isRepeated ? "again " : "")}while the services run.", ct);
         await PrepareImagesAsync(volumes, ct);
-        for (var pass = 1; pass <= MaxLivePasses && await CopyPassAsync(isFinal: false, ct) >= SmallPassBytes; pass++)
-            Failpoint.Hit("move.manager-copy");
+        await VolumeCopyRelay.CopyAheadAsync(() => CopyPassAsync(isFinal: false, ct));
 
         await EnterStoppingAsync(ct);
         Failpoint.Hit("move.manager-stopping");
@@ -85,18 +81,29 @@ internal sealed class VolumeMoveRun(
         await EnterAsync(VolumeMovePhase.Finishing, ct);
         await attempt.LogAsync("Copying the last changes, and verifying the copy.", ct);
         await CopyPassAsync(isFinal: true, ct);
+        var notes = await InstallAsync(volumes, ct);
         Failpoint.Hit("move.manager-verified");
-        await attempt.UpdateAsync(
-            change =>
-                VolumeMoveTransitions.Complete(
-                    change.Tx,
-                    move.Id,
-                    _relays.Select(r => r.Warning).OfType<string>(),
-                    change.Now
-                ),
+        await attempt.UpdateAsync(change => VolumeMoveTransitions.Complete(change.Tx, move.Id, notes, change.Now), ct);
+        Failpoint.Hit("move.manager-switched");
+    }
+
+    private static bool IsSyncing(Snapshot state, List<Volume> volumes) =>
+        volumes
+            .SelectMany(volume => state.FindUses(volume.Name))
+            .SelectMany(use => state.GetLatestBatch(BackupStatus.StandbyPrefix + use.Service.FullName))
+            .Any(operation => operation.State == NodeOperationState.Running);
+
+    /// <returns>Notes for the user.</returns>
+    private async Task<IReadOnlyList<string>> InstallAsync(List<Volume> volumes, CancellationToken ct)
+    {
+        if (_syncedAt is not { } syncedAt)
+            return [.. _relays.Select(relay => relay.Warning).OfType<string>()];
+        await StandbyCalls.CommitAsync(nodeClient, move.To, volumes, syncedAt, ct);
+        return await nodeClient.CallAsync(
+            move.To,
+            new NodeCommand.InstallStandby(StandbyCalls.GetSpecs(volumes), syncedAt),
             ct
         );
-        Failpoint.Hit("move.manager-switched");
     }
 
     private async Task ConnectAsync(List<Volume> volumes, CancellationToken ct)
@@ -104,11 +111,33 @@ internal sealed class VolumeMoveRun(
         var inspection = new NodeCommand.InspectVolumes(volumes.ConvertAll(v => v.Name), IsMeasured: true);
         _totalBytes = (await nodeClient.CallAsync(move.From, inspection, ct)).Sum(v => Math.Max(0, v.Bytes));
 
-        foreach (var volume in volumes)
+        if (volumes.TrueForAll(volume => volume.Standby?.Node == move.To))
         {
-            var relay = new VolumeCopyRelay();
-            _relays.Add(relay);
-            await relay.ConnectAsync(nodeClient, move, volume.Spec with { Stack = volume.Stack }, _totalBytes, ct);
+            _relays.Add(new VolumeCopyRelay());
+            _syncedAt = time.GetUtcNow();
+            await StandbyCalls.ConnectAsync(
+                _relays[0],
+                nodeClient,
+                (move.From, move.To),
+                volumes,
+                _syncedAt.Value,
+                maxPause: null,
+                ct
+            );
+            return;
+        }
+
+        foreach (var spec in StandbyCalls.GetSpecs(volumes))
+        {
+            _relays.Add(new VolumeCopyRelay());
+            await _relays[^1]
+                .ConnectAsync(
+                    nodeClient,
+                    (move.From, move.To),
+                    new NodeCommand.SendVolumeCopy(spec.Name),
+                    () => new NodeCommand.ReceiveVolumeCopy(spec, _totalBytes),
+                    ct
+                );
         }
     }
 

@@ -44,7 +44,7 @@ internal sealed class VolumeBackupRelay(
     }
 
     /// <inheritdoc cref="VolumeArchiveReader.OpenAsync"/>
-    public async Task<VolumeArchiveReader> OpenArchivesAsync(
+    private async Task<VolumeArchiveReader> OpenArchivesAsync(
         NodeId node,
         NodeCommand.SendVolumes command,
         CancellationToken ct

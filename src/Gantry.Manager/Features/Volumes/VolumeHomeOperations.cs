@@ -31,7 +31,7 @@ internal static class VolumeHomeOperations
         )
             return null;
         return FindSource(state, volume, from) is { } source
-            ? EnqueueMove(context, new VolumeMovePlan(state, volume, source, context.Now), source, to)
+            ? EnqueueMove(context, new VolumeMovePlan(state, volume, source.Id, context.Now), source, to)
             : DescribeMissingSource(state, volume);
     }
 
@@ -169,7 +169,8 @@ internal static class VolumeHomeOperations
             : [];
     }
 
-    private static bool IsLost(Snapshot state, Volume volume, VolumeHome home) =>
+    /// <summary>Whether the node is down, or is known to lack the data.</summary>
+    public static bool IsLost(Snapshot state, Volume volume, VolumeHome home) =>
         state.Find(home.Node) is { State: NodeState.Down } || VolumeProblem.FindLoss(state, volume, home) is not null;
 
     private static string DescribeMissingSource(Snapshot state, Volume volume) =>

@@ -4,6 +4,7 @@ using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Backups;
 using Gantry.Model.Ids;
 using Gantry.Model.Volumes;
 
@@ -15,7 +16,7 @@ internal static class VolumeItemMapper
     /// <summary>Returns the volumes of stacks, then those that removed stacks have left on their nodes.</summary>
     public static IEnumerable<VolumeItem> GetAll(Snapshot state)
     {
-        var users = GetUsers(state);
+        var (users, backups) = (GetUsers(state), GetBackupTimes(state));
         var retained = state
             .Nodes.SelectMany(n => n.MadeVolumes ?? [])
             .Select(v => v.Name)
@@ -24,14 +25,14 @@ internal static class VolumeItemMapper
             .Order(StringComparer.Ordinal);
         return state
             .Volumes.Where(v => !VolumeNameTemplate.IsTemplate(v.Name))
-            .Select(v => ToItem(state, v, users))
+            .Select(v => ToItem(state, v, users, backups))
             .Concat(retained.Select(name => FindRetained(state, name)).OfType<VolumeItem>());
     }
 
     /// <returns>Null if <see cref="GetAll"/> has no volume of this name.</returns>
     public static VolumeItem? Find(Snapshot state, string name) =>
         VolumeNameTemplate.IsTemplate(name) ? null
-        : state.FindVolume(name) is { } volume ? ToItem(state, volume, GetUsers(state))
+        : state.FindVolume(name) is { } volume ? ToItem(state, volume, GetUsers(state), GetBackupTimes(state))
         : FindRetained(state, name);
 
     /// <summary>Whether the cluster or a node has a volume of this name, or a template that stands for it.</summary>
@@ -51,7 +52,22 @@ internal static class VolumeItemMapper
             .OrderBy(user => user.FullName, StringComparer.Ordinal)
             .ToLookup(user => user.Volume, user => user.FullName);
 
-    private static VolumeItem ToItem(Snapshot state, Volume volume, ILookup<string, string> users)
+    /// <summary>Returns when each volume was backed up, and when each service was dumped.</summary>
+    private static ILookup<(string Name, bool IsDump), DateTimeOffset?> GetBackupTimes(Snapshot state) =>
+        state
+            .GetAll<VolumeBackup>()
+            .SelectMany(backup => backup.Snapshots, (backup, snapshot) => (backup, snapshot))
+            .ToLookup(
+                pair => (pair.snapshot.IsDump ? pair.backup.Service : pair.snapshot.Volume, pair.snapshot.IsDump),
+                pair => (DateTimeOffset?)pair.backup.CreatedAt
+            );
+
+    private static VolumeItem ToItem(
+        Snapshot state,
+        Volume volume,
+        ILookup<string, string> users,
+        ILookup<(string Name, bool IsDump), DateTimeOffset?> backups
+    )
     {
         var nodes = state.IsLocal(volume) ? volume.Homes.Select(home => home.Node) : volume.Nodes;
 
@@ -61,6 +77,10 @@ internal static class VolumeItemMapper
             .FindCopies(volume.Name)
             .Where(copy => copy.IsFormerHome(state, volume))
             .Select(copy => copy.Node.Id);
+        var backedUpAt = users[volume.Name]
+            .SelectMany(service => backups[(service, true)])
+            .Concat(backups[(volume.Name, false)])
+            .Max();
         var conditions = VolumeConditions.Derive(state, volume);
         return new VolumeItem(
             volume.Name,
@@ -79,6 +99,10 @@ internal static class VolumeItemMapper
                 && !HasPrefixOfStack(state, volume.Name),
             Labels = volume.Spec.Labels,
             StaleNodes = GetNames(state, volume.StaleNodes.Except(newer)),
+            BackedUpAt = backedUpAt,
+            LacksBackup = backedUpAt is null && users.Contains(volume.Name) && volume.Spec.IsPersistent,
+            StandbyNode = volume.Standby is { } standby ? state.GetNodeName(standby.Node) : null,
+            StandbySyncedAt = volume.Standby?.SyncedAt,
             Conditions = conditions,
             Problem = conditions is [var problem, ..] ? $"{problem.Message} {problem.Fix}" : volume.Spec.WaitReason,
             Move = volume.Move is not { } move

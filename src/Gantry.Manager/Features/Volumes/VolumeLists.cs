@@ -19,6 +19,9 @@ internal static class VolumeLists
                 change switch
                 {
                     ObjectChange.Of<Model.Volumes.Volume> { Latest: var volume } => [volume.Name],
+                    ObjectChange.Of<Model.Backups.VolumeBackup> { Latest.Stack: var stack } => state
+                        .GetServices(stack)
+                        .SelectMany(service => GetMountedVolumes(state, service)),
                     ObjectChange.Of<JobRun> { Latest: { HasFinished: true } run } => GetMountedVolumes(
                         state,
                         state.Find(run.ServiceId)

@@ -64,11 +64,12 @@ internal static class VolumeLocator
             ? [ToRead(state, volume, requested)]
             : [.. FindHolders(state, volume).Select(n => EnsureConnected(n, volume))];
 
+    /// <param name="node">Null for all nodes.</param>
     /// <param name="isForced">The tasks of a local volume may be stopped for the restore.</param>
     /// <returns>
     /// Which services use the data that a restore would replace, and how to stop them; null if none does.
     /// </returns>
-    public static string? FindRestoreObstacle(Snapshot state, string volume, Node node, bool isForced)
+    public static string? FindRestoreObstacle(Snapshot state, string volume, Node? node, bool isForced)
     {
         var isShared = state.FindVolume(volume) is { } existing && !state.IsLocal(existing);
         var services = FindUsers(state, volume, isShared ? null : node);

@@ -143,7 +143,10 @@ internal sealed class NodeIngressConfigs
                 Certificates =
                 [
                     .. from shown in routes.SelectMany(GeneratedIngressCertificateNames.GetCandidates)
-                    let certificate = shown.Names.Select(state.FindCertificate).FirstOrDefault(c => c?.Version > 0)
+                    let certificate = shown
+                        .Names.Select(state.FindCertificate)
+                        .Where(c => c?.Version > 0)
+                        .MaxBy(c => (c!.Source != IngressCertificateSource.Internal, c.ValidUntil))
                     where certificate is not null
                     group shown.Host by certificate into hosts
                     orderby hosts.Key.Name

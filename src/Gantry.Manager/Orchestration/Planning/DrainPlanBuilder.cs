@@ -23,7 +23,7 @@ internal static class DrainPlanBuilder
             where use.FindHome(null)?.Node == node.Id
             group use by use.Volume.Name into uses
             orderby uses.Key
-            let plan = new VolumeMovePlan(state, uses.First().Volume, node, now)
+            let plan = new VolumeMovePlan(state, uses.First().Volume, node.Id, now)
             let problem = plan.FindProblem()
             let target = uses.First().Volume.Move is { IsActive: true } move && move.From == node.Id
                 ? state.Find(move.To)

@@ -2,6 +2,7 @@ using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
+using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
@@ -12,11 +13,11 @@ namespace Gantry.Manager.Orchestration.Planning;
 internal sealed class VolumeMovePlan
 {
     private readonly Snapshot _state;
-    private readonly Node _source;
+    private readonly NodeId _source;
     private readonly Lazy<List<(string Service, PlacementRejection Rejection)>> _rejections;
 
     /// <param name="source">A home of the volume.</param>
-    public VolumeMovePlan(Snapshot state, Volume volume, Node source, DateTimeOffset now)
+    public VolumeMovePlan(Snapshot state, Volume volume, NodeId source, DateTimeOffset now)
     {
         (_state, _source, Volumes) = (state, source, [volume]);
         _rejections = new(() => FindRejections(now));
@@ -24,7 +25,7 @@ internal sealed class VolumeMovePlan
         // A task needs all its volumes on its node, and so do its sidecars.
         var slots = state
             .Services.SelectMany(s => state.GetUses(s))
-            .Where(use => use.FindHome(use.IsGlobal ? source.Id : null)?.Node == source.Id)
+            .Where(use => use.FindHome(use.IsGlobal ? source : null)?.Node == source)
             .GroupBy(use => (use.Service.Stack, use.Service.Spec.Container.SidecarOf ?? use.Service.Name, use.Slot))
             .ToList();
         while (slots.Find(slot => slot.Any(use => Volumes.Contains(use.Volume))) is { } joined)
@@ -44,11 +45,11 @@ internal sealed class VolumeMovePlan
     /// <returns>Why the volumes cannot move to any node, in one or two sentences; null if they can.</returns>
     public string? FindProblem()
     {
-        if (_source.State != NodeState.Ready)
-            return $"Node {_source.Name}, which has the data, is not ready. Check it with 'gantry node ls'.";
+        if (_state.Find(_source)?.State != NodeState.Ready)
+            return $"Node {_state.GetNodeName(_source)}, which has the data, is not ready. Check it with 'gantry node ls'.";
         if (Uses.Find(use => use.IsGlobal) is { } global)
             return $"The global service {global.Service.FullName} has its own volume {global.Volume.Name} on each node, so that volume cannot move.";
-        if (DisruptionBudget.IsExceededBy(_state, _state.FindHolders(_source.Id, Volumes)))
+        if (DisruptionBudget.IsExceededBy(_state, _state.FindHolders(_source, Volumes)))
             return "Several members of a clustered store share a volume, and would stop at the same time. Stop their stack first, or raise update_config.parallelism.";
         return Volumes.Select(FindProblem).FirstOrDefault(problem => problem is not null);
     }
@@ -73,11 +74,12 @@ internal sealed class VolumeMovePlan
             .FirstOrDefault();
     }
 
-    /// <returns>The eligible node with the fewest members of the same store, then the most free disk space; null if there is none.</returns>
+    /// <returns>The eligible node with the fewest members of the same store, then with the standby copy, then with the most free disk space; null if there is none.</returns>
     public Node? FindBestTarget() =>
         _state
             .Nodes.Where(node => FindProblem(node) is null)
             .OrderBy(node => Uses.Sum(use => QuorumGroup.CountOnNode(_state, use.Service, node.Id)))
+            .ThenBy(node => node.Id != Volumes[0].Standby?.Node)
             .ThenByDescending(node => node.Facts.DiskBytes - node.Usage.DiskUsedBytes)
             .ThenBy(node => node.Name, StringComparer.Ordinal)
             .FirstOrDefault();
@@ -90,7 +92,7 @@ internal sealed class VolumeMovePlan
             return $"Volume {volume.Name} has driver options, so its data is outside of Docker's own folder. Copy it with 'gantry volume backup' and 'gantry volume restore --use'.";
         var problem =
             volume.Homes.Count > 1
-                ? VolumeProblem.FindLoss(_state, volume, volume.FindHome(_source.Id)!)
+                ? VolumeProblem.FindLoss(_state, volume, volume.FindHome(_source)!)
                 : VolumeProblem.Find(_state, volume);
         return problem is null ? null : $"{problem.Reason} {problem.Fix}";
     }
@@ -109,7 +111,7 @@ internal sealed class VolumeMovePlan
                 use.Service.Name,
                 use.Slot,
                 use.Service.Revision,
-                _source.Id,
+                _source,
                 DesiredTaskState.Running,
                 new(TaskState.Pending, now),
                 now

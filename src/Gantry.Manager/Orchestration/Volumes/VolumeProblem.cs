@@ -148,6 +148,9 @@ internal sealed record VolumeProblem(string Reason, string? Fix)
             absent.Count == 0
                 ? ""
                 : $"The cluster was restored, so the newest data may be on {string.Join(" or ", absent)}: if you can, start that node first. ";
-        return $"{first}Restore a backup: gantry volume restore {volume.Name} FILE --node {restoreOn}.{use} Or start with an empty volume: gantry volume reset {volume.Name}";
+        var restore = state.FindFailoverCommand(volume) is { } failover
+            ? $"Use its standby copy or its newest backup: {failover}"
+            : state.FormatOtherRecovery(volume.Name, restoreOn);
+        return $"{first}{restore}.{use} Or start with an empty volume: gantry volume reset {volume.Name}";
     }
 }

@@ -1,6 +1,6 @@
-using System.Net.Sockets;
 using System.Security.Cryptography;
 using Etcdserverpb;
+using Gantry.Model.Wire;
 using Grpc.Core;
 using Grpc.Net.Client;
 
@@ -91,25 +91,12 @@ internal sealed class EtcdConnection(EtcdSettings settings, TimeProvider time) :
         {
             UseProxy = false,
             SslOptions = settings.CreateTlsOptions(),
-            ConnectCallback = settings.SocketPath is { } path ? (_, ct) => ConnectAsync(path, ct) : null,
+            ConnectCallback = settings.SocketPath is { } path
+                ? (_, ct) => SocketDialer.ConnectUnixAsync(path, ct)
+                : null,
         };
 
     public void Dispose() => Discard(_channel);
-
-    private static async ValueTask<Stream> ConnectAsync(string path, CancellationToken ct)
-    {
-        var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
-        try
-        {
-            await socket.ConnectAsync(new UnixDomainSocketEndPoint(path), ct);
-            return new NetworkStream(socket, ownsSocket: true);
-        }
-        catch
-        {
-            socket.Dispose();
-            throw;
-        }
-    }
 
     private static bool IsRefusal(StatusCode status) =>
         status

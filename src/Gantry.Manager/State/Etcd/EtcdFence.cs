@@ -143,6 +143,11 @@ internal sealed class EtcdFence(EtcdConnection connection, EtcdSettings settings
         var response = await connection.SendAsync(request, CancellationToken.None);
         if (response.Succeeded)
             (_head, _modRevision) = (next, response.Header.Revision);
+        else if (response.Responses[0].ResponseRange.Kvs is [var head] && head.ModRevision == _modRevision)
+            throw new StoreUnavailableException(
+                StoreFailureReason.Lost,
+                "Another manager has become the leader. This manager can no longer save changes."
+            );
         else if (!TryAdopt(response.Responses[0].ResponseRange))
             throw new StoreUnavailableException(
                 StoreFailureReason.Lost,

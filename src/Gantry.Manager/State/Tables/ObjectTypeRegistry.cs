@@ -19,6 +19,7 @@ using Gantry.Model.Registries;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
+using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Model.Upgrades;
@@ -217,6 +218,12 @@ internal static class ObjectTypeRegistry
         DescribeNamed<StoredProjectTree>(35, "project tree", ApiJsonContext.Default, tree =>
             StoredProjectTree.FormatName(tree.Stack, tree.Digest)
         ),
+        DescribeNamed<BackupRepository>(36, "backup repository", ModelJsonContext.Default, r => r.Name),
+        DescribeNamed<VolumeBackup>(37, "backup", ModelJsonContext.Default, backup => backup.Id),
+        DescribeNamed<StackKey>(38, "stack key", ApiJsonContext.Default, key => key.Stack),
+        DescribeNamed<GitSource>(39, "git source", ApiJsonContext.Default, source => source.Stack),
+        DescribeNamed<ImageCheck>(40, "image check", ApiJsonContext.Default, check => check.Service),
+        DescribeNamed<DnsProvider>(41, "DNS provider", ApiJsonContext.Default, provider => provider.Domain),
     ];
 
     private static readonly ObjectTypeDescriptor?[] ByKind =

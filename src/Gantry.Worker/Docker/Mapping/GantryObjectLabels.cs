@@ -1,4 +1,5 @@
 using Gantry.Model.Ids;
+using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 
 namespace Gantry.Worker.Docker.Mapping;
@@ -89,7 +90,7 @@ internal static class GantryObjectLabels
         IReadOnlyDictionary<string, string> desired
     )
     {
-        var labels = created.Where(l => !IsOwn(l.Key)).ToDictionary();
+        var labels = created.Where(l => !IsOwn(l.Key) || l.Key == VolumeStandby.Label).ToDictionary();
         foreach (var (name, value) in desired.Where(l => IsOwn(l.Key)))
             labels[name] = value;
         return labels;

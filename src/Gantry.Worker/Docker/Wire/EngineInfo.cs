@@ -35,6 +35,12 @@ internal sealed record EngineInfo
 
     public string? DockerRootDir { get; init; }
 
+    /// <summary>The containerd that the engine uses. Null before API 1.46.</summary>
+    public EngineContainerd? Containerd { get; init; }
+
+    /// <summary>Pairs of a name and a value.</summary>
+    public IReadOnlyList<IReadOnlyList<string>>? DriverStatus { get; init; }
+
     /// <summary><c>cgroupfs</c> or <c>systemd</c>.</summary>
     public string? CgroupDriver { get; init; }
 
@@ -86,6 +92,9 @@ internal sealed record EngineInfo
         init => field = value ?? [];
     } = [];
 }
+
+/// <summary>The socket of a containerd.</summary>
+internal sealed record EngineContainerd(string? Address);
 
 /// <summary>Drivers that the engine has, by kind.</summary>
 internal sealed record EnginePlugins(

@@ -190,6 +190,9 @@ internal sealed class HttpsManagerClient(
     public Task<Stream> OpenImageStreamAsync(NodeId node, CancellationToken ct) =>
         Streams.OpenAsync(BuildPath(node, "images"), ct);
 
+    /// <summary>Opens a connection to the manager of the session, for the HTTP/1.1 requests of another program.</summary>
+    public Task<Stream> OpenConnectionAsync(CancellationToken ct) => dialer.OpenAsync(Main.Manager, Credentials, ct);
+
     /// <summary>
     /// Requests and stores the node's next certificate and the current CAs. The session continues: new requests use the
     /// new certificate, and open streams stay open.

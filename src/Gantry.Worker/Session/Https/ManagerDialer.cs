@@ -1,6 +1,8 @@
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using Gantry.Model.Threading;
+using Gantry.Model.Wire;
 
 namespace Gantry.Worker.Session.Https;
 
@@ -24,6 +26,35 @@ internal sealed class ManagerDialer(
 
     public ManagerConnection Connect(Uri manager, SslClientAuthenticationOptions tls) =>
         new(manager, CreateHandler(tls), time);
+
+    /// <summary>Opens a connection as a node of the cluster, for the HTTP/1.1 requests of another program.</summary>
+    public Task<Stream> OpenAsync(Uri manager, NodeCredentials credentials, CancellationToken ct) =>
+        TimeoutRunner.RunAsync<Stream>(
+            DialTimeout,
+            time,
+            async token =>
+            {
+                var endpoint = new DnsEndPoint(manager.IdnHost, manager.Port);
+                var stream = new SslStream(await (connect ?? SocketDialer.ConnectTcpAsync)(endpoint, token));
+                var tls = ManagerCertificateValidator.CreateOptions(
+                    credentials.Authorities,
+                    credentials.Certificate,
+                    time
+                );
+                tls.TargetHost = endpoint.Host;
+                try
+                {
+                    await stream.AuthenticateAsClientAsync(tls, token);
+                    return stream;
+                }
+                catch
+                {
+                    await stream.DisposeAsync();
+                    throw;
+                }
+            },
+            ct
+        );
 
     public SocketsHttpHandler CreateHandler(NodeCredentials credentials) =>
         CreateHandler(

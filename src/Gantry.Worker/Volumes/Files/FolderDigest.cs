@@ -9,6 +9,14 @@ internal sealed class FolderDigest
 
     public UInt128 Value => _hash.GetCurrentHashAsUInt128();
 
+    /// <summary>Scans a folder, and blocks meanwhile.</summary>
+    public static UInt128 Compute(FolderHandle root, CancellationToken ct)
+    {
+        var digest = new FolderDigest();
+        FolderScanner.Scan(root, file => digest.Add(file.Entry), ct);
+        return digest.Value;
+    }
+
     public void Add(FileEntry entry)
     {
         using var bytes = new MemoryStream();

@@ -93,9 +93,7 @@ internal sealed class FolderSyncReceiver(FolderHandle root) : IDisposable
 
     private void VerifyFolder(UInt128 expected, CancellationToken ct)
     {
-        var digest = new FolderDigest();
-        FolderScanner.Scan(root, file => digest.Add(file.Entry), ct);
-        if (digest.Value != expected)
+        if (FolderDigest.Compute(root, ct) != expected)
             throw new InvalidDataException(
                 "The names, sizes, owners, modes or extended attributes in the copy differ from the original."
             );

@@ -13,41 +13,35 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
 {
     public const int BlockBytes = 1 << 17;
 
-    /// <summary>
-    /// File times are coarse: a file that changed this shortly before a pass may change again unnoticed.
-    /// </summary>
-    private const int TimeMarginSeconds = 2;
-
-    /// <summary>The magic numbers of ext4, XFS and Btrfs.</summary>
-    private static readonly long[] FileSystemsWithReliableTimes = [0xef53, 0x58465342, 0x9123683e];
-
     private readonly byte[] _block = new byte[BlockBytes];
+
+    // A pass replaces this and changes nothing in it, so that senders can share it.
     private Dictionary<string, SentFile> _sent = new(StringComparer.Ordinal);
+
+    /// <summary>Returns a sender that goes on from what this one has sent so far, and leaves this one as it is.</summary>
+    public FolderSyncSender Fork(FolderHandle reopened) => new(reopened, time) { _sent = _sent };
 
     /// <summary>Sends everything that differs from the receiver's copy.</summary>
     /// <param name="isFinal">Nothing writes to the folder any more: the copy is completed and verified.</param>
     /// <exception cref="IOException">The folder cannot be read. No further pass may follow.</exception>
     public void SendPass(BinaryWriter writer, bool isFinal, CancellationToken ct)
     {
-        var settledBefore = isFinal ? long.MinValue : GetStableTimeCutoff();
+        var settledBefore = isFinal ? long.MinValue : FileTimes.Flush(root, time);
         var (before, digest, folders) = (_sent, new FolderDigest(), new List<FileEntry>());
         _sent = new Dictionary<string, SentFile>(before.Count, StringComparer.Ordinal);
         FolderScanner.Scan(
             root,
             file =>
             {
-                before.Remove(file.Entry.Path, out var sent);
-                _sent[file.Entry.Path] = Send(writer, file, sent, ct) with
-                {
-                    IsSettled = file.Status.ChangedAt.Seconds < settledBefore,
-                };
+                var sent = before.GetValueOrDefault(file.Entry.Path);
+                _sent[file.Entry.Path] = Send(writer, file, sent, settledBefore, ct);
                 digest.Add(file.Entry);
                 if (file.Entry.Type == FileEntryType.Directory)
                     folders.Add(file.Entry);
             },
             ct
         );
-        foreach (var path in before.Keys)
+        foreach (var path in before.Keys.Where(path => !_sent.ContainsKey(path)))
         {
             writer.Write((byte)FolderSyncOperation.Remove);
             writer.Write(path);
@@ -68,25 +62,19 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
         WriteHash(writer, digest.Value);
     }
 
-    /// <returns>Files whose ctime is before this second get a new one with their next change.</returns>
-    /// <remarks>
-    /// A write through a memory mapping updates the times only if its page is clean, and on tmpfs never. Flushing makes
-    /// all pages clean. On other file systems no time is trusted, and every pass reads all files.
-    /// </remarks>
-    private long GetStableTimeCutoff()
-    {
-        Span<long> status = stackalloc long[16];
-        if (LibC.GetFileSystemStatus(root.Handle, status) < 0 || !FileSystemsWithReliableTimes.Contains(status[0]))
-            return long.MinValue;
-        var now = time.GetUtcNow().ToUnixTimeSeconds();
-        root.FlushFileSystem();
-        return now - TimeMarginSeconds;
-    }
-
-    private SentFile Send(BinaryWriter writer, ScannedFile file, SentFile? sent, CancellationToken ct)
+    private SentFile Send(
+        BinaryWriter writer,
+        ScannedFile file,
+        SentFile? sent,
+        long settledBefore,
+        CancellationToken ct
+    )
     {
         var (entry, status) = (file.Entry, file.Status);
-        var next = new SentFile(entry.Type, (status.Inode, status.Bytes, status.ModifiedAt, status.ChangedAt));
+        var next = new SentFile(entry.Type, (status.Inode, status.Bytes, status.ModifiedAt, status.ChangedAt))
+        {
+            IsSettled = status.ChangedAt.Seconds < settledBefore,
+        };
         if (sent is not null && IsUnchanged(sent, next))
             return sent;
         var isRetained = sent?.Type == entry.Type && entry.Type is FileEntryType.File or FileEntryType.Directory;
@@ -131,11 +119,15 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
                 content,
                 block,
                 [.. parts],
-                sent?.Remove(block.Offset, out var old) is true ? old : null
+                sent?.TryGetValue(block.Offset, out var old) is true ? old : null
             );
         }
 
-        foreach (var offset in (sent?.Keys.AsEnumerable() ?? []).Where(offset => offset < entry.Bytes))
+        foreach (
+            var offset in (sent?.Keys.AsEnumerable() ?? []).Where(offset =>
+                offset < entry.Bytes && !hashes.ContainsKey(offset)
+            )
+        )
             WriteRange(
                 writer,
                 FolderSyncOperation.PunchHole,

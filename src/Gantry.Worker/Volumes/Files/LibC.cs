@@ -151,4 +151,7 @@ internal static partial class LibC
 
     [LibraryImport(Library, EntryPoint = "lremovexattr", SetLastError = true)]
     public static partial int RemoveAttribute(byte[] path, byte[] name);
+
+    [LibraryImport("libc", EntryPoint = "futimens", SetLastError = true)]
+    public static partial int SetTimes(SafeFileHandle file, ReadOnlySpan<long> times);
 }

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Compose;
+using Gantry.Compose.Projects;
 
 namespace Gantry.Tests.Cli.Client;
 
@@ -383,8 +384,7 @@ public sealed class ComposeBundleGathererTests : IDisposable
         );
 
     private static Task<GatheredComposeBundle> GatherAsync(CliRun run, ComposeFileOptions source) =>
-        new ComposeBundleGatherer(run.CreateEnvironment(Stream.Null, Stream.Null)).GatherAsync(
-            source,
+        new LocalProject(run.CreateEnvironment(Stream.Null, Stream.Null), source).GatherAsync(
             TestContext.Current.CancellationToken
         );
 }

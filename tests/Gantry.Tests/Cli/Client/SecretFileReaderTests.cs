@@ -1,6 +1,7 @@
 using System.Text;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Compose.Projects;
 
 namespace Gantry.Tests.Cli.Client;
 
@@ -91,9 +92,9 @@ public sealed class SecretFileReaderTests : IDisposable
             ["TOKEN"] = "t",
             ["OTHER"] = "o",
         };
-        return new ComposeBundleGatherer(run.CreateEnvironment(Stream.Null, Stream.Null)).GatherWholeAsync(
-            new([], [], [], "shop", null, allowsOutside),
-            TestContext.Current.CancellationToken
-        );
+        return new LocalProject(
+            run.CreateEnvironment(Stream.Null, Stream.Null),
+            new([], [], [], "shop", null, allowsOutside)
+        ).GatherWholeAsync(TestContext.Current.CancellationToken);
     }
 }

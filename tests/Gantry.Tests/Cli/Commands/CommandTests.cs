@@ -148,7 +148,7 @@ public sealed class CommandTests
     [InlineData("node add one")]
     [InlineData("node add one:ssh --binary /bin/sh")]
     [InlineData("node add one --binary /nowhere")]
-    [InlineData("node add one --binary /bin/sh --role manager")]
+    [InlineData("node add one --binary /bin/sh --role boss")]
     [InlineData("node add one --binary /bin/sh --label zone")]
     [InlineData("node add one --binary /bin/sh --name -")]
     [InlineData("node add one --binary /bin/sh --ssh-option StrictHostKeyChecking=no")]

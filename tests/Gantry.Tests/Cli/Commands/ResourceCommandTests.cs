@@ -38,9 +38,9 @@ public sealed class ResourceCommandTests
 
         Assert.Equal(
             """
-            NAME        DRIVER   STACK   NODES    USED BY
-            shop_data   local    shop    n1       shop_db
-            blog_logs   nfs      blog    n1, n2   blog_web
+            NAME        DRIVER   STACK   NODES    USED BY    BACKUP
+            shop_data   local    shop    n1       shop_db    -
+            blog_logs   nfs      blog    n1, n2   blog_web   -
 
             """,
             (await run.RunAsync("volume", "ls")).Out

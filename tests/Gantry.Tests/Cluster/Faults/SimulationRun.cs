@@ -1,8 +1,10 @@
+using System.Globalization;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Nodes;
 using Gantry.Tests.Cluster.Simulation;
+using Gantry.Tests.Testing;
 using Microsoft.Extensions.Logging;
 using Xunit.Sdk;
 
@@ -21,13 +23,15 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
     private IEnumerable<TestNode> Nodes => cluster.Nodes.Take(Step.Nodes);
 
     /// <inheritdoc cref="Workload.Violation"/>
-    public static async Task<string?> FindViolationAsync(int managers, IEnumerable<Step> steps)
+    public static async Task<string?> FindViolationAsync(int managers, List<Step> steps)
     {
+        if (steps.Exists(step => step.Kind == StepKind.BackUp))
+            await Restic.SkipIfMissingAsync();
         try
         {
             await using var cluster = await TestCluster.StartAsync(Step.Nodes, managers);
             await using var alerts = await AlertReceiver.StartAsync(cluster);
-            var workload = new Workload(cluster);
+            var workload = new Workload(cluster, protectsData: steps.Any(step => Step.DataKinds.Contains(step.Kind)));
             await new SimulationRun(cluster, workload, new ClusterChecker(cluster, workload, alerts)).RunAsync(steps);
             return workload.Violation;
         }
@@ -49,6 +53,8 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
             cluster.Log(step.Kind > StepKind.Heal ? "fault" : "test", LogLevel.Information, $"{step}", null);
             await (step.Kind < StepKind.Heal ? RunCommandAsync(step) : DisturbAsync(step));
             await cluster.AdvanceAsync(TimeSpan.FromSeconds(step.Seconds));
+            if (workload.ProtectsData)
+                workload.WriteRows();
         }
 
         if (workload.Violation is null)
@@ -62,6 +68,8 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
 
         if (workload.Violation is null && await RepairAsync())
             await checker.CheckConvergenceAsync(_versions);
+        if (workload is { Violation: null, ProtectsData: true })
+            await CheckBackupsAsync();
         if (workload.Violation is not null && await checker.FindLeaderAsync() is { } leader)
             cluster.Log(
                 "events",
@@ -85,10 +93,46 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
             { Kind: StepKind.Move } => TryRunAsync(
                 $"volume move {(step.Choice == 0 ? "db_data" : $"quorum_{step.Choice}")} --to {node} --detach"
             ),
+            { Kind: StepKind.BackUp } => TryRunAsync("backup run db_app"),
+            { Kind: StepKind.FailOver } => FailOverAsync(),
             { Kind: StepKind.Promote } => TryRunAsync($"node promote {node}"),
             { Kind: StepKind.Demote } => TryRunAsync($"node demote {node}"),
             _ => Task.CompletedTask,
         };
+    }
+
+    // As the command advises, the home is switched off first.
+    private async Task FailOverAsync()
+    {
+        if (cluster.History.LastOrDefault(container => container.Service == "db_app") is not { Node: var home })
+            return;
+        workload.DisturbedAt = cluster.Time.Clock.GetUtcNow();
+        home.PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        workload.DisturbedAt = cluster.Time.Clock.GetUtcNow();
+        if (await checker.FindLeaderAsync() is not { } leader)
+            return;
+        var plan = await cluster.TryRunAsync("volume failover db_data --dry-run", leader);
+        if (plan.Error.Split("The writes since ") is not [_, var rest])
+            return;
+        workload.MayLoseAfter = DateTimeOffset.Parse(rest.Split(" will")[0], CultureInfo.InvariantCulture);
+        await TryRunAsync("volume failover db_data --yes --detach");
+    }
+
+    private async Task CheckBackupsAsync()
+    {
+        var local = $"{(await checker.FindLeaderAsync())!.Settings.DataDirectory}/";
+        foreach (var item in await cluster.ListAsync<BackupFileItem>("backup ls"))
+        {
+            if (item.Backup is { } backup && item.Location.StartsWith(local, StringComparison.Ordinal))
+                workload.Check(
+                    workload.HasWritesUntil(
+                        (await cluster.RunAsync($"backup cat {backup.Id} rows")).Out,
+                        backup.CreatedAt
+                    ),
+                    $"Durability: backup {backup.Id} lacks a write from before it began"
+                );
+        }
     }
 
     private async Task DisturbAsync(Step step)
@@ -242,6 +286,7 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
                 Type: ConditionType.ReleaseFailed or ConditionType.CrashLoop or ConditionType.FrequentRestarts,
                 Stack: { } stack
             } => DeployAsync(stack),
+            { Type: ConditionType.BackupFailed } => TryRunAsync($"backup run {condition.Subject}"),
             { Type: ConditionType.NodeCloned or ConditionType.JobFailed } => TryRunAsync(
                 condition.Fix.Split(": gantry ")[^1]
             ),
@@ -257,7 +302,7 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
 
     private string WriteDeploy(string stack, string version)
     {
-        cluster.WriteFile("compose.yaml", Workload.Compose(stack, version));
+        cluster.WriteFile("compose.yaml", workload.Compose(stack, version));
         return $"deploy {stack} --yes --detach";
     }
 

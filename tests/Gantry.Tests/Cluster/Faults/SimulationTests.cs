@@ -32,6 +32,7 @@ public sealed class SimulationTests
     [InlineData(1, "SetBack 0 0 0, Clone 1 0 0, StopContainer 0 1 0")]
     [InlineData(1, "PowerOff 1 0 0")]
     [InlineData(1, "Unplug 4 0 0")]
+    [InlineData(3, "Scale 0 0 30, BackUp 0 0 30, FailOver 0 0 10")]
     public async Task Fixed_lists_of_steps_break_no_rule(int managers, string steps) =>
         Assert.Null(await SimulationRun.FindViolationAsync(managers, Step.ParseList(steps)));
 

@@ -14,6 +14,9 @@ internal sealed record Step(StepKind Kind, int Node, int Choice, int Seconds)
     private const int StepsPerRun = 24;
     private static readonly int[] Pauses = [0, 1, 1, 2, 4, 10, 30];
 
+    /// <summary>restic takes real time, so only every fourth seed has these.</summary>
+    public static StepKind[] DataKinds { get; } = [StepKind.BackUp, StepKind.FailOver];
+
     /// <summary>Each run uses only some kinds of steps and prefers one stack, so that they meet more often (source: Groce et al., Swarm Testing).</summary>
     public static List<Step> Generate(int seed)
     {
@@ -24,7 +27,8 @@ internal sealed record Step(StepKind Kind, int Node, int Choice, int Seconds)
             StepKind.Deploy,
             StepKind.Heal,
             StepKind.Heal,
-            .. random.GetItems(Enum.GetValues<StepKind>(), 7),
+            .. random.GetItems<StepKind>([.. Enum.GetValues<StepKind>().Except(DataKinds)], 7),
+            .. seed % 4 == 0 ? DataKinds : [],
         ];
         var preferred = random.Next(Nodes);
         return
@@ -64,6 +68,8 @@ internal enum StepKind
     Promote,
     Demote,
     Remove,
+    BackUp,
+    FailOver,
     Heal,
     PowerOff,
     Kill,

@@ -17,9 +17,13 @@ internal sealed class Workload
     private readonly Dictionary<string, (TestContainer Container, DateTimeOffset StartedAt)> _running = [];
     private readonly Dictionary<string, string> _written = [];
 
-    public Workload(TestCluster cluster)
+    /// <summary>Everything that was written to <c>db_data</c>, in order.</summary>
+    private readonly List<(DateTimeOffset At, string Rows)> _ledger = [];
+
+    /// <param name="protectsData">Whether <c>db_app</c> has backups and a standby copy.</param>
+    public Workload(TestCluster cluster, bool protectsData)
     {
-        _cluster = cluster;
+        (_cluster, ProtectsData) = (cluster, protectsData);
         cluster.AddImage("app", variables => new SimulatedImage
         {
             StopsAfter = TimeSpan.FromSeconds(1),
@@ -41,14 +45,21 @@ internal sealed class Workload
     /// <summary>The first rule that was broken, as <c>PROPERTY: details</c>; null if none was.</summary>
     public string? Violation { get; private set; }
 
+    public bool ProtectsData { get; }
+
+    /// <summary>Set by a failover: the next start of <c>db_app</c> may lack the writes after this time.</summary>
+    public DateTimeOffset? MayLoseAfter { get; set; }
+
     private static TimeSpan StartTime => TimeSpan.FromSeconds(3);
 
-    public static string Compose(string stack, string version) =>
+    public string Compose(string stack, string version) =>
         $"services:\n  app:\n    image: app\n    environment: [V={version}]\n    "
         + stack switch
         {
             "web" =>
                 "ports: ['8080:80']\n    deploy: {replicas: 3}\n  cron: {image: report, x-gantry: {cron: {schedule: '* * * * *'}}}",
+            "db" when ProtectsData =>
+                "restart: on-failure\n    x-gantry: {standby: {interval: 20s}, backup: {schedule: 'off', pause: true, keep: 2}}\n    volumes: ['data:/d']\nvolumes: {data: {}}",
             "db" => "restart: on-failure\n    volumes: ['data:/d']\nvolumes: {data: {}}",
             "quorum" =>
                 "deploy: {replicas: 3}\n    volumes: ['data:/d']\nvolumes: {data: {name: 'quorum_{{.Task.Slot}}'}}",
@@ -61,6 +72,20 @@ internal sealed class Workload
         if (!holds && Violation is null)
             _cluster.Log("test", LogLevel.Warning, Violation = violation, null);
     }
+
+    /// <summary>Lets the database write, so that its copies fall behind.</summary>
+    public void WriteRows()
+    {
+        lock (_lock)
+        {
+            foreach (var (container, _) in _running.Values.Where(running => running.Container.Service == "db_app"))
+                Write(container, "db_data");
+        }
+    }
+
+    /// <summary>Whether these rows are the last ones that the database wrote before this time, or later ones.</summary>
+    public bool HasWritesUntil(string rows, DateTimeOffset time) =>
+        _ledger.FindIndex(entry => entry.Rows == rows) >= _ledger.FindLastIndex(entry => entry.At < time);
 
     // Called by the engines, each under its own lock, so it must not ask them anything.
     private void Record(TestContainer container)
@@ -96,10 +121,17 @@ internal sealed class Workload
     private void Write(TestContainer container, string volume)
     {
         var path = container.GetPath("rows");
+        var rows = File.Exists(path) ? File.ReadAllText(path) : null;
+        var isFailover =
+            volume == "db_data" && rows is not null && MayLoseAfter is { } time && HasWritesUntil(rows, time);
         Check(
-            (File.Exists(path) ? File.ReadAllText(path) : null) == _written.GetValueOrDefault(volume),
+            rows == _written.GetValueOrDefault(volume) || isFailover,
             $"Data: {container} has an empty or older copy of {volume}"
         );
-        File.WriteAllText(path, _written[volume] = $"{container.Id} {container.IsRunning}");
+        File.WriteAllText(path, _written[volume] = $"{container.Id} {container.IsRunning} {_ledger.Count}");
+        if (volume != "db_data")
+            return;
+        _ledger.Add((_cluster.Time.Clock.GetUtcNow(), _written[volume]));
+        MayLoseAfter = null;
     }
 }

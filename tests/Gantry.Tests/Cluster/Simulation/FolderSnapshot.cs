@@ -3,11 +3,11 @@ namespace Gantry.Tests.Cluster.Simulation;
 /// <summary>A copy of a node's data directory, such as a hoster's snapshot of its disk.</summary>
 internal sealed class FolderSnapshot(string folder)
 {
-    // Lock files are empty, and cannot be opened while they are held.
+    // Lock files are empty, and cannot be opened while they are held. Nor can the scratch files that a start deletes.
     private readonly List<(string Path, UnixFileMode Mode, byte[]? Content)> _entries =
     [
         .. from path in Directory.EnumerateFileSystemEntries(folder, "*", SearchOption.AllDirectories).Prepend(folder)
-        where Path.GetExtension(path) != ".lock"
+        where Path.GetExtension(path) != ".lock" && !path.Contains("/restic-work/", StringComparison.Ordinal)
         select (
             Path.GetRelativePath(folder, path),
             File.GetUnixFileMode(path),

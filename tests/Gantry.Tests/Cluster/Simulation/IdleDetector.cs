@@ -5,8 +5,8 @@ namespace Gantry.Tests.Cluster.Simulation;
 
 /// <summary>
 /// Waits until all other threads of this process sleep. It asks the kernel, so it also sees work that no scheduler of
-/// ours would: in Kestrel, in TLS, on SQLite's threads, and on its way through a unix socket. It does not see child
-/// processes, or timers of the real clock.
+/// ours would: in Kestrel, in TLS, on SQLite's threads, and on its way through a unix socket. It does not see timers of
+/// the real clock, or any child process but restic, git and sops.
 /// </summary>
 internal sealed class IdleDetector : IDisposable
 {
@@ -19,6 +19,11 @@ internal sealed class IdleDetector : IDisposable
 
     /// <summary>The threads of the pool that were blocked when the process was last idle.</summary>
     private static int _blockedWorkers;
+
+    /// <summary>A child that has used no processor time for this long waits for something that needs virtual time.</summary>
+    private static readonly TimeSpan ChildPatience = TimeSpan.FromSeconds(2);
+
+    private static (string Usage, long Since) _children = ("", 0);
 
     private readonly string _self = Path.GetFileName(new FileInfo("/proc/thread-self").LinkTarget) ?? "";
     private readonly Dictionary<string, SafeFileHandle> _states = [];
@@ -67,6 +72,35 @@ internal sealed class IdleDetector : IDisposable
     [DllImport("libc", EntryPoint = "usleep")]
     private static extern int Sleep(uint microseconds);
 
+    [DllImport("libc", EntryPoint = "waitid")]
+    private static extern int WaitForChild(int type, int id, byte[] info, int options);
+
+    // source: proc_pid_stat(5), fields 14 and 15
+    private static bool IsChildWorking()
+    {
+        const int ExitedWithoutWaitingOrReaping = 0x4 | 0x1 | 0x1000000;
+        if (WaitForChild(type: 0, id: 0, new byte[128], ExitedWithoutWaitingOrReaping) != 0)
+            return false;
+        try
+        {
+            var usage = string.Concat(
+                from thread in Directory.GetDirectories(ThreadsFolder)
+                from child in File.ReadAllText($"{thread}/children").Split(' ', StringSplitOptions.RemoveEmptyEntries)
+                let fields = File.ReadAllText($"/proc/{child}/stat").Split(' ')
+                where fields[1] is "(restic)" or "(git)" or "(sh)" or "(sops)" or "(unshare)"
+                select $"{child} {(fields[2] == "S" ? "" : TimeProvider.System.GetTimestamp())} {fields[13]} {fields[14]} "
+            );
+            if (usage != _children.Usage)
+                _children = (usage, TimeProvider.System.GetTimestamp());
+            return usage != "" && TimeProvider.System.GetElapsedTime(_children.Since) < ChildPatience;
+        }
+        catch (IOException)
+        {
+            // A thread or a child has just ended.
+            return true;
+        }
+    }
+
     private static int CountBusyWorkers()
     {
         ThreadPool.GetMaxThreads(out var max, out _);
@@ -78,7 +112,11 @@ internal sealed class IdleDetector : IDisposable
     private bool IsIdle()
     {
         var completed = ThreadPool.CompletedWorkItemCount;
-        return IsEveryThreadAsleep() && IsEveryThreadAsleep() && ThreadPool.CompletedWorkItemCount == completed;
+        return !IsChildWorking()
+            && IsEveryThreadAsleep()
+            && IsEveryThreadAsleep()
+            && !IsChildWorking()
+            && ThreadPool.CompletedWorkItemCount == completed;
     }
 
     private bool IsEveryThreadAsleep() =>

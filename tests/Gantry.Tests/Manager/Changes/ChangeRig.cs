@@ -43,6 +43,7 @@ internal sealed class ChangeRig(StateStore store) : IAsyncDisposable
             null!,
             new StackAdmissionChecks(reserved),
             cipher,
+            null!,
             new EncryptedRegistryLoginWriter(cipher, TimeProvider.System),
             null!,
             null!,

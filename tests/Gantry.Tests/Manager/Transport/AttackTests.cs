@@ -32,10 +32,12 @@ public sealed class AttackTests
     /// </summary>
     private static readonly string[] NothingToDo =
     [
+        "DELETE /v1/backups/{backup}",
         "DELETE /v1/secrets/{name}",
         "DELETE /v1/tasks/{task}",
         "DELETE /v1/volumes/{volume}",
         "DELETE /v1/volumes/{volume}/move",
+        "POST /v1/backups/restore",
         "POST /v1/cluster/demote",
         "POST /v1/cluster/promote",
         "POST /v1/cluster/recover",
@@ -57,10 +59,13 @@ public sealed class AttackTests
         "POST /v1/services/{service}/ingress/remove",
         "POST /v1/services/{service}/ingress/resume",
         "POST /v1/services/{service}/ingress/update",
+        "POST /v1/stacks/{name}/source/sync",
         "POST /v1/swarms/{resource}/stacks",
         "POST /v1/unlock",
+        "POST /v1/volumes/{volume}/failover",
         "POST /v1/volumes/{volume}/move",
         "POST /v1/volumes/{volume}/reset",
+        "PUT /v1/dns-providers/{domain}",
     ];
 
     /// <summary>The origin headers that a browser sends, and whether they identify Gantry's own page.</summary>
@@ -457,8 +462,10 @@ public sealed class AttackTests
                 silent.Add($"{route}");
         }
 
-        // Uploaded chunks have no effect until a deploy, which records its event.
-        Assert.Empty(silent.Except([.. NothingToDo, "POST /v1/stacks/{name}/chunks"]));
+        // Uploaded chunks and an early poll have no effect until a deploy, which records its event.
+        Assert.Empty(
+            silent.Except([.. NothingToDo, "POST /v1/stacks/{name}/chunks", "POST /v1/stacks/{name}/source/poll"])
+        );
     }
 
     /// <summary>S50: denied requests are recorded too.</summary>

@@ -2,12 +2,15 @@ using System.Net;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Gantry.Manager.BlobStorage;
+using Gantry.Manager.Crypto;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Certificates;
 using Gantry.Model.Deployments;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Provisioning;
+using Gantry.Model.Sources;
 using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 using Gantry.Tests.Testing;
@@ -22,6 +25,8 @@ public sealed partial class DryRunTests
 {
     private const string Token = "aaaaaaaaaaaaaaaa";
 
+    private static readonly SampleRepository Repository = SampleRepository.Start();
+
     /// <summary>The request body for each route. The test fails if a new route is missing here.</summary>
     internal static readonly IReadOnlyDictionary<string, string> Bodies = new Dictionary<string, string>
     {
@@ -34,6 +39,16 @@ public sealed partial class DryRunTests
         ["POST /v1/stacks/{name}/start"] = "",
         ["POST /v1/stacks/{name}/redeploy"] = "",
         ["POST /v1/stacks/{name}/rollback"] = "",
+        ["POST /v1/stacks/{name}/key"] = "",
+        ["PUT /v1/stacks/{name}/source"] = $$$"""{"settings":{"url":"{{{Repository.Url}}}"}}""",
+        ["POST /v1/stacks/{name}/source/sync"] = "",
+        ["POST /v1/stacks/{name}/source/poll"] = "",
+        ["POST /v1/stacks/{name}/source/pause"] = "",
+        ["POST /v1/stacks/{name}/source/resume"] = "",
+        ["DELETE /v1/stacks/{name}/source"] = "",
+        // Invalid, because a valid one is refused only where lego is missing.
+        ["PUT /v1/dns-providers/{domain}"] = """{"settings":{"provider":""},"variables":{}}""",
+        ["DELETE /v1/dns-providers/{domain}"] = "",
         ["POST /v1/deployments/{deployment}/abort"] = "",
         ["POST /v1/deployments/{deployment}/pause"] = "",
         ["POST /v1/deployments/{deployment}/promote"] = "",
@@ -89,7 +104,12 @@ public sealed partial class DryRunTests
         ["POST /v1/cluster/update"] = """{"strategy":"epvm"}""",
         ["POST /v1/cluster/restore/confirm"] = "{}",
         ["POST /v1/backups/recovery-key"] = "",
+        ["POST /v1/backups/recovery-key/rotate"] = "",
         ["POST /v1/backups/run"] = "{}",
+        ["POST /v1/backups/verify"] = "{}",
+        ["POST /v1/backups/restore"] = """{"target":"old_data"}""",
+        ["DELETE /v1/backups/{backup}"] = "",
+        ["POST /v1/volumes/{volume}/failover"] = "{}",
         ["POST /v1/stacks/{name}/chunks"] = """{"chunks":["AQ=="]}""",
         ["POST /v1/backups/settings"] = """{"keep":3}""",
         ["POST /v1/ca/rotate"] = "{}",
@@ -166,7 +186,7 @@ public sealed partial class DryRunTests
                         || NeedsManagers(pattern)
                         || NeedsStandaloneService(pattern)
                             ? HttpStatusCode.UnprocessableEntity
-                        : pattern.StartsWith("/v1/imports", StringComparison.Ordinal) ? HttpStatusCode.NotFound
+                        : NeedsMissingObject(pattern) ? HttpStatusCode.NotFound
                         : pattern == "/v1/swarms/{resource}/stacks" ? HttpStatusCode.Conflict
                         : pattern == "/v1/tasks" ? HttpStatusCode.NoContent
                         : HttpStatusCode.OK
@@ -251,6 +271,7 @@ public sealed partial class DryRunTests
             is "POST /v1/volumes/{volume}/reset"
                 or "POST /v1/nodes/{node}/reboot"
                 or "POST /v1/me/totp"
+                or "PUT /v1/dns-providers/{domain}"
                 or "POST /v1/cluster/upgrade"
                 or "DELETE /v1/volumes/{volume}/move"
                 or "POST /v1/cluster/restore/confirm";
@@ -323,6 +344,9 @@ public sealed partial class DryRunTests
                     KeyHash = "ab",
                 };
                 tx.Put(gone);
+                var empty = rig.App.Services.GetRequiredService<DataKeyCipher>().Seal("{}"u8.ToArray());
+                tx.Put(new GitSource("shop", new GitSettings(Repository.Url), empty) { Commit = Repository.Commit });
+                tx.Put(new DnsProvider("example.com", new DnsProviderSettings("rfc2136"), empty));
                 tx.Put(tx.State.FindNode("n1")! with { MadeVolumes = [new VolumeSpec("old_data")] });
             },
             TestContext.Current.CancellationToken
@@ -386,11 +410,17 @@ public sealed partial class DryRunTests
             rule
         );
 
+    private static bool NeedsMissingObject(string pattern) =>
+        pattern.StartsWith("/v1/imports", StringComparison.Ordinal)
+        || pattern is "/v1/backups/restore" or "/v1/volumes/{volume}/failover" or "/v1/backups/{backup}";
+
     internal static string FillPattern(string pattern) =>
         pattern
             .Replace("{name}", "shop", StringComparison.Ordinal)
             .Replace("{deployment}", "shop", StringComparison.Ordinal)
             .Replace("{service}", JobVerb().IsMatch(pattern) ? "nightly" : "web", StringComparison.Ordinal)
+            .Replace("{backup}", "0123456789", StringComparison.Ordinal)
+            .Replace("{domain}", "example.com", StringComparison.Ordinal)
             .Replace("{channel}", "ops", StringComparison.Ordinal)
             .Replace("{subject}", "all", StringComparison.Ordinal)
             .Replace("{task}", "web.1", StringComparison.Ordinal)

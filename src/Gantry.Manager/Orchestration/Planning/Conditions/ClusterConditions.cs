@@ -1,6 +1,6 @@
 using Gantry.Manager.State;
 using Gantry.Model.Api;
-using Gantry.Model.Backups;
+using Gantry.Model.Certificates;
 using Gantry.Model.Conditions;
 using Gantry.Model.Ids;
 
@@ -22,7 +22,8 @@ internal static class ClusterConditions
             .. state
                 .Services.OrderBy(service => service.FullName, StringComparer.Ordinal)
                 .SelectMany(service => ServiceConditions.Derive(state, service)),
-            .. DeriveForBackups(state),
+            .. SourceConditions.Derive(state),
+            .. BackupConditions.Derive(state, seen.Now),
             .. DeriveForCertificates(state, seen.Now),
         ];
 
@@ -84,29 +85,17 @@ internal static class ClusterConditions
             Since = seen.FindUnhealthySince(node.Id),
         };
 
-    private static IEnumerable<Condition> DeriveForBackups(Snapshot state) =>
-        from status in state.GetAll<BackupStatus>()
-        where status.Problem is not null
-        let stack = state.Services.FirstOrDefault(service => service.FullName == status.Name)?.Stack
-        select new Condition(
-            stack is null ? Condition.OfCluster : Condition.OfService,
-            status.Name,
-            ConditionType.BackupFailed,
-            ConditionReason.Failed,
-            status.LastSuccessAt is { } at
-                ? $"The last backup failed. The last good one was made at {at:u}."
-                : "The last backup failed, and there is no good one.",
-            "See why: gantry events --filter type=backup.failed"
-        )
-        {
-            Stack = stack,
-            Since = status.BackupTime,
-        };
-
     // Renewals begin when a third of the lifetime remains, so a quarter means that they have failed for a while.
     private static IEnumerable<Condition> DeriveForCertificates(Snapshot state, DateTimeOffset now) =>
         from certificate in state.Certificates
         where certificate.Version > 0
+        let wildcard = GeneratedIngressCertificateNames.GetWildcard(certificate.Name)
+        where
+            certificate.Source != IngressCertificateSource.Acme
+            || !(
+                state.FindCertificate(GeneratedIngressCertificateNames.GetAcmeName(wildcard))?.ValidUntil
+                > certificate.ValidUntil
+            )
         let since = certificate.ValidUntil
             - new[] { CertificateWarning, (certificate.ValidUntil - certificate.ValidFrom) / 4 }.Min()
         where since < now

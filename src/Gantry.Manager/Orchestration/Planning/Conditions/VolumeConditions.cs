@@ -29,7 +29,11 @@ internal static class VolumeConditions
                 Create(
                     ConditionReason.NodeUnreachable,
                     $"Its data is on node {down.Name}, which is unreachable.",
-                    $"Start the node. If its disk is lost, restore a backup: gantry volume restore {volume.Name} FILE --node NODE --use"
+                    state.FindFailoverCommand(volume) is { } failover
+                            ? $"Start the node. To go on without it, and without its last writes: {failover}"
+                        : state.FindDump(volume.Name) is not null
+                            ? $"Start the node, unless its disk is lost. {state.FormatOtherRecovery(volume.Name, "NODE --use")}."
+                        : $"Start the node. If its disk is lost, restore a backup: gantry volume restore {volume.Name} FILE --node NODE --use"
                 ) with
                 {
                     Status = ConditionStatus.Unknown,

@@ -1,5 +1,6 @@
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.Orchestration.Schedule;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
@@ -21,6 +22,8 @@ internal static class ServiceExplainer
     {
         var (explanation, task) = ExplainTasks(state, service, now);
         var count = ReplicaCounts.FromService(state, service);
+        if (FindFailover(state, service) is { } failover)
+            explanation = explanation with { Fix = failover };
         // The conditions decide whether a service is well. Its current tasks do not show all of them.
         if (
             explanation.State != "running"
@@ -41,6 +44,14 @@ internal static class ServiceExplainer
             task
         );
     }
+
+    private static string? FindFailover(Snapshot state, Service service) =>
+        state
+            .GetUses(service)
+            .Where(use => state.FindFailoverCommand(use.Volume) is not null)
+            .SelectMany(use => VolumeConditions.Derive(state, use.Volume))
+            .FirstOrDefault(condition => condition.Reason == ConditionReason.NodeUnreachable)
+            ?.Fix;
 
     private static (Explanation, ServiceTask?) ExplainTasks(Snapshot state, Service service, DateTimeOffset now)
     {

@@ -53,7 +53,7 @@ internal static class VolumeFilter
         return homes.TrueForAll(n => n.State == NodeState.Down)
             ? (
                 $"the data of volume {volume} is on {names}, which {(homes.Count == 1 ? "is" : "are")} down",
-                $"bring {names} back with its data,{useStale} or restore a backup (gantry volume restore {volume} FILE --node {node.Name} --use)"
+                $"bring {names} back with its data,{useStale} or use a standby copy or a backup (gantry volume failover {volume})"
             )
             : (
                 $"the data of volume {volume} is on {names}",

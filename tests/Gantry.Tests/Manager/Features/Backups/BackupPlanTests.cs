@@ -22,10 +22,7 @@ public sealed class BackupPlanTests
     {
         var status = new BackupStatus("cluster") { LastAttemptAt = ToTime(lastHour), Problem = problem };
 
-        Assert.Equal(
-            ToTime(dueHour),
-            new BackupPlan(status, schedule, Keep: 1, Midnight).GetDueTime(Midnight.AddHours(12))
-        );
+        Assert.Equal(ToTime(dueHour), new BackupPlan(status, schedule, Midnight).GetDueTime(Midnight.AddHours(12)));
     }
 
     [Theory]
@@ -43,7 +40,7 @@ public sealed class BackupPlanTests
 
         Assert.Equal(
             ToTime(backupHour),
-            new BackupPlan(status, "0 3 * * *", Keep: 1, Midnight).GetBackupTime(Midnight.AddHours(hour))
+            new BackupPlan(status, "0 3 * * *", Midnight).GetBackupTime(Midnight.AddHours(hour))
         );
     }
 

@@ -26,6 +26,7 @@ internal sealed class SimulatedContainer(
     private DateTimeOffset _startedAt;
     private DateTimeOffset _finishedAt;
     private string? _health;
+    private string? _healthBeforePause;
     private int _failingStreak;
 
     public string Id => id;
@@ -116,10 +117,17 @@ internal sealed class SimulatedContainer(
         // As on exit, the engine marks the container unhealthy without a failed check. That lasts until the next check
         // passes.
         if (_health is not null)
-            _health = "unhealthy";
+            (_healthBeforePause, _health) = (_health, "unhealthy");
     }
 
-    public void Unpause() => IsPaused = false;
+    public void Unpause()
+    {
+        IsPaused = false;
+
+        // The check of a simulated image has neither a command nor an interval, so its next result is there at once.
+        if (_health == "unhealthy" && body.Healthcheck?.Test is not { Count: > 0 })
+            _health = _healthBeforePause;
+    }
 
     public void End(int exitCode, bool isOutOfMemory)
     {

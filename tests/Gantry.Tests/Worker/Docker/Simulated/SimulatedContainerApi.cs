@@ -222,7 +222,13 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
             return SimulatedVolumeFiles.Read(state, call, state.GetContainer(call, container), path);
     }
 
-    public async Task WriteFilesAsync(string container, string folder, Stream tar, CancellationToken ct)
+    public async Task WriteFilesAsync(
+        string container,
+        string folder,
+        Stream tar,
+        bool keepsTypes,
+        CancellationToken ct
+    )
     {
         var call = new EngineCallDescription("copy files to container", container);
         await state.Gate.EnterAsync(call, ct);

@@ -74,7 +74,7 @@ internal sealed class SimulatedEngine : IEngine
     public string? VolumesFolder
     {
         get => _state.VolumesFolder;
-        init => _state.VolumesFolder = value;
+        set => _state.VolumesFolder = value;
     }
 
     /// <inheritdoc cref="SimulatedEngineState.OnStartOrEnd"/>

@@ -1,0 +1,244 @@
+using System.CommandLine;
+using Gantry.Cli.Client;
+using Gantry.Cli.Commands.Cluster;
+using Gantry.Cli.Commands.Volumes;
+using Gantry.Cli.Output;
+using Gantry.Client.Routes;
+using Gantry.Compose.Values;
+using Gantry.Model.Api;
+using Gantry.Model.Backups;
+
+namespace Gantry.Cli.Commands.Backups;
+
+/// <summary><c>gantry backup …</c></summary>
+internal static class BackupCommands
+{
+    /// <summary>The server may have to read repositories that it does not know yet.</summary>
+    public static readonly TimeSpan CatalogTimeout = TimeSpan.FromMinutes(5);
+
+    public static Command Create(SharedArguments shared) =>
+        new Command("backup", "Make, test and restore the backups of volumes and of the cluster").With(
+            CreateLs(shared),
+            CreateRun(shared),
+            BackupRestoreCommands.CreateRestore(shared),
+            BackupRestoreCommands.CreateCat(shared),
+            BackupVerifyCommand.Create(shared),
+            CreateRm(shared),
+            CreateConfigure(shared),
+            CreateKey(shared)
+        );
+
+    public static Command CreateLs(SharedArguments shared) =>
+        SharedArguments
+            .CreateListCommand("List the backups of the cluster and of volumes, oldest first")
+            .WithListOptions(shared, canTruncate: false)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var printer = context.CreateListPrinter(DefineTable());
+                var list = await context.Api.CallAsync(BackupApi.List, CatalogTimeout, ct);
+                printer.Print(list);
+                foreach (var part in list.Missing ?? [])
+                    context.Printer.WriteWarning(part.Reason);
+                return list.Missing is null ? ExitCode.Ok : ExitCode.Partial;
+            });
+
+    public static Command CreateRun(SharedArguments shared)
+    {
+        var service = new Argument<string?>("NAME")
+        {
+            Description = "Full name of a service that is backed up (default: cluster)",
+            Arity = ArgumentArity.ZeroOrOne,
+        };
+        return new Command("run", "Run a scheduled backup now, wait for it to finish, and print its ID or location")
+            .With(service)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var name = context.Get(service) ?? BackupStatus.Cluster;
+                await context.Api.SendAsync(BackupApi.Run.Bind(new RunBackupRequest(name)), ct);
+                var bar = new TransferBar(context.Printer);
+                var status = await ClusterStatusCommand.WaitAsync(
+                    context,
+                    current =>
+                    {
+                        var running = current.Backups.FirstOrDefault(b => b.Name == name && b.IsInProgress);
+                        bar.Show(running?.Progress);
+                        return running is null;
+                    },
+                    ct
+                );
+                var backup = status.Backups.FirstOrDefault(b => b.Name == name);
+                if (backup is not { Problem: null })
+                    throw new CliException(
+                        ExitCode.Error,
+                        $"The backup of {name} failed. {backup?.Problem ?? "Its x-gantry.backup was removed."}"
+                    );
+                foreach (var location in backup.Locations)
+                    context.Printer.WriteLine(location);
+                ClusterStatusCommand.WarnAboutKey(context.Printer, status);
+                if (backup.Warning is not null)
+                    context.Printer.WriteWarning(backup.Warning);
+                if (backup.IsOnSameMachine)
+                    context.Printer.WriteWarning(ClusterStatusCommand.DescribeSameMachine(name));
+                return ExitCode.Ok;
+            });
+    }
+
+    public static Command CreateKey(SharedArguments shared)
+    {
+        var rotate = new Option<bool>("--rotate")
+        {
+            Description =
+                "Replace the key first. Within minutes, the stored backups open with the new key instead of the old one",
+        };
+        return new Command(
+            "key",
+            "Print the recovery key, which decrypts all backups of the cluster. Keep it outside the cluster, and apart from the backups"
+        )
+            .With(rotate)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var request = context.Get(rotate) ? BackupApi.RotateRecoveryKey : BackupApi.ExportRecoveryKey;
+                context.Printer.WriteLine((await context.Api.CallAsync(request, ct)).Key);
+                if (context.Get(rotate))
+                    context.Printer.WriteNote(
+                        "Keep the old key for the backups that you have downloaded, and until 'gantry operation ls' shows that the others have the new one."
+                    );
+                return ExitCode.Ok;
+            });
+    }
+
+    public static Command CreateConfigure(SharedArguments shared)
+    {
+        var schedule = TextOption.Create(
+            "--schedule",
+            "When to back up the cluster: a cron expression in UTC, or 'off' (default: once an hour)",
+            "CRON"
+        );
+        var keep = new Option<int?>("--keep")
+        {
+            Description = $"Number of cluster backups to keep (default {BackupSettings.DefaultKeep})",
+            HelpName = "COUNT",
+        };
+        var s3 = TextOption.Create(
+            "--s3",
+            "Upload cluster and volume backups to s3://BUCKET/PREFIX, or 'off'. The manager tests and stores the access key",
+            "URL"
+        );
+        var volumes = TextOption.Create(
+            "--volumes",
+            "When to back up the volumes of services without x-gantry.backup, with a short pause: a cron expression in UTC, or 'off' (default)",
+            "CRON"
+        );
+        var rate = TextOption.Create(
+            "--rate-limit",
+            "Bytes a second that each volume backup may upload, such as 10m; 0 for no limit (default)",
+            "SIZE"
+        );
+        var endpoint = VolumeBackupCommands.CreateEndpointOption();
+        return new Command("configure", "Change the schedule, retention and storage of backups")
+            .With(schedule, keep, volumes, rate, s3, endpoint)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var request = new BackupSettingsRequest(
+                    context.Get(schedule),
+                    context.Get(keep),
+                    RemoveS3: context.Get(s3) == BackupSettings.Off,
+                    VolumeSchedule: context.Get(volumes),
+                    UploadBytesPerSecond: context.Get(rate) is not { } size
+                        ? null
+                        : ByteSizeParser.Parse(size)
+                            ?? throw CliException.CreateUsageError(
+                                $"--rate-limit must be a size such as 10m, but it is '{size}'."
+                            )
+                );
+                if (context.Get(s3) is { } url and not BackupSettings.Off)
+                {
+                    var (location, credentials) = S3Environment.Read(
+                        url,
+                        context.Get(endpoint),
+                        context.Environment.Variable
+                    );
+                    request = request with { S3 = location, Credentials = credentials };
+                }
+                else if (context.IsGiven(endpoint))
+                {
+                    throw CliException.CreateUsageError("--endpoint-url needs --s3 with a URL.");
+                }
+
+                if (request == new BackupSettingsRequest())
+                    throw CliException.CreateUsageError(
+                        "No changes given.",
+                        "Run gantry backup configure --help to see the options."
+                    );
+                await context.Api.SendAsync(BackupApi.Configure.Bind(request), ct);
+                ClusterStatusCommand.Print(context, await ClusterStatusCommand.ReadAsync(context, ct));
+                return ExitCode.Ok;
+            });
+    }
+
+    private static Command CreateRm(SharedArguments shared)
+    {
+        var ids = new Argument<string[]>("ID")
+        {
+            Description = "IDs of backups of volumes",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        return new Command("rm", "Remove backups of volumes. Their space is freed within a day")
+            .With(ids, shared.Common.Yes)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var question = $"Remove backup {string.Join(", ", context.Get(ids))}? This cannot be undone.";
+                if (
+                    !context.Get(shared.Common.Yes)
+                    && !await ConfirmationPrompt.ConfirmAsync(context.Printer, question, ct)
+                )
+                    return ExitCode.Error;
+                return await PerObjectCommandRunner.RunAsync(
+                    context,
+                    context.Get(ids),
+                    async id =>
+                    {
+                        await context.Api.SendAsync(BackupApi.Remove.Bind(id), ct);
+                        context.Printer.WriteLine(id);
+                        return ExitCode.Ok;
+                    },
+                    ct
+                );
+            });
+    }
+
+    private static TableDefinition<BackupFileItem> DefineTable() =>
+        new(
+            ApiJsonContext.Default.BackupFileItem,
+            file => file.Backup?.Id ?? file.Location,
+            file => file.Backup?.Id ?? file.Location,
+            [
+                new("ID", (file, _) => file.Backup?.Id ?? "-"),
+                new("NAME", (file, _) => file.Name),
+                new("CREATED", (file, cell) => AgeFormatter.FormatAgo(cell.Now, file.CreatedAt)),
+                new("VOLUMES", (file, _) => string.Join(", ", GetVolumes(file).DefaultIfEmpty("-"))),
+                new("SIZE", (file, _) => ByteSizeFormatter.Format(file.Bytes)),
+                new("ADDED", (file, _) =>
+                    ByteSizeFormatter.Format(file.Backup?.Snapshots.Sum(s => s.AddedBytes) ?? file.Bytes)
+                ),
+                new("LAST RESTORED", (file, cell) => FormatDrill(file.Backup?.Drill, cell.Now)),
+                new("LOCATION", (file, _) => file.Location + (file.IsOnSameMachine ? " (same machine)" : "")),
+            ],
+            new Dictionary<string, FilterKeyDefinition<BackupFileItem>>
+            {
+                ["name"] = new(file => [file.Name]),
+                ["volume"] = new(file => [.. GetVolumes(file)]),
+            }
+        );
+
+    private static IEnumerable<string> GetVolumes(BackupFileItem file) =>
+        file.Backup?.Snapshots.Select(snapshot => snapshot.Volume) ?? [];
+
+    private static string FormatDrill(DrillResult? drill, DateTimeOffset now) =>
+        drill switch
+        {
+            null => "-",
+            { Problem: not null } => $"failed {AgeFormatter.FormatAgo(now, drill.At)}",
+            _ => ClusterStatusCommand.FormatRestore(drill.At, drill.Duration, now),
+        };
+}

@@ -1,0 +1,228 @@
+using System.CommandLine;
+using System.Net;
+using System.Net.Sockets;
+using Gantry.Cli.Client;
+using Gantry.Cli.Commands.Cluster;
+using Gantry.Cli.Output;
+using Gantry.Cli.Remote;
+using Gantry.Client.Routes;
+using Gantry.Model.Api;
+using Gantry.Model.Files;
+
+namespace Gantry.Cli.Commands.Nodes;
+
+/// <summary><c>gantry cluster init</c>: turns empty machines into a cluster over SSH. A second run does only what is left.</summary>
+internal static class ClusterInitCommand
+{
+    private const int ManagerCount = 3;
+    private const int StartSeconds = 90;
+
+    public static Command Create(SharedArguments shared)
+    {
+        var targets = new Argument<string[]>("[USER@]HOST[:PORT]")
+        {
+            Description = RemoteInstallOptions.MachineDescription,
+            Arity = ArgumentArity.OneOrMore,
+        };
+        var name = TextOption.Create("--name", "Name of the context that is saved (default: the first host)", "NAME");
+        var addresses = new Option<string[]>("--advertise")
+        {
+            Description =
+                "Address at which the nodes reach a machine; repeat it for each, in their order (default: the address at which SSH arrives)",
+            HelpName = "ADDRESS",
+        };
+        var install = new RemoteInstallOptions();
+        return new Command(
+            "init",
+            "Install Docker and Gantry over SSH, and make the machines a cluster: with one manager, or three if there are three machines"
+        )
+            .With([targets, name, addresses, .. install.All, shared.Common.DryRun])
+            .WithAction(shared, async (context, ct) =>
+            {
+                var parsed = context.Get(targets).Select(SshTarget.Parse).ToList();
+                var advertised = context.GetAll(addresses);
+                if (advertised.Count > 0 && advertised.Count != parsed.Count)
+                    throw CliException.CreateUsageError("--advertise is needed once for each machine, or not at all.");
+                var (ssh, request) = (install.ReadSshSettings(context), await install.ReadAsync(context, ct));
+
+                // All machines are checked before the first is changed.
+                using var folder = new WorkFolder("ssh");
+                List<Machine> machines = [];
+                foreach (var (index, target) in parsed.Index())
+                {
+                    var settings = context.GetAll(install.HostKeys) is [_, ..] keys
+                        ? await SshHostKeyReader.AcceptAsync(target, ssh, keys, folder.FullPath, ct)
+                        : ssh;
+                    var options = request with { IsManager = index < (parsed.Count < ManagerCount ? 1 : ManagerCount) };
+                    var installer = await MachineInstaller.InspectAsync(
+                        context,
+                        new RemoteShell(target, settings),
+                        options,
+                        ct
+                    );
+                    var (host, _) = await SshHostKeyReader.ResolveAsync(target, settings, ct);
+                    machines.Add(
+                        new Machine(
+                            host,
+                            installer.WithDefaults(
+                                CreateDefaults(host, advertised.ElementAtOrDefault(index), installer.Facts)
+                            )
+                        )
+                    );
+                }
+
+                Validate(machines);
+                return context.IsDryRun
+                    ? await PreviewAsync(context, machines, ct)
+                    : await InitAsync(context, machines, context.Get(name) ?? parsed[0].Host, ct);
+            });
+    }
+
+    private static Dictionary<string, string> CreateDefaults(string host, string? advertised, RemoteMachine facts)
+    {
+        var defaults = new Dictionary<string, string> { ["tls-san"] = host };
+        var isUsable =
+            IPAddress.TryParse(facts.Address, out var own)
+            && own.AddressFamily == AddressFamily.InterNetwork
+            && !IPAddress.IsLoopback(own);
+        if ((advertised ?? (isUsable ? facts.Address : null)) is { } address)
+            defaults["advertise"] = address;
+        return defaults;
+    }
+
+    private static void Validate(List<Machine> machines)
+    {
+        var first = machines[0].Installer;
+        if (
+            machines
+                .GroupBy(machine => (machine.Host, machine.Installer.Target.Port))
+                .FirstOrDefault(group => group.Count() > 1) is
+            { } twice
+        )
+            throw CliException.CreateUsageError($"{twice.Key.Host} is named twice.");
+        var taken = first.Facts.HasServer
+            ? null
+            : machines.Find(machine => machine.Installer.Facts is not { Node: null, HasServer: false });
+        if (taken is not null)
+            throw new CliException(
+                ExitCode.Conflict,
+                $"{taken.Installer.Target} is a node of a cluster already. Nothing was changed.",
+                "To extend that cluster, name the machine that has founded it first, or use gantry node add."
+            );
+        if (
+            machines.Count >= ManagerCount
+            && !first.Facts.Programs.Contains("etcd")
+            && ManagerProgram.Etcd.Find(first.Request.Binary) is null
+        )
+            throw new CliException(
+                ExitCode.Error,
+                "Three managers need etcd 3.5, which this machine lacks. Nothing was changed.",
+                "Install Gantry with install.sh or its package, which contain it, or put etcd in PATH."
+            );
+    }
+
+    private static async Task<int> PreviewAsync(CommandContext context, List<Machine> machines, CancellationToken ct)
+    {
+        foreach (var (_, installer) in machines)
+        {
+            PrintHeading(context, installer);
+            await installer.InstallAsync(ct);
+        }
+
+        return ExitCode.Ok;
+    }
+
+    private static async Task<int> InitAsync(
+        CommandContext context,
+        List<Machine> machines,
+        string name,
+        CancellationToken ct
+    )
+    {
+        var founder = machines[0].Installer;
+        PrintHeading(context, founder);
+        await founder.InstallAsync(ct);
+        var entry = await StartServerAsync(founder, ct) with { Name = name, Addresses = [machines[0].ApiAddress] };
+
+        // Saved now, so that the cluster can be examined if a later machine fails.
+        name = SaveContext(context, entry);
+        context = context.WithTarget(entry.ToTarget());
+        List<NodeItem> workers = [];
+        foreach (var (_, installer) in machines.Skip(1))
+        {
+            PrintHeading(context, installer);
+            var nodes = (await context.Api.CallAsync(NodeApi.List, ct)).Items;
+            var joiner = new RemoteNodeInstaller(context, installer);
+            if (!nodes.Any(known => known.Id == installer.Facts.Node))
+                joiner.Validate(nodes);
+            if (await joiner.RunAsync(ct) is { IsManager: false } node && installer.Request.IsManager)
+                workers.Add(node);
+        }
+
+        if (workers.Count > 0)
+            await ManagerCommands.PromoteAsync(context, workers.Select(node => node.Name), ct);
+        SaveContext(
+            context,
+            entry with
+            {
+                Name = name,
+                Addresses = [.. machines.Where(m => m.Installer.Request.IsManager).Select(m => m.ApiAddress)],
+            }
+        );
+        var access = await context.Api.CallAsync(LoginApi.GetWebUiAccess, ct);
+        var page = new UriBuilder(access.Address)
+        {
+            Host = machines[0].Host,
+            Fragment = access.Code is null ? "" : $"code={access.Code}",
+        };
+        context.Printer.WriteLine($"The cluster is ready, and {name} is the current context. Web UI: {page.Uri}");
+        return ExitCode.Ok;
+    }
+
+    /// <returns>The administrator's token and the CA, which the first start has saved for root.</returns>
+    private static async Task<CliContextFileEntry> StartServerAsync(MachineInstaller installer, CancellationToken ct)
+    {
+        var output = await installer.RunAsync(
+            RemoteScript.StartServer,
+            [$"{StartSeconds}"],
+            RemoteScript.ReadResource("gantry.service"),
+            "",
+            ct
+        );
+        installer.PrintStep(
+            "start",
+            installer.Facts.HasSystemd
+                ? "gantry.service, enabled at boot"
+                : "gantry server, log in /var/log/gantry.log; there is no systemd, so configure your init system to run 'gantry server' at boot"
+        );
+        var contexts = CliContextFileSerializer
+            .Parse(output.Split("--- context\n")[^1], $"the context file of {installer.Target}")
+            .Contexts;
+        return contexts.LastOrDefault(saved => saved is { Token: not null, CertificateAuthority: not null })
+            ?? throw new CliException(
+                ExitCode.Error,
+                $"Root on {installer.Target} has no token for its server.",
+                "Connect with gantry login, and add machines with gantry node add."
+            );
+    }
+
+    /// <returns>Its name, which differs if another cluster has the requested one.</returns>
+    private static string SaveContext(CommandContext context, CliContextFileEntry entry)
+    {
+        var file = CliContextFile.FromEnvironment(context.Environment.Variable);
+        var contexts = file.Load().WithCluster(entry);
+        var name = contexts.Contexts.First(saved => saved with { Name = entry.Name } == entry).Name;
+        file.Save(contexts with { Current = name });
+        return name;
+    }
+
+    private static void PrintHeading(CommandContext context, MachineInstaller installer) =>
+        context.Printer.WriteLine($"== {installer.Target} ({(installer.Request.IsManager ? "manager" : "worker")})");
+
+    /// <param name="Host">The name or address at which this client reaches it.</param>
+    private sealed record Machine(string Host, MachineInstaller Installer)
+    {
+        public string ApiAddress =>
+            $"https://{(Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]" : Host)}:{Installer.Request.Settings.GetValueOrDefault("api-listen", "4000").Split(':')[^1]}";
+    }
+}

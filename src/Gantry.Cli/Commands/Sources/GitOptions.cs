@@ -1,0 +1,88 @@
+using System.CommandLine;
+using System.Text;
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Sources;
+
+namespace Gantry.Cli.Commands.Sources;
+
+/// <summary>The options of <c>gantry deploy</c> for a git repository.</summary>
+internal sealed class GitOptions
+{
+    private readonly Option<string?> _ref = TextOption.Create(
+        "--ref",
+        "With --git: branch or tag to follow (default: the default branch)",
+        "NAME"
+    );
+    private readonly Option<string?> _interval = TextOption.Create(
+        "--interval",
+        "With --git: time between two polls (default 1m)",
+        "DURATION"
+    );
+    private readonly Option<string?> _token = TextOption.Create(
+        "--git-token-file",
+        "File with an access token for an HTTPS URL; - reads standard input",
+        "FILE"
+    );
+    private readonly Option<string?> _key = TextOption.Create(
+        "--git-key-file",
+        "File with the private key for an SSH URL",
+        "FILE"
+    );
+    private readonly Option<string?> _hostKey = TextOption.Create(
+        "--git-host-key",
+        "Fingerprint of the host key of the SSH server",
+        "SHA256:…"
+    );
+    private readonly Option<string[]> _allow = new("--allow")
+    {
+        Description =
+            "With --git: allow rule for the repository, which otherwise has the rights of a deployer; can be repeated",
+        HelpName = "FIELD=VALUE",
+    };
+
+    public Option<string?> Url { get; } =
+        TextOption.Create(
+            "--git",
+            "Deploy from this git repository, and then each new commit. Paths are relative to its root",
+            "URL"
+        );
+
+    public Option[] All => [Url, _ref, _interval, _token, _key, _hostKey, _allow];
+
+    /// <param name="settings">What the options of every deploy have set.</param>
+    public async Task<PutSourceRequest> CreateRequestAsync(
+        CommandContext context,
+        GitSettings settings,
+        CancellationToken ct
+    )
+    {
+        var credentials = new GitCredentials(await ReadAsync(_token), await ReadAsync(_key));
+        return new PutSourceRequest(
+            settings with
+            {
+                Ref = context.Get(_ref),
+                Interval = context.Get(_interval) is { } interval
+                    ? TimeOptionParser.Parse(_interval.Name, interval)
+                    : null,
+                AllowRules = context.GetAll(_allow),
+            },
+            credentials is { Token: null, SshKey: null } ? null : credentials,
+            context.Get(_hostKey)
+        );
+
+        async Task<string?> ReadAsync(Option<string?> file) =>
+            context.Get(file) is { } path
+                ? Encoding.UTF8.GetString(await InputFile.ReadAsync(context, path, ct)).Trim()
+                : null;
+    }
+
+    /// <param name="localOnly">The options that need the files of this machine.</param>
+    /// <exception cref="CliException">An option would have no effect.</exception>
+    public void CheckCombination(CommandContext context, IEnumerable<Option> localOnly)
+    {
+        var isGit = context.IsGiven(Url);
+        if ((isGit ? localOnly : All).FirstOrDefault(context.IsGiven) is { } option)
+            throw CliException.CreateUsageError($"{option.Name} {(isGit ? "cannot be used with" : "needs")} --git.");
+    }
+}

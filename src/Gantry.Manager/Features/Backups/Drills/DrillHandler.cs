@@ -1,0 +1,141 @@
+using Gantry.Backup;
+using Gantry.Backup.Archive;
+using Gantry.Backup.Storage;
+using Gantry.Manager.Features.Backups.Repositories;
+using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.NodeCalls;
+using Gantry.Manager.State;
+using Gantry.Model.Backups;
+using Gantry.Model.Ids;
+using Gantry.Model.NodeOperations;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Features.Backups.Drills;
+
+/// <summary>Restores the newest backup of a service or of the cluster, to prove that this works.</summary>
+internal sealed class DrillHandler(
+    MonotonicClock clock,
+    NodeClient nodeClient,
+    RepositoryGateway gateway,
+    BackupStorageProvider storages,
+    RecoveryKeyFile recoveryKey,
+    IdGenerator ids
+) : BackupPlanHandler(clock)
+{
+    public override NodeOperationType Type => NodeOperationType.DrillBackup;
+
+    public static BackupPlan CreatePlan(Snapshot state, BackupPlan backup)
+    {
+        var plan = backup with
+        {
+            Status = state.GetBackupStatus(BackupStatus.DrillPrefix + backup.Name),
+            Schedule = backup.Policy?.Verify?.Schedule ?? BackupSettings.Off,
+            Timeout = backup.Policy?.Verify?.Timeout ?? DrillPolicy.DefaultTimeout,
+            IsSuspended = backup.IsSuspended || backup.Status.LastSuccessAt is null,
+        };
+        if (backup.Service is null)
+            return plan with { Schedule = "", Interval = TimeSpan.FromDays(1) };
+
+        // A drill that has failed is repeated until it passes, also one that a user has requested.
+        return plan is { Schedule: BackupSettings.Off, Status.Problem: not null }
+            ? plan with
+            {
+                Schedule = "@daily",
+            }
+            : plan;
+    }
+
+    public override IEnumerable<BackupPlan> FindPlans(Snapshot state) =>
+        BackupPlan.FindAll(state).Select(backup => CreatePlan(state, backup));
+
+    public override (string Type, string Message)? DescribeFailure(BackupPlan plan, string problem) =>
+        (BackupEventType.DrillFailed, $"The drill of {GetSubject(plan)} failed. {problem}");
+
+    public override void RecordFailure(Transaction tx, BackupPlan plan, string problem)
+    {
+        base.RecordFailure(tx, plan, problem);
+        if (
+            tx.State.GetLatestBatch(plan.Subject).LastOrDefault()?.Values.GetValueOrDefault(DrillRun.BackupKey) is
+            { } id
+        )
+            SetResult(tx, id, new(Wall.GetUtcNow(), TimeSpan.Zero, problem));
+    }
+
+    protected override async Task<PlanResult> RunAsync(
+        BackupPlan plan,
+        DateTimeOffset backupTime,
+        NodeOperationAttempt attempt,
+        CancellationToken ct
+    )
+    {
+        var tested = plan.Service is { } service
+            ? await DrillVolumesAsync(service, plan.Policy?.Verify, attempt, ct)
+            : [await DrillClusterAsync(attempt.State, ct)];
+        return new(
+            tested,
+            (BackupEventType.DrillPassed, $"The drill of {GetSubject(plan)} has restored {string.Join(", ", tested)}.")
+        );
+    }
+
+    private static void SetResult(Transaction tx, string id, DrillResult result)
+    {
+        if (tx.State.FindBackup(id) is { } backup)
+            tx.Put(backup with { Drill = result });
+    }
+
+    private static string GetSubject(BackupPlan plan) => plan.Service?.FullName ?? BackupStatus.Cluster;
+
+    private static BackupException CreateNoBackupError(string name) =>
+        new($"There is no backup to test. Make one with 'gantry backup run {name}'.");
+
+    private async Task<List<string>> DrillVolumesAsync(
+        Service service,
+        DrillPolicy? policy,
+        NodeOperationAttempt attempt,
+        CancellationToken ct
+    )
+    {
+        var backups = attempt
+            .State.GetBackupStatus(service.FullName)
+            .Locations.Select(attempt.State.FindBackup)
+            .OfType<VolumeBackup>()
+            .ToList();
+        if (backups is [])
+            throw CreateNoBackupError(service.FullName);
+        foreach (var backup in backups)
+        {
+            var startedAt = Wall.GetTimestamp();
+            await new DrillRun(
+                attempt,
+                service,
+                backup,
+                $"{DrillSpecBuilder.Mark}{ids.CreateServiceId().Value.Shown}",
+                gateway,
+                nodeClient
+            ).RunAsync(policy, ct);
+            await attempt.UpdateAsync(
+                change => SetResult(change.Tx, backup.Id, new(change.Now, Wall.GetElapsedTime(startedAt))),
+                ct
+            );
+        }
+
+        return backups.ConvertAll(backup => backup.Id);
+    }
+
+    /// <returns>The location of the backup.</returns>
+    private async Task<string> DrillClusterAsync(Snapshot state, CancellationToken ct)
+    {
+        using var s3 = storages.OpenS3(state);
+        var storage = (IBackupStorage?)s3 ?? storages.Local;
+        var series = new BackupSeries(
+            storage,
+            $"{state.Settings.ClusterId}/{BackupStatus.Cluster}",
+            ClusterArchive.Extension
+        );
+        var path = (await series.ListAsync(ct)).FirstOrDefault() ?? throw CreateNoBackupError(BackupStatus.Cluster);
+        await using var stored = await storage.OpenAsync(path, ct);
+        var archive = await ClusterArchive.ReadAsync(stored, ct);
+        _ = BackupContentMapper.ToSnapshot(archive.Decrypt(recoveryKey.GetOrCreate()), state.Revision);
+        return storage.GetLocation(path);
+    }
+}

@@ -1,0 +1,102 @@
+using Gantry.Backup;
+using Gantry.Manager.Changes;
+using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.State;
+using Gantry.Model.Backups;
+using Gantry.Model.Backups.Restic;
+using Gantry.Model.NodeOperations;
+
+namespace Gantry.Manager.Features.Backups.Repositories;
+
+/// <summary>Once a day, and after a change of the recovery key: checks a repository, and frees the space of expired backups.</summary>
+internal sealed class RepositoryMaintenanceHandler(
+    MonotonicClock clock,
+    RepositoryProvider repositories,
+    BackupCatalog catalog
+) : BackupPlanHandler(clock)
+{
+    public override NodeOperationType Type => NodeOperationType.MaintainRepository;
+
+    /// <summary>Stops a run, and requests the next one.</summary>
+    public static void Postpone(ChangeContext change, NodeOperation operation)
+    {
+        NodeOperationTransitions.Cancel(change, operation);
+        var status = change.Tx.State.GetBackupStatus(operation.Subject);
+        change.Tx.Put(status with { IsRunning = false, Requests = status.Requests + 1 });
+    }
+
+    // One on another manager waits until that leads again.
+    public override IEnumerable<BackupPlan> FindPlans(Snapshot state) =>
+        from repository in state.GetAll<BackupRepository>()
+        where repositories.CanOpen(repository)
+        select new BackupPlan(
+            state.GetBackupStatus(BackupStatus.MaintenancePrefix + repository.Name),
+            Schedule: "",
+            repository.CreatedAt
+        )
+        {
+            Stack = repository.Stack,
+            Interval = TimeSpan.FromDays(1),
+            Timeout = TimeSpan.FromHours(12),
+        };
+
+    public override (string Type, string Message)? DescribeFailure(BackupPlan plan, string problem) =>
+        (BackupEventType.CheckFailed, $"The check of the backups of {plan.Stack} failed. {problem}");
+
+    protected override async Task<PlanResult> RunAsync(
+        BackupPlan plan,
+        DateTimeOffset backupTime,
+        NodeOperationAttempt attempt,
+        CancellationToken ct
+    )
+    {
+        var record = attempt.State.FindByName<BackupRepository>(plan.Name[BackupStatus.MaintenancePrefix.Length..])!;
+        try
+        {
+            await MaintainAsync(record, ct);
+        }
+        catch (Exception ex) when (ex is BackupException or ResticException && IsObsolete(attempt.State, record))
+        {
+            // Its storage may be gone.
+        }
+
+        await attempt.UpdateAsync(
+            change =>
+            {
+                if (IsObsolete(change.Tx.State, record))
+                    change.Tx.Remove(record);
+            },
+            ct
+        );
+        return new([]);
+    }
+
+    private async Task MaintainAsync(BackupRepository record, CancellationToken ct)
+    {
+        using var repository = await repositories.OpenAsync(record, ct);
+        await catalog.SyncAsync(repository, BackupCatalog.AllServices, ct);
+        await repository.RemoveStaleLocksAsync(Wall.GetUtcNow(), ct);
+        await repositories.UpdateRecoveryKeyAsync(repository, ct);
+        var restic = repository.Restic with { IsLowPriority = true };
+        try
+        {
+            await restic.RunAsync(["check"], ct);
+            await restic.RunAsync(["prune"], ct);
+        }
+        catch (ResticException ex) when (ex.IsLocked)
+        {
+            throw new BackupException(
+                $"{record.Location} is locked by a run of restic. If that has died, Gantry removes its lock after 30 minutes.",
+                ex
+            );
+        }
+    }
+
+    // An earlier storage, or a removed stack, needs no care once its last backup is gone.
+    private bool IsObsolete(Snapshot state, BackupRepository repository) =>
+        state.GetAll<VolumeBackup>().All(backup => backup.Repository != repository.Name)
+        && (
+            repository.Name != repositories.GetCurrentName(state, repository.Stack)
+            || state.FindStack(repository.Stack) is null
+        );
+}

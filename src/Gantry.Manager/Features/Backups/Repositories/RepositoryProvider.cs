@@ -1,0 +1,194 @@
+using System.Security.Cryptography;
+using Gantry.Backup;
+using Gantry.Backup.Storage;
+using Gantry.Manager.Crypto;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Backups;
+using Gantry.Model.Backups.Restic;
+using Gantry.Model.Ids;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Backups.Repositories;
+
+/// <summary>Creates and opens the restic repositories of stacks, and keeps their keys.</summary>
+/// <remarks>Methods throw <see cref="BackupException"/>, <see cref="ResticException"/> and <see cref="SecretsLockedException"/>.</remarks>
+internal sealed class RepositoryProvider(
+    StateStore store,
+    BackupStorageProvider storages,
+    ResticProgram program,
+    RecoveryKeyFile recoveryKey,
+    DataKeyCipher cipher,
+    ServerRuntimeStatus server,
+    TimeProvider time
+) : IDisposable
+{
+    /// <summary>A key that is being added must not be taken for an old one.</summary>
+    private readonly SemaphoreSlim _keyLock = new(1);
+
+    /// <summary>Returns the name of the repository that takes the new backups of a stack.</summary>
+    public string GetCurrentName(Snapshot state, string stack)
+    {
+        var storage = state.GetBackupSettings().S3 is { } s3 ? $"{s3.Endpoint} {s3.Url}" : $"{server.NodeId()}";
+        return $"{stack}.{StableHash.ComputeSha256Hex(storage)[..8]}";
+    }
+
+    /// <summary>Whether it is in S3, or on the disk of this manager.</summary>
+    public bool CanOpen(BackupRepository repository) =>
+        repository.Manager is null || repository.Manager == server.NodeId();
+
+    /// <summary>Returns its path in its storage.</summary>
+    public string GetFolder(string stack) => $"restic/{store.Current.Settings.ClusterId}/{stack}";
+
+    /// <summary>Returns its key, and the access key of its storage.</summary>
+    public RepositoryAccess GetAccess(BackupRepository repository)
+    {
+        var (access, state) = (
+            JsonWithoutDefaults.Read<RepositoryAccess>(cipher.Open(repository.SealedAccess)),
+            store.Current
+        );
+        if (repository.S3 is not null && repository.S3 == state.GetBackupSettings().S3)
+            return access with { Credentials = storages.FindCredentials(state) };
+
+        // The data directory may have moved.
+        return repository.S3 is null && CanOpen(repository)
+            ? access with
+            {
+                Url = GetLocalPath(repository.Stack),
+            }
+            : access;
+    }
+
+    public async Task<OpenRepository> OpenAsync(BackupRepository repository, CancellationToken ct) =>
+        CanOpen(repository)
+            ? await OpenAsync(repository, GetAccess(repository), ct)
+            : throw new BackupException(
+                $"The repository {repository.Location} is on manager {store.Current.GetNodeName(repository.Manager!.Value)}, which does not lead."
+            );
+
+    /// <summary>Opens the repository that takes the new backups of a stack, and creates it if it is missing.</summary>
+    public async Task<OpenRepository> OpenCurrentAsync(string stack, CancellationToken ct) =>
+        (await FindCurrentAsync(stack, creates: true, ct))!;
+
+    /// <returns>Null if the storage has none. One that the store does not know, as after a restore, is added to it.</returns>
+    public Task<OpenRepository?> FindCurrentAsync(string stack, CancellationToken ct) =>
+        FindCurrentAsync(stack, creates: false, ct);
+
+    /// <summary>Makes the current recovery key open it, and no other key but its own.</summary>
+    public async Task UpdateRecoveryKeyAsync(OpenRepository repository, CancellationToken ct)
+    {
+        if (recoveryKey.GetOrCreate() is var key && key.Id == repository.Record.RecoveryKeyId)
+            return;
+        var earlier = await repository.ListAsync(OpenRepository.Keys, ct);
+        await AddKeyAsync(repository, key.Export(), ct);
+        await repository.DeleteAsync(
+            OpenRepository.Keys,
+            earlier.Where(id => id != repository.Restic.Repository.KeyId),
+            ct
+        );
+        await store.UpdateAsync(
+            tx =>
+                tx.Put(tx.State.FindByName<BackupRepository>(repository.Record.Name)! with { RecoveryKeyId = key.Id }),
+            ct
+        );
+    }
+
+    public void Dispose() => _keyLock.Dispose();
+
+    /// <returns>The ID of the new key.</returns>
+    private static async Task<string> AddKeyAsync(OpenRepository repository, string password, CancellationToken ct)
+    {
+        var earlier = await repository.ListAsync(OpenRepository.Keys, ct);
+        await repository.Restic.RunAsync(["key", "add", "--new-password-file", "/dev/stdin"], ct, password);
+        return (await repository.ListAsync(OpenRepository.Keys, ct)).Except(earlier).ToList() is [var added]
+            ? added
+            : throw new BackupException($"Another program has changed the keys of {repository.Record.Location}.");
+    }
+
+    private async Task<OpenRepository?> FindCurrentAsync(string stack, bool creates, CancellationToken ct)
+    {
+        await _keyLock.WaitAsync(ct);
+        try
+        {
+            var (state, key) = (store.Current, recoveryKey.GetOrCreate());
+            var (record, access) = Describe(state, stack, key.Export());
+            using var found = await OpenAsync(record, access, ct);
+            var keys = await found.ListAsync(OpenRepository.Keys, ct);
+            if (state.FindByName<BackupRepository>(record.Name) is { } known && keys.Contains(GetAccess(known).KeyId!))
+                return await OpenAsync(known, ct);
+            if (keys.Count == 0 && !creates)
+                return null;
+
+            var password = RandomNumberGenerator.GetHexString(64, lowercase: true);
+            access = access with { Password = password, KeyId = await InitializeAsync(found, keys, password, ct) };
+            record = record with
+            {
+                SealedAccess = cipher.Seal(JsonWithoutDefaults.WriteBytes(access)),
+                RecoveryKeyId = key.Id,
+            };
+            await store.UpdateAsync(tx => tx.Put(record), ct);
+            return await OpenAsync(record, ct);
+        }
+        finally
+        {
+            _keyLock.Release();
+        }
+    }
+
+    /// <returns>The ID of the key with this password.</returns>
+    private static async Task<string> InitializeAsync(
+        OpenRepository repository,
+        HashSet<string> keys,
+        string password,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            // restic writes the configuration last, and does not go on after a crash before that.
+            if (await repository.Storage.ListAsync(repository.Folder, ct) is var files && files.Count == keys.Count)
+            {
+                await repository.DeleteAsync(OpenRepository.Keys, keys, ct);
+                await repository.Restic.RunAsync(["init"], ct);
+            }
+
+            return await AddKeyAsync(repository, password, ct);
+        }
+        catch (ResticException ex) when (ex.IsWrongKey)
+        {
+            throw new BackupException(
+                $"The cluster's recovery key does not open {repository.Record.Location}. Add it with 'restic key add', or move that folder away.",
+                ex
+            );
+        }
+    }
+
+    private (BackupRepository Record, RepositoryAccess Access) Describe(Snapshot state, string stack, string password)
+    {
+        var record = new BackupRepository(GetCurrentName(state, stack), stack, GetLocalPath(stack), SealedAccess: [])
+        {
+            CreatedAt = time.GetUtcNow(),
+        };
+        if (state.GetBackupSettings().S3 is not { } s3)
+            return (record with { Manager = server.NodeId() }, new RepositoryAccess(record.Location, password));
+        var location = $"{s3.Url.TrimEnd('/')}/{GetFolder(stack)}";
+        var access = new RepositoryAccess(
+            $"s3:{s3.Endpoint.TrimEnd('/')}/{location[S3Address.Scheme.Length..]}",
+            password
+        )
+        {
+            Credentials = storages.FindCredentials(state),
+            Region = s3.Region,
+        };
+        return (record with { Location = location, S3 = s3 }, access);
+    }
+
+    private string GetLocalPath(string stack) => Path.GetFullPath(storages.Local.GetLocation(GetFolder(stack)));
+
+    private async Task<OpenRepository> OpenAsync(BackupRepository record, RepositoryAccess access, CancellationToken ct)
+    {
+        var restic = await program.OpenAsync(access, ct);
+        IBackupStorage storage = record.S3 is { } s3 ? new S3BackupStorage(s3, access.Credentials!) : storages.Local;
+        return new OpenRepository(record, storage, GetFolder(record.Stack), restic);
+    }
+}

@@ -1,0 +1,193 @@
+using System.Text.RegularExpressions;
+using Gantry.Manager.Changes;
+using Gantry.Manager.Features.Backups.Repositories;
+using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.Features.Volumes;
+using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.NodeOperations;
+using Gantry.Model.Nodes;
+
+namespace Gantry.Manager.Features.Backups.Restores;
+
+/// <summary>Checks a restore, decides where its data goes, and queues its operations.</summary>
+internal sealed partial class RestorePlanner(RepositoryGateway gateway, MonotonicClock clock)
+{
+    /// <exception cref="ApiProblemException">There is no such backup, or the restore is not possible.</exception>
+    public RestorePlan Enqueue(ChangeContext change, RestoreBackupRequest request)
+    {
+        var selections = BackupSelection.Find(
+            change.Tx.State,
+            request.Target,
+            request.At ?? clock.Wall.GetUtcNow(),
+            request.As
+        );
+        return Enqueue(change, selections, request with { Path = request.Path?.Trim('/') });
+    }
+
+    /// <inheritdoc cref="Enqueue(ChangeContext, RestoreBackupRequest)"/>
+    public RestorePlan Enqueue(ChangeContext change, List<BackupSelection> selections, RestoreBackupRequest request)
+    {
+        var (state, batch) = (change.Tx.State, new NodeOperationBatch(change));
+        ApiProblemFactory.ThrowIfRestoring(state);
+        var (volumes, warnings) = (new List<RestoredVolume>(), new List<string>());
+        var placed = selections.ConvertAll(selection => (selection, SelectNode(state, selection, request, change.Now)));
+        foreach (var (selection, node) in placed)
+        {
+            var backup = selection.Backup;
+            var problem = FindProblem(state, selection, node, request, isAlone: selections.Count == 1)
+                ?? gateway.FindProblem(state, state.GetRepository(backup), node.Id);
+            if (problem is not null)
+                throw ApiProblemFactory.CreateRefused(problem);
+            RestoreHandler.Enqueue(batch, selection, node.Id, request.Path);
+            volumes.AddRange(
+                selection.Targets.Select(name => new RestoredVolume(name, node.Name, backup.Id, backup.CreatedAt))
+            );
+            warnings.AddRange(FindWarnings(state, selection, request));
+        }
+
+        if (
+            volumes.CountBy(volume => (volume.Name, volume.Node)).FirstOrDefault(pair => pair.Value > 1).Key.Name is
+            { } twice
+        )
+            throw ApiProblemFactory.CreateRefused(
+                $"Several nodes had data of their own in volume {twice}. Restore their backups one by one, by ID and with --node."
+            );
+        if (state.FindStack(request.Target) is not null)
+            warnings.AddRange(DescribeOmitted(state, request.Target, selections));
+
+        // It could move the data while that is read, and a service may be down until then.
+        foreach (
+            var other in selections
+                .Select(s => s.Backup.Stack)
+                .Distinct()
+                .SelectMany(state.FindRepositoryUsers)
+                .Where(o => o.Type == NodeOperationType.MaintainRepository)
+        )
+            RepositoryMaintenanceHandler.Postpone(change, other);
+        change.RecordEvent(
+            BackupEventType.RestoreStarted,
+            $"{change.Actor} started to restore {string.Join(", ", volumes.Select(v => $"{v.Name} from backup {v.Backup}"))}.",
+            selections[0].Backup.Stack
+        );
+        return new RestorePlan(batch.Id, volumes, warnings);
+    }
+
+    private static Node SelectNode(
+        Snapshot state,
+        BackupSelection selection,
+        RestoreBackupRequest request,
+        DateTimeOffset now
+    )
+    {
+        if (request.Node is { } name)
+            return state.ResolveNode(name);
+        var (backup, target) = (
+            selection.Backup,
+            selection.Targets.Find(t => state.FindVolume(t) is { Homes.Count: > 0 }) ?? selection.Targets[0]
+        );
+        var origin = state.FindNode(backup.Node);
+        if (state.FindVolume(target) is not { Homes: [_, ..] homes } volume)
+            return state
+                .FindCopies(target)
+                .Select(copy => copy.Node)
+                .Concat(state.Nodes.OrderByDescending(node => node == origin).ThenByDescending(node => node.TakesTasks))
+                .FirstOrDefault(node => node is { State: NodeState.Ready, HasNoWorker: false })
+                ?? throw ApiProblemFactory.CreateRefused("No node is ready. Run 'gantry node ls' to see why.");
+
+        var home = backup.IsPerNode || homes.Count > 1 ? volume.FindHome(origin?.Id) : homes[0];
+        return (
+            home is null ? null
+            : state.Find(home.Node) is { State: not NodeState.Down } node ? node
+            : new VolumeMovePlan(state, volume, home.Node, now).FindBestTarget()
+        )
+            ?? throw ApiProblemFactory.CreateRefused(
+                $"The node that had volume {target} is gone, and no other is known to fit. Restore backup {backup.Id} with --node."
+            );
+    }
+
+    private static string? FindProblem(
+        Snapshot state,
+        BackupSelection selection,
+        Node node,
+        RestoreBackupRequest request,
+        bool isAlone
+    )
+    {
+        if (node.State != NodeState.Ready)
+            return $"Node {node.Name} is not ready. Check it with 'gantry node ls', or choose another one with --node.";
+        if (request.Path is { } path && (!isAlone || selection.Snapshots.Count > 1))
+            return $"Several volumes could have /{path}. Name the volume instead.";
+        if (request.Path?.Split('/').Any(part => part is "" or "." or ".." || part.Any(char.IsControl)) is true)
+            return $"'{request.Path}' is not a path in a volume. Write it from the volume's root, for example uploads/logo.png.";
+        return selection
+            .Targets.Select(name =>
+                request.As is null
+                    ? FindReplacementProblem(state, name, node, request.Path, isAlone)
+                    : FindNameProblem(state, name)
+            )
+            .FirstOrDefault(problem => problem is not null);
+    }
+
+    private static string? FindNameProblem(Snapshot state, string name) =>
+        !VolumeNameRegex().IsMatch(name) ? $"'{name}' is not a valid name for a volume."
+        : VolumeItemMapper.IsNameTaken(state, name) ? $"Volume {name} exists already. Choose another name."
+        : null;
+
+    private static string? FindReplacementProblem(Snapshot state, string name, Node node, string? path, bool isAlone)
+    {
+        var volume = state.FindVolume(name);
+        if (RestoreHandler.FindConflict(state, name) is { } conflict)
+            return conflict;
+        if (path is not null)
+            return volume?.FindHome(node.Id) is { } home && !VolumeHomeOperations.IsLost(state, volume, home)
+                ? null
+                : $"Node {node.Name} does not have the data of volume {name}. Restore the file with --as, or restore the whole volume.";
+
+        // Restored and running members of one store, or services of one application, would exchange their data.
+        var obstacle = VolumeLocator.FindRestoreObstacle(state, name, isAlone ? node : null, isForced: isAlone);
+        return obstacle is null || isAlone
+            ? obstacle
+            : $"Volume {name} is in use, and is restored together with others. Stop its stack first: gantry stack stop STACK";
+    }
+
+    private static IEnumerable<string> FindWarnings(
+        Snapshot state,
+        BackupSelection selection,
+        RestoreBackupRequest request
+    )
+    {
+        var backup = selection.Backup;
+        var service = state.Services.FirstOrDefault(candidate => candidate.FullName == backup.Service);
+        if (backup.Drill is { Problem: { } problem })
+            yield return $"Backup {backup.Id} has failed its drill. {problem}";
+        foreach (var snapshot in selection.Snapshots.Where(snapshot => snapshot.Files == 0))
+            yield return $"Volume {snapshot.Volume} has no files in backup {backup.Id}. To use an earlier one: gantry backup restore {snapshot.Volume} --at TIME";
+        if (selection.Snapshots.Exists(snapshot => snapshot.IsDump))
+            yield return $"A dump becomes a volume with one file, and is not loaded. To load it, pipe 'gantry backup cat {backup.Id}' into the database's client.";
+        if (request is not { As: null, Path: null })
+            yield break;
+        if (backup.Snapshots.Except(selection.Snapshots).Any(other => !other.IsDump))
+            yield return $"Backup {backup.Id} has more volumes, which may belong with this data. To restore all: gantry backup restore {backup.Id}";
+        if (service is not null && service.Revision != backup.Revision)
+            yield return $"The data is from revision {backup.Revision} of {backup.Service}, with image {backup.Image}. The service is now at revision {service.Revision}.";
+    }
+
+    private static IEnumerable<string> DescribeOmitted(
+        Snapshot state,
+        string stack,
+        List<BackupSelection> selections
+    ) =>
+        state
+            .Volumes.Where(volume => volume.Stack == stack && volume.Homes.Count > 0)
+            .Select(volume => volume.Name)
+            .Except(selections.SelectMany(selection => selection.Snapshots).Select(snapshot => snapshot.Volume))
+            .Select(name => $"Volume {name} has no backup of its files, and stays as it is.");
+
+    // source: moby, daemon/names
+    [GeneratedRegex(@"^[a-zA-Z0-9][a-zA-Z0-9_.-]{1,199}\z")]
+    private static partial Regex VolumeNameRegex();
+}

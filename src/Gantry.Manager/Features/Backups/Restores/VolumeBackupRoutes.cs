@@ -1,0 +1,155 @@
+using Gantry.Backup;
+using Gantry.Client.Routes;
+using Gantry.Manager.Changes;
+using Gantry.Manager.Features.Backups.Repositories;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Backups;
+using Gantry.Model.Ids;
+using Microsoft.AspNetCore.Http;
+
+namespace Gantry.Manager.Features.Backups.Restores;
+
+/// <summary>The API routes that restore, read and remove the backups of volumes.</summary>
+internal sealed class VolumeBackupRoutes(
+    StateStore store,
+    RepositoryProvider repositories,
+    BackupCatalog catalog,
+    RestorePlanner planner,
+    IdGenerator ids,
+    TimeProvider time
+) : IApiRoutes
+{
+    public void Map(ApiRouteTable routes)
+    {
+        routes.MapMutation(
+            BackupApi.Restore,
+            new RouteMetadata(
+                AccessLevel.Operate,
+                "Queues the operations that restore volumes. The data that they replace is kept under another name."
+            )
+            {
+                NeedsCurrentState = true,
+            },
+            RestoreAsync
+        );
+        routes.MapStream(
+            BackupApi.ReadFile,
+            new RouteMetadata(
+                AccessLevel.Operate,
+                "Returns the dump or one file of a backup, or a folder as a tar archive."
+            )
+            {
+                ContentType = "application/octet-stream",
+                Problems = [404, 422, 503],
+                Query = [("path", "The path in the volume (default: the dump).")],
+            },
+            ReadFileAsync
+        );
+        routes.MapMutation(
+            BackupApi.Remove,
+            new RouteMetadata(AccessLevel.Admin, "Removes a backup of volumes. Its space is freed within a day."),
+            RemoveAsync
+        );
+    }
+
+    private async Task<RestorePlan> RestoreAsync(MutatingApiRequest<RestoreBackupRequest> request)
+    {
+        request.RejectPrecondition("A restore");
+        var body = request.ReadBody();
+        await SyncAsync(body.Target, request.Aborted);
+        return await store.UpdateAsync(
+            tx => planner.Enqueue(new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids), body),
+            request.IsDryRun,
+            request.Aborted
+        );
+    }
+
+    private async Task ReadFileAsync(HttpContext http, CancellationToken ct)
+    {
+        var (name, path) = (http.GetRouteText("backup"), http.GetQueryText("path")?.Trim('/'));
+        await SyncAsync(name, ct);
+        var found = BackupSelection
+            .Find(store.Current, name, time.GetUtcNow(), newName: null)
+            .SelectMany(
+                selection => selection.Snapshots.Where(s => s.IsDump == path is null),
+                (selection, snapshot) => (selection.Backup, snapshot)
+            )
+            .ToList();
+        if (found is not [var (backup, snapshot)])
+            throw ApiProblemFactory.CreateRefused(
+                found is []
+                    ? $"The backup of '{name}' has {(path is null ? "no dump. Name a path in it" : "only a dump. Leave out the path")}."
+                    : $"'{name}' stands for {string.Join(", ", found.Select(pair => pair.snapshot.Volume))}. Name one of these."
+            );
+        using var repository = await repositories.OpenAsync(store.Current.GetRepository(backup), ct);
+        var message =
+            $"{http.Caller.Actor} read /{path ?? BackupSnapshot.DumpFile} of {snapshot.Volume} from backup {backup.Id}.";
+        await store.UpdateAsync(
+            tx => tx.AddEvent(http.Caller.Actor.CreateEvent(time.GetUtcNow(), BackupEventType.Downloaded, message)),
+            ct
+        );
+        http.Response.ContentType = "application/octet-stream";
+        try
+        {
+            await repository.Restic.DumpAsync(snapshot.Id, path ?? BackupSnapshot.DumpFile, http.Response.Body, ct);
+        }
+        catch (IOException) when (http.Response.HasStarted)
+        {
+            // Aborted, not ended: the client sees that its copy is incomplete.
+            http.Abort();
+        }
+    }
+
+    private async Task<BackupFileItem> RemoveAsync(MutatingApiRequest request)
+    {
+        request.RejectPrecondition("A backup");
+        var (id, state, ct) = (request.Http.GetRouteText("backup"), store.Current, request.Aborted);
+        var backup = state.FindBackup(id)
+            ?? throw ApiProblemFactory.CreateNotFound(
+                $"No backup with the ID '{id}' found. List them with 'gantry backup ls'."
+            );
+        if (request.IsDryRun)
+            return BackupItemMapper.ToItem(state, backup);
+
+        var record = state.GetRepository(backup);
+        var removed = request.Actor.CreateEvent(
+            time.GetUtcNow(),
+            BackupEventType.Removed,
+            $"{request.Actor} removed backup {id} of {backup.Service}."
+        );
+        await store.UpdateAsync(tx => tx.AddEvent(removed with { Stack = backup.Stack }), ct);
+        try
+        {
+            using var repository = await repositories.OpenAsync(record, ct);
+            await catalog.RemoveAsync(repository, backup, ct);
+        }
+        catch (BackupException) when (record.Name != repositories.GetCurrentName(state, record.Stack))
+        {
+            // An earlier storage may be gone for good.
+            await store.UpdateAsync(tx => Forget(tx, backup, record), ct);
+        }
+
+        return BackupItemMapper.ToItem(state, backup);
+    }
+
+    private static void Forget(Transaction tx, VolumeBackup backup, BackupRepository repository)
+    {
+        BackupCatalog.Forget(tx, backup);
+        if (tx.State.GetAll<VolumeBackup>().All(other => other.Repository != repository.Name))
+            tx.Remove(repository);
+    }
+
+    // The name of a service, and usually that of a volume, begins with its stack. An ID needs no storage to be found.
+    private Task SyncAsync(string name, CancellationToken ct) =>
+        catalog.SyncAsync(
+            store
+                .Current.GetBackedUpStacks()
+                .Where(stack =>
+                    $"{name}_".StartsWith($"{stack}_", StringComparison.Ordinal)
+                    || stack == store.Current.FindVolume(name)?.Stack
+                ),
+            ct
+        );
+}

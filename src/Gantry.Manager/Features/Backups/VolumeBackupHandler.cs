@@ -1,0 +1,158 @@
+using Gantry.Backup;
+using Gantry.Manager.Changes;
+using Gantry.Manager.Features.Backups.Repositories;
+using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.NodeCalls;
+using Gantry.Manager.State;
+using Gantry.Model.Backups;
+using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.NodeOperations;
+using Gantry.Model.Services;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Backups;
+
+/// <summary>Makes the backups of volumes: in S3 if that is configured, else on the manager. See decision 0061.</summary>
+internal sealed class VolumeBackupHandler(
+    NodeClient nodeClient,
+    MonotonicClock clock,
+    RepositoryProvider repositories,
+    BackupCatalog catalog,
+    RepositoryGateway gateway
+) : BackupPlanHandler(clock)
+{
+    public override NodeOperationType Type => NodeOperationType.BackUpVolumes;
+
+    public override int MaxConcurrency => 4;
+
+    public override IEnumerable<BackupPlan> FindPlans(Snapshot state) => BackupPlan.FindForServices(state);
+
+    protected override async Task<PlanResult> RunAsync(
+        BackupPlan plan,
+        DateTimeOffset backupTime,
+        NodeOperationAttempt attempt,
+        CancellationToken ct
+    )
+    {
+        var (service, policy) = (plan.Service!, plan.Policy!);
+        using var repository = await repositories.OpenCurrentAsync(service.Stack, ct);
+        await catalog.SyncAsync(repository, idle: plan.Name, ct);
+        await repository.RemoveStaleLocksAsync(Wall.GetUtcNow(), ct);
+        var sources = VolumeBackupSource.FindAll(attempt.State, service, policy);
+        var backups = new List<string>();
+
+        // One task after the other, so that the members of a quorum are not paused together.
+        foreach (
+            var group in sources
+                .Where(source => source.Node is not null)
+                .GroupBy(source => (source.Task?.Id, source.Node))
+        )
+        {
+            List<VolumeBackupSource> volumes = [.. group];
+            var latest = FindLatest(attempt.State, repository, plan.Name, volumes);
+            backups.Add(
+                latest?.CreatedAt >= backupTime
+                    ? latest.Id
+                    : await SaveAsync(plan, repository, volumes, latest, attempt, ct)
+            );
+            await catalog.ExpireAsync(repository, backups[^1], policy, ct);
+        }
+
+        if (VolumeBackupSource.FindProblem(service, sources) is { } problem)
+            throw new BackupException(problem);
+        var message = $"Backed up {plan.Name} to {repository.Record.Location} as {string.Join(", ", backups)}.";
+        return new(backups, (BackupEventType.Succeeded, message));
+    }
+
+    private VolumeBackup? FindLatest(
+        Snapshot state,
+        OpenRepository repository,
+        string service,
+        List<VolumeBackupSource> volumes
+    ) =>
+        state
+            .GetAll<VolumeBackup>()
+            .Where(backup =>
+                (backup.Repository, backup.Service) == (repository.Record.Name, service)
+                && backup.CreatedAt <= Wall.GetUtcNow()
+                && backup.Node == state.GetNodeName(volumes[0].Node!.Value)
+                && backup.Snapshots.Select(s => s.Volume).ToHashSet().SetEquals(volumes.Select(v => v.Volume))
+            )
+            .MaxBy(backup => backup.CreatedAt);
+
+    /// <returns>The ID of the backup.</returns>
+    private async Task<string> SaveAsync(
+        BackupPlan plan,
+        OpenRepository repository,
+        List<VolumeBackupSource> sources,
+        VolumeBackup? parent,
+        NodeOperationAttempt attempt,
+        CancellationToken ct
+    )
+    {
+        var (state, policy, task, node) = (attempt.State, plan.Policy!, sources[0].Task, sources[0].Node!.Value);
+        var backup = await catalog.BeginAsync(repository, plan.Name, node, ct) with
+        {
+            Image = task?.Observed.ImageIdentity ?? plan.Service!.Container.Image,
+            Revision = plan.Service!.Revision,
+            IsPerNode = sources.Exists(source => source.Folder != source.Volume),
+        };
+
+        // Standard output is dropped: it may be the dump itself, which must not end up in an event.
+        if (
+            policy.Command is { } before
+            && await TaskCommandRunner.RunAsync(nodeClient, task!, before, Stream.Null, ct) is { } failure
+        )
+            throw new BackupException($"The backup command failed in {task!.Name}: {failure}");
+
+        // The task already mounts the volumes, so its deployer was allowed to read them.
+        var warning = await gateway.CallAsync(
+            attempt,
+            repository.Record,
+            node,
+            isWritable: true,
+            access => new NodeCommand.BackUpVolumes(
+                access with
+                {
+                    UploadBytesPerSecond = state.GetBackupSettings().UploadBytesPerSecond,
+                },
+                [.. sources.Where(source => !source.IsDump).Select(source => source.Volume)],
+                (parent?.Snapshots ?? []).ToDictionary(snapshot => snapshot.Volume, snapshot => snapshot.Id),
+                BackupCatalog.GetOptions(backup),
+                policy.Pause ? policy.MaxPause ?? VolumeBackupPolicy.DefaultMaxPause : null,
+                sources.Find(source => source.IsDump) is { } dump
+                    ? new DumpCommand(dump.Volume, task!.Observed.ContainerId!, policy.Dump!)
+                    : null
+            ),
+            ct
+        );
+        await catalog.CommitAsync(repository, backup, sources.Select(source => source.Volume), ct);
+        if (warning is not null)
+            await RecordLongPauseAsync(plan, node, warning, attempt, ct);
+        return backup.Id;
+    }
+
+    private static Task RecordLongPauseAsync(
+        BackupPlan plan,
+        NodeId node,
+        string warning,
+        NodeOperationAttempt attempt,
+        CancellationToken ct
+    ) =>
+        attempt.UpdateAsync(
+            change =>
+                change.Tx.AddEvent(
+                    new ClusterEvent(
+                        change.Now,
+                        EventType.VolumeLongPause,
+                        $"Backed up {plan.Name} on node {change.Tx.State.GetNodeName(node)}. {warning}"
+                    )
+                    {
+                        NodeId = node,
+                        Stack = plan.Stack,
+                    }
+                ),
+            ct
+        );
+}

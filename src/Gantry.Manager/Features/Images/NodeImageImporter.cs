@@ -1,0 +1,89 @@
+using Gantry.Manager.BlobStorage;
+using Gantry.Manager.NodeCalls;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
+using Gantry.Model.Images;
+using Gantry.Model.NodeOperations;
+using Gantry.Model.Services;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Images;
+
+/// <summary>Copies images that only nodes have into the cluster's registry, where backups find them.</summary>
+internal sealed class NodeImageImporter(
+    StateStore store,
+    NodeClient nodeClient,
+    ImageArchiveImporter importer,
+    TimeProvider time
+)
+{
+    // A node whose engine hangs must not stop the backups of the cluster.
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(20);
+
+    // Docker's containerd image store has IDs that the registry cannot reproduce. Sending such an image again does not help.
+    private readonly HashSet<string> _changedIds = [];
+
+    /// <summary>Imports the images that services run, unless a registry has them. One call at a time.</summary>
+    /// <returns>Which images could not be imported, and why; null if there are none.</returns>
+    public async Task<string?> ImportAsync(CancellationToken ct)
+    {
+        using var timeout = new CancellationTokenSource(Timeout, time);
+        using var linked = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
+        var (state, problems) = (store.Current, new List<string>());
+        var uses =
+            from service in state.Services
+            where !service.IsRemoved
+            let identity = state.FindRevision(service.Id, service.Revision)?.ImageIdentity
+            from image in RegistryQueries.GetPinnedImages(service.Container, identity)
+            where state.FindRegistryImage(image) is null
+            select (Service: service, Image: image);
+        foreach (var (service, image) in uses.DistinctBy(use => use.Image))
+        {
+            string? problem;
+            try
+            {
+                problem = await ImportAsync(service, image, linked.Token);
+            }
+            catch (Exception ex) when (ex is NodeOperationException or WorkerConnectionException or IOException)
+            {
+                problem = ex.Message;
+            }
+            catch (OperationCanceledException) when (!ct.IsCancellationRequested)
+            {
+                problem = "Copying it from its node took too long.";
+            }
+
+            if (problem is not null)
+                problems.Add($"An image of {service.FullName} is not in the backup. {problem}");
+        }
+
+        return problems is []
+            ? null
+            : $"{string.Join(' ', problems)} To include an image, run 'gantry image push' and deploy it by its name in {ClusterRegistry.Host}.";
+    }
+
+    private async Task<string?> ImportAsync(Service service, string image, CancellationToken ct)
+    {
+        // The registry serves an image by its ID or by a name of its own, not by any other name.
+        var isId = ImageReferenceParser.IsId(image);
+        var sources = ImageSourceNodeFinder.Find(store.Current, image, isOnlyIfLocal: !isId);
+        if (!isId)
+            return sources is [] ? null : $"Only nodes have {image}.";
+        if (sources is not [var source, ..])
+            return "No node that is ready has it.";
+        if (!_changedIds.Contains(image))
+        {
+            await using var node = await nodeClient.OpenAsync(source, new NodeCommand.SendImage(image), ct);
+            var offer = await node.ReadMessageAsync<ImageOffer>(ct);
+            if (offer.Problem is not null)
+                return offer.Problem;
+            var repository = $"{service.Stack}/{service.Name}".ToLowerInvariant();
+            var result = await importer.ReceiveAsync(node, offer, repository, tag: null, Actor.Manager, ct);
+            if (result.Problem is not null || result.Id == image)
+                return result.Problem;
+            _changedIds.Add(image);
+        }
+
+        return "Its ID changes when it leaves Docker's containerd image store.";
+    }
+}

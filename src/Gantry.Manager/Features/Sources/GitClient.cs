@@ -1,0 +1,224 @@
+using System.Diagnostics;
+using System.Text;
+using Gantry.Model.Files;
+using Gantry.Model.Sources;
+using Gantry.Model.Threading;
+
+namespace Gantry.Manager.Features.Sources;
+
+/// <summary>
+/// Runs the real git against one untrusted server: without the manager's configuration, without following redirects, and
+/// with limits on time, memory and the size of files. Every failure is a <see cref="GitException"/>.
+/// </summary>
+/// <param name="hostKey">The only key that an SSH server may have.</param>
+internal sealed class GitClient(GitUrl origin, GitCredentials credentials, string? hostKey, TimeProvider time)
+    : IDisposable
+{
+    /// <summary>The limit for a download, and for the files of a commit.</summary>
+    public const long MaxBytes = 256 << 20;
+
+    private const int MaxMemoryKibibytes = 2 << 20;
+    private const int MaxErrorLength = 600;
+    private const string HostAlias = "git-server";
+
+    private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan ScanTimeout = TimeSpan.FromSeconds(20);
+
+    private static readonly string[] InheritedVariables =
+    [
+        "PATH",
+        "https_proxy",
+        "HTTPS_PROXY",
+        "no_proxy",
+        "NO_PROXY",
+        "GIT_SSL_CAINFO",
+    ];
+
+    /// <summary>The home folder of git, and the place for its repositories.</summary>
+    public WorkFolder Folder { get; } = new("git");
+
+    /// <summary>Returns the keys of an SSH server, each as <c>ALGORITHM BASE64</c>.</summary>
+    public static async Task<IReadOnlyList<string>> ScanHostKeysAsync(
+        GitUrl url,
+        TimeProvider time,
+        CancellationToken ct
+    )
+    {
+        var start = new ProcessStartInfo(
+            FindProgram("ssh-keyscan", "openssh-client"),
+            ["-T", "5", "-p", $"{url.Port ?? 22}", url.Host.Trim('[', ']')]
+        );
+        return SshHostKey.ParseScan((await ChildProcess.RunAsync(start, Stream.Null, ScanTimeout, time, ct)).Output);
+    }
+
+    /// <summary>Asks the server where a branch or a tag points, without downloading anything.</summary>
+    /// <param name="name">Null for the default branch.</param>
+    /// <returns>The full name of the ref, and the hash of its commit.</returns>
+    public async Task<(string Ref, string Commit)> ResolveAsync(string? name, CancellationToken ct)
+    {
+        string[] wanted = name is null
+            ? ["HEAD"]
+            : [$"refs/heads/{name}", $"refs/tags/{name}^{{}}", $"refs/tags/{name}"];
+        var listed = await RunAsync(
+            repository: null,
+            origin,
+            ["ls-remote", .. name is null ? [] : (string[])["--heads", "--tags"], "--", origin.Text, .. wanted],
+            ct
+        );
+        var commits = listed
+            .Split('\n')
+            .Select(line => line.Split('\t'))
+            .ToLookup(words => words[^1], words => words[0]);
+        return wanted.FirstOrDefault(commits.Contains) is { } found
+            ? (found.Replace("^{}", "", StringComparison.Ordinal), commits[found].First())
+            : throw new GitException(
+                name is null
+                    ? $"{origin} has no default branch. Push a commit, or name a branch with --ref."
+                    : $"{origin} has no branch or tag '{name}'."
+            );
+    }
+
+    /// <summary>Downloads one commit, without its history, into a new repository. It is then <c>FETCH_HEAD</c>.</summary>
+    /// <returns>The folder of the repository.</returns>
+    public async Task<string> FetchAsync(GitUrl url, string revision, CancellationToken ct)
+    {
+        var repository = Folder.GetPath(Path.GetRandomFileName());
+        await RunAsync(repository, null, ["init", "--bare", "--template="], ct);
+
+        // Files must be exported as a checkout has them, whatever the repository's own attributes say.
+        Folder.Write($"{repository}/info/attributes", "* -export-ignore -export-subst\n");
+        await RunAsync(repository, url, ["fetch", "--quiet", "--depth=1", "--no-tags", "--", url.Text, revision], ct);
+        return repository;
+    }
+
+    /// <summary>Runs a command that needs no server, and returns its output.</summary>
+    public Task<string> ReadAsync(string repository, string[] arguments, CancellationToken ct) =>
+        RunAsync(repository, null, arguments, ct);
+
+    public long MeasureBytes() =>
+        new DirectoryInfo(Folder.FullPath)
+            .EnumerateFiles(
+                "*",
+                new EnumerationOptions { RecurseSubdirectories = true, AttributesToSkip = FileAttributes.ReparsePoint }
+            )
+            .Sum(file => file.Length);
+
+    public void Dispose() => Folder.Dispose();
+
+    private static string FindProgram(string name, string package) =>
+        ProgramLocator.Find(name)
+        ?? throw new GitException(
+            $"The leading manager lacks {name}. Install it on each manager: apt-get install {package}"
+        );
+
+    // The shell sets the limits. Its redirections put the output under the limit for files as well.
+    private async Task<string> RunAsync(string? repository, GitUrl? url, string[] arguments, CancellationToken ct)
+    {
+        var script = $"ulimit -f {MaxBytes / 512}; ulimit -v {MaxMemoryKibibytes}; exec \"$@\" >output 2>errors";
+        var start = new ProcessStartInfo("/bin/sh", ["-c", script, "sh", FindProgram("git", "git"), .. arguments])
+        {
+            WorkingDirectory = Folder.FullPath,
+        };
+        SetEnvironment(start.Environment, url);
+        start.Environment["GIT_DIR"] = repository ?? Folder.GetPath("none");
+        try
+        {
+            var result = await ChildProcess.RunAsync(start, Stream.Null, Timeout, time, ct);
+            return result.IsOk ? await File.ReadAllTextAsync(Folder.GetPath("output"), ct) : throw DescribeFailure(url);
+        }
+        catch (TimeoutException)
+        {
+            throw new GitException(
+                $"git {arguments[0]} of {url ?? origin} did not finish within {Timeout.TotalMinutes:0} minutes."
+            );
+        }
+    }
+
+    private void SetEnvironment(IDictionary<string, string?> environment, GitUrl? url)
+    {
+        foreach (var name in environment.Keys.Except(InheritedVariables).ToList())
+            environment.Remove(name);
+        environment["HOME"] = Folder.FullPath;
+        environment["GIT_CONFIG_NOSYSTEM"] = "1";
+        environment["GIT_TERMINAL_PROMPT"] = "0";
+        environment["GIT_ALLOW_PROTOCOL"] = url?.Scheme ?? "none";
+
+        // A download is kept as one file, so that the limit for files applies to all of it.
+        List<(string Key, string Value)> settings =
+        [
+            ("http.followRedirects", "false"),
+            ("fetch.unpackLimit", "1"),
+            ("fetch.fsckObjects", "true"),
+            ("maintenance.auto", "false"),
+            ("core.fsync", "none"),
+            ("pack.threads", "1"),
+            ("tar.umask", "022"),
+        ];
+        var isOrigin = (url?.Scheme, url?.Authority) == (origin.Scheme, origin.Authority);
+        if (isOrigin && credentials.Token is { } token)
+        {
+            var login = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{origin.User ?? "git"}:{token}"));
+            settings.Add(("http.extraHeader", $"Authorization: Basic {login}"));
+        }
+
+        if (url is { IsSsh: true })
+            settings.Add(("core.sshCommand", isOrigin ? CreateSshCommand() : throw CreateUnpinnedError(url)));
+        environment["GIT_CONFIG_COUNT"] = $"{settings.Count}";
+        foreach (var (index, (key, value)) in settings.Index())
+            (environment[$"GIT_CONFIG_KEY_{index}"], environment[$"GIT_CONFIG_VALUE_{index}"]) = (key, value);
+    }
+
+    private static GitException CreateUnpinnedError(GitUrl url) =>
+        new($"The submodule {url} is on an SSH server whose key is not pinned. Use a relative URL, or HTTPS.")
+        {
+            IsPermanent = true,
+        };
+
+    private string CreateSshCommand()
+    {
+        var config = $"""
+            BatchMode yes
+            ConnectTimeout 15
+            IdentitiesOnly yes
+            IdentityFile "{Folder.Write("key", $"{credentials.SshKey?.Trim()}\n")}"
+            StrictHostKeyChecking yes
+            HostKeyAlias {HostAlias}
+            GlobalKnownHostsFile /dev/null
+            UserKnownHostsFile "{Folder.Write("known_hosts", $"{HostAlias} {hostKey}\n")}"
+
+            """;
+        return $"'{FindProgram("ssh", "openssh-client")}' -F '{Folder.Write("ssh_config", config)}'";
+    }
+
+    private GitException DescribeFailure(GitUrl? url)
+    {
+        if (MeasureBytes() >= MaxBytes)
+            return CreateTooLargeError();
+        using var reader = File.OpenText(Folder.GetPath("errors"));
+        var start = new char[16 * MaxErrorLength];
+        var errors = new string(start, 0, reader.ReadBlock(start)).Replace(
+            $"{Folder.FullPath}/",
+            "",
+            StringComparison.Ordinal
+        );
+        var text = string.Join(' ', errors.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries)).Trim();
+        var reason = text switch
+        {
+            _ when Has("could not read Username") || Has("could not read Password") || Has("Authentication failed") =>
+                "The server refuses the access token, or needs one. Pass it with --git-token-file.",
+            _ when Has("Host key verification failed") =>
+                "The server's host key is not the pinned one. If it was replaced, pass the new fingerprint with --git-host-key.",
+            _ when Has("returned error: 30") => "The server redirects. Use the URL that it redirects to.",
+            _ => $"git: {text[..Math.Min(text.Length, MaxErrorLength)]}",
+        };
+        return new GitException($"Cannot read {url ?? origin}. {reason}");
+
+        bool Has(string part) => text.Contains(part, StringComparison.Ordinal);
+    }
+
+    public GitException CreateTooLargeError() =>
+        new($"The files of {origin} are larger than {MaxBytes >> 20} MiB. Put large files into an image.")
+        {
+            IsPermanent = true,
+        };
+}

@@ -1,0 +1,12 @@
+namespace Gantry.Manager.Features.Sources;
+
+/// <summary>The event types of git sources. docs/event-types.md describes them.</summary>
+internal static class SourceEventType
+{
+    public const string Failed = "source.failed";
+    public const string Paused = "source.paused";
+    public const string Refused = "source.refused";
+    public const string Removed = "source.removed";
+    public const string Resumed = "source.resumed";
+    public const string Set = "source.set";
+}

@@ -1,0 +1,187 @@
+using Gantry.Manager.Changes;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Deployments;
+using Gantry.Model.Events;
+using Gantry.Model.Sources;
+
+namespace Gantry.Manager.Features.Sources;
+
+/// <summary>Makes one poll of a repository, and deploys a new commit to the stacks that follow it.</summary>
+internal sealed class SourcePoller(StateStore store, CommitDeployer deployer, TimeProvider time)
+{
+    private const int MaxProblemLength = 4_000;
+    private const int MaxWarnings = 10;
+
+    /// <summary>A deployment that takes longer may wait for ever, and the next commit may be its fix.</summary>
+    private static readonly TimeSpan MaxDeploymentWait = TimeSpan.FromMinutes(10);
+
+    /// <summary>Whether a new commit must wait: the stack is stopped, or its last deployment has not ended.</summary>
+    public static bool MustWait(Snapshot state, string stack, DateTimeOffset now) =>
+        state.FindStack(stack) is not { IsStopped: false }
+        || state
+            .GetDeployments(stack)
+            .Any(deployment =>
+                deployment is { State: DeploymentState.Running, NeedsUser: false }
+                && now - deployment.CreatedAt < MaxDeploymentWait
+            );
+
+    /// <param name="sources">They have the same repository, ref, credentials and rights.</param>
+    /// <returns>The stacks for which a new commit waits.</returns>
+    public async Task<List<string>> PollAsync(List<GitSource> sources, CancellationToken ct)
+    {
+        List<string> waiting = [];
+        (string Ref, string Commit)? newest = null;
+        var remaining = new Queue<GitSource>(sources);
+        try
+        {
+            using var git = deployer.Connect(sources[0]);
+            newest = await git.ResolveAsync(sources[0].Settings.Ref, ct);
+            (GitCommit Commit, string Root)? checkout = null;
+            for (; remaining.TryPeek(out var source); remaining.Dequeue())
+            {
+                var call = new RequestContext(SourceAccess.ResolveCaller(store.Current, source))
+                {
+                    IsUnattended = true,
+                };
+                if (
+                    source.Commit?.Id != newest.Value.Commit
+                    && !MustWait(store.Current, source.Stack, time.GetUtcNow())
+                )
+                {
+                    checkout ??= await deployer.CheckOutAsync(git, source, newest.Value.Ref, ct);
+                    await DeployAsync(source, checkout.Value, call, ct);
+                    continue;
+                }
+
+                if (source.Commit?.Id != newest.Value.Commit)
+                    waiting.Add(source.Stack);
+                if (source.FetchFailure is not null)
+                    await UpdateAsync(source, (_, current) => current with { FetchFailure = null }, ct);
+            }
+        }
+        catch (Exception ex) when (ex is not StoreUnavailableException && !ct.IsCancellationRequested)
+        {
+            // Loop boundary: whatever ends a poll must show at its sources.
+            foreach (var source in remaining)
+                await RecordAsync(source, ex, newest?.Commit, ct);
+        }
+
+        return waiting;
+    }
+
+    private Task RecordAsync(GitSource source, Exception failure, string? commit, CancellationToken ct) =>
+        failure is not GitException { IsPermanent: true } || commit is null
+            ? RecordFailureAsync(source, failure.Message, ct)
+        : commit == source.Commit?.Id ? Task.CompletedTask
+        : RecordRefusalAsync(source, new GitCommit(commit, ""), failure.Message, ct);
+
+    private async Task DeployAsync(
+        GitSource source,
+        (GitCommit Commit, string Root) checkout,
+        RequestContext call,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            var report = await deployer.DeployAsync(
+                source,
+                checkout,
+                StackEtagPrecondition.None,
+                call,
+                context =>
+                    MustWait(context.Tx.State, source.Stack, context.Now)
+                        ? null
+                        : FindUnchanged(context.Tx.State, source),
+                ct
+            );
+
+            // A user was faster. The next poll decides anew.
+            if (report.Outcome is StackChangeOutcome.Conflict)
+                return;
+            ChangeResponseMapper.ThrowIfRefused(report);
+            List<string> warnings = [.. report.Warnings.Distinct().Take(MaxWarnings).Select(Truncate)];
+            if (warnings.Count > 0)
+                await UpdateAsync(source, (_, current) => current with { Warnings = warnings }, ct);
+        }
+        catch (ApiProblemException ex) when (ex.Problem.Status < 500)
+        {
+            await RecordRefusalAsync(
+                source,
+                checkout.Commit,
+                string.Join('\n', [ex.Message, .. ex.Problem.Problems ?? []]),
+                ct
+            );
+        }
+    }
+
+    private Task RecordRefusalAsync(GitSource source, GitCommit commit, string reason, CancellationToken ct) =>
+        UpdateAsync(
+            source,
+            (tx, current) =>
+            {
+                AddEvent(
+                    tx,
+                    source,
+                    SourceEventType.Refused,
+                    $"Commit {commit} was not deployed to stack {source.Stack}. See why with: gantry source inspect {source.Stack}"
+                );
+                return current with
+                {
+                    Commit = commit,
+                    Revision = null,
+                    Warnings = null,
+                    Refusal = new(Truncate(reason), time.GetUtcNow()),
+                    FetchFailure = null,
+                };
+            },
+            ct
+        );
+
+    private Task RecordFailureAsync(GitSource source, string reason, CancellationToken ct) =>
+        source.FetchFailure?.Message == Truncate(reason)
+            ? Task.CompletedTask
+            : UpdateAsync(
+                source,
+                (tx, current) =>
+                {
+                    if (current.FetchFailure is null)
+                        AddEvent(
+                            tx,
+                            source,
+                            SourceEventType.Failed,
+                            $"Stack {source.Stack} cannot follow its repository. {Truncate(reason)}"
+                        );
+                    return current with
+                    {
+                        FetchFailure = new(Truncate(reason), current.FetchFailure?.Since ?? time.GetUtcNow()),
+                    };
+                },
+                ct
+            );
+
+    private async Task UpdateAsync(
+        GitSource source,
+        Func<Transaction, GitSource, GitSource> change,
+        CancellationToken ct
+    ) =>
+        await store.UpdateAsync(
+            tx =>
+            {
+                if (FindUnchanged(tx.State, source) is { } current)
+                    tx.Put(change(tx, current));
+            },
+            ct
+        );
+
+    private void AddEvent(Transaction tx, GitSource source, string type, string message) =>
+        tx.AddEvent(new ClusterEvent(time.GetUtcNow(), type, message) { Stack = source.Stack });
+
+    private static GitSource? FindUnchanged(Snapshot state, GitSource source) =>
+        state.FindByName<GitSource>(source.Stack) is { } current && current.UpdatedAt == source.UpdatedAt
+            ? current
+            : null;
+
+    private static string Truncate(string text) => string.Concat(text.EnumerateRunes().Take(MaxProblemLength));
+}

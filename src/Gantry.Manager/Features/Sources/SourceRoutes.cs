@@ -1,0 +1,145 @@
+using Gantry.Client;
+using Gantry.Client.Routes;
+using Gantry.Manager.Changes;
+using Gantry.Manager.Features.Users;
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Api;
+using Gantry.Model.Deployments;
+using Gantry.Model.Services;
+using Gantry.Model.Sources;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Manager.Features.Sources;
+
+/// <summary>The API routes for the git repositories that stacks follow. No route returns their credentials.</summary>
+internal sealed class SourceRoutes(StateStore store, SourceOperations sources, SourcePollLoop polls) : IApiRoutes
+{
+    public void Map(ApiRouteTable routes)
+    {
+        routes.MapList(
+            SourceApi.List,
+            "Returns the git repositories that stacks follow. A watch does not report a poll that changes nothing.",
+            http => CreateList(http.Caller)
+        );
+        routes.MapItem(SourceApi.Get, "Returns the git repository that a stack follows.", (http, state) =>
+            (ToItem(state, SourceOperations.Get(state, http.GetRouteText("name")), http.Caller), null)
+        );
+        routes.MapChange(
+            SourceApi.Put,
+            "Deploys a stack from a git repository, and from then on each new commit, with the rights of a deployer of that stack.",
+            request =>
+                sources.FollowAsync(
+                    request.Http.GetRouteText("name"),
+                    request.ReadBody(),
+                    request.StackCondition,
+                    request.Context,
+                    request.Aborted
+                ),
+            ApiRouteTable.CreationHeaders
+        );
+        routes.MapChange(
+            SourceApi.Sync,
+            "Deploys the newest commit now, even if it was refused or rolled back before.",
+            request =>
+                sources.SyncAsync(
+                    request.Http.GetRouteText("name"),
+                    request.StackCondition,
+                    request.Context,
+                    request.Aborted
+                ),
+            ApiRouteTable.CreationHeaders
+        );
+        Map(
+            SourceApi.Poll,
+            "Starts the next poll now. Webhooks that are signed with an access key can use this path too.",
+            sources.WakeAsync,
+            WebhookAuthenticator.KeyQuery
+        );
+        Map(SourceApi.Pause, "Stops deploying new commits.", (stack, call, ct) =>
+            sources.SetPausedAsync(stack, isPaused: true, call, ct)
+        );
+        Map(SourceApi.Resume, "Deploys new commits again.", (stack, call, ct) =>
+            sources.SetPausedAsync(stack, isPaused: false, call, ct)
+        );
+        Map(
+            SourceApi.Remove,
+            "Stops following the repository, and deletes its credentials. The stack keeps running.",
+            sources.RemoveAsync
+        );
+
+        void Map(
+            ApiRoute<SourceItem> route,
+            string summary,
+            Func<string, RequestContext, CancellationToken, ValueTask<GitSource>> change,
+            params (string, string)[] query
+        ) => routes.MapMutation(route, new RouteMetadata(AccessLevel.Write, summary) { Query = query }, async request =>
+            {
+                request.RejectPrecondition("A source");
+                var source = await change(request.Http.GetRouteText("name"), request.Context, request.Aborted);
+                return ToItem(store.Current, source, request.Caller);
+            });
+    }
+
+    private WatchableList<SourceItem> CreateList(Caller reader) =>
+        new(
+            state => state.GetAll<GitSource>().Select(source => ToItem(state, source, reader)),
+            item => item.Stack,
+            (state, stack) => state.FindByName<GitSource>(stack) is { } source ? ToItem(state, source, reader) : null,
+            (_, change) =>
+                change switch
+                {
+                    ObjectChange.Of<GitSource> source => [source.Latest.Stack],
+                    ObjectChange.Of<Stack> stack => [stack.Latest.Name],
+                    ObjectChange.Of<Service> service => [service.Latest.Stack],
+                    ObjectChange.Of<Deployment> deployment => [deployment.Latest.Stack],
+                    _ => [],
+                }
+        )
+        {
+            PartFor = (_, item, caller) => caller.CanSee(item.Stack) ? item : null,
+        };
+
+    private SourceItem ToItem(Snapshot state, GitSource source, Caller reader)
+    {
+        var (name, problem) = GetState(state, source);
+        return new SourceItem(
+            source.Stack,
+            source.IsPaused ? "paused" : name,
+            source.Settings,
+            source.Commit,
+            polls.FindFetchTime(source.Stack),
+            // The further lines quote the files, which viewers cannot read.
+            reader.GetAccessLevel(source.Stack) >= AccessLevel.Write
+                ? problem
+                : problem?.Split('\n')[0],
+            source.Warnings ?? [],
+            source.Owner
+        );
+    }
+
+    private static (string State, string? Problem) GetState(Snapshot state, GitSource source)
+    {
+        if (source.FetchFailure is { } failure)
+            return ("unreachable", failure.Message);
+        if (source.Refusal is { } refusal)
+            return ("refused", refusal.Message);
+        if (state.FindStack(source.Stack) is not { IsStopped: false } stack || stack.Revision != source.Revision)
+            return ("held", null);
+        return state
+            .GetDeployments(stack.Name)
+            .LastOrDefault(d => d.Kind is DeploymentTrigger.Deploy or DeploymentTrigger.Rollback) switch
+        {
+            { State: DeploymentState.Running } => ("deploying", null),
+            { State: DeploymentState.Failed } failed => ("failed", failed.Reason),
+            { Kind: DeploymentTrigger.Rollback, Service: not null } => ("held", null),
+            _ => (IsChangedByHand(state, stack) ? "held" : "current", null),
+        };
+    }
+
+    private static bool IsChangedByHand(Snapshot state, Stack stack) =>
+        stack.AppliedRevision == stack.Revision
+        && (state.FindStackRevision(stack.Name, stack.Revision)?.Services ?? []).Any(spec =>
+            state.FindService(stack.Name, spec.Name) is not { IsRemoved: false, Overrides.IsEmpty: true }
+        );
+}

@@ -1,0 +1,200 @@
+using Gantry.Manager.Features.Backups;
+using Gantry.Manager.Features.Backups.Restores;
+using Gantry.Manager.Features.NodeOperations;
+using Gantry.Manager.Features.VolumeMoves;
+using Gantry.Manager.Features.Volumes;
+using Gantry.Manager.NodeCalls;
+using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Backups;
+using Gantry.Model.Ids;
+using Gantry.Model.NodeOperations;
+using Gantry.Model.Nodes;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+using Gantry.Model.Volumes;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.Standbys;
+
+/// <summary>Brings the standby copies of a service up to date, with the transfer of a move. See decision 0062.</summary>
+internal sealed class StandbySyncHandler(
+    MonotonicClock clock,
+    NodeClient nodeClient,
+    VolumeCopyInspector volumeCopies,
+    Func<Snapshot, ServiceTask, AssignedTask?> createAssignment
+) : BackupPlanHandler(clock)
+{
+    /// <summary>The time between attempts while a volume has no copy at all.</summary>
+    private static readonly TimeSpan MissingCopyInterval = TimeSpan.FromMinutes(1);
+
+    private readonly MonotonicClock _clock = clock;
+
+    public override NodeOperationType Type => NodeOperationType.SyncStandby;
+
+    public override int MaxConcurrency => 4;
+
+    public override IEnumerable<BackupPlan> FindPlans(Snapshot state) =>
+        from service in state.Services
+        where service is { IsRemoved: false, FileSpec.Standby: not null }
+        let status = state.GetBackupStatus(BackupStatus.StandbyPrefix + service.FullName)
+        let volumes = state.GetUses(service).Select(use => use.Volume).Where(volume => CanSync(state, volume)).ToList()
+        let isMissing = volumes.Exists(volume => state.FindStandbyTime(volume) is null)
+        let interval = service.FileSpec.Standby!.Interval
+        select new BackupPlan(status, Schedule: "", Since: default)
+        {
+            Service = service,
+            Interval = isMissing && interval > MissingCopyInterval ? MissingCopyInterval : interval,
+            Timeout = TimeSpan.FromDays(7),
+            IsSuspended = volumes is [],
+        };
+
+    // A sync that fails every minute is one event.
+    public override (string Type, string Message)? DescribeFailure(BackupPlan plan, string problem) =>
+        plan.Status.Problem == problem
+            ? null
+            : (StandbyEventType.Failed, $"The standby copy of {plan.Service!.FullName} was not updated. {problem}");
+
+    protected override async Task<PlanResult> RunAsync(
+        BackupPlan plan,
+        DateTimeOffset backupTime,
+        NodeOperationAttempt attempt,
+        CancellationToken ct
+    )
+    {
+        var (service, done, failures) = (plan.Service!, new HashSet<string>(), new List<NodeOperationException>());
+        foreach (var name in attempt.State.GetUses(service).Select(use => use.Volume.Name).ToList())
+        {
+            if (
+                done.Contains(name)
+                || attempt.State.FindVolume(name) is not { } volume
+                || !CanSync(attempt.State, volume)
+            )
+                continue;
+            var group = new VolumeMovePlan(attempt.State, volume, volume.Homes[0].Node, _clock.GetUtcNow());
+            done.UnionWith(group.Volumes.Select(member => member.Name));
+            try
+            {
+                var nodes = (From: volume.Homes[0].Node, To: SelectTarget(attempt.State, group));
+                await SyncUntilLostAsync(plan, group.Volumes, nodes, attempt, ct);
+            }
+            catch (NodeOperationException ex)
+            {
+                // The other replicas need their copies all the more.
+                failures.Add(ex);
+            }
+        }
+
+        // The next sync is the retry.
+        if (failures is [var failure, ..])
+            throw new NodeOperationException(failure.Message, failure);
+        var isNews = plan.Status is { Problem: not null } or { LastSuccessAt: null };
+        return new(
+            [],
+            isNews ? (StandbyEventType.Ready, $"The standby copy of {service.FullName} is up to date.") : null
+        );
+    }
+
+    // While the home is lost, the standby copy is what is left, and must stay as it is.
+    private static bool CanSync(Snapshot state, Volume volume) =>
+        volume is { Homes: [{ State: not VolumeHomeState.New } home, ..], Move: not { IsActive: true } }
+        && state.Find(home.Node)?.State == NodeState.Ready
+        && VolumeProblem.Find(state, volume) is null
+        && !RestoreHandler.IsRestoring(state, volume.Name);
+
+    private static NodeId SelectTarget(Snapshot state, VolumeMovePlan group)
+    {
+        if (group.Volumes.Find(volume => volume.Homes.Count > 1) is { } perNode)
+            throw new NodeOperationException(
+                $"Several nodes have data of their own in volume {perNode.Name}. Put {{{{.Task.Slot}}}} into its name, or remove x-gantry.standby."
+            );
+        if (group.Volumes.Find(volume => volume.Spec.Options.Count > 0) is { } other)
+            throw new NodeOperationException(
+                $"Volume {other.Name} has driver options, so it cannot have a standby copy."
+            );
+
+        // Another node would need all the data, so a short silence is no reason to change.
+        var current = group.Volumes[0].Standby is { } standby ? state.Find(standby.Node) : null;
+        if (
+            current is not null
+            && (current.State is NodeState.Suspected or NodeState.Unknown || group.FindProblem(current) is null)
+        )
+            return current.Id;
+        return group.FindBestTarget()?.Id
+            ?? throw new NodeOperationException(
+                "No other node can run its service. Add a node, or loosen its placement."
+            );
+    }
+
+    // A stream to a node that is cut off does not end by itself.
+    private async Task SyncUntilLostAsync(
+        BackupPlan plan,
+        List<Volume> volumes,
+        (NodeId From, NodeId To) nodes,
+        NodeOperationAttempt attempt,
+        CancellationToken ct
+    )
+    {
+        using var stopCts = CancellationTokenSource.CreateLinkedTokenSource(ct);
+        var lost = attempt.WaitUntilAsync(state => FindLost(state) is not null, stopCts.Token);
+        var syncing = SyncAsync(plan, volumes, nodes, attempt, stopCts.Token);
+        await Task.WhenAny(lost, syncing);
+        await stopCts.CancelAsync();
+        await Task.WhenAll(lost, syncing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        if (!syncing.IsCompletedSuccessfully && lost.IsCompletedSuccessfully)
+            throw new NodeOperationException($"Node {FindLost(attempt.State) ?? "of the copy"} is unreachable.");
+        await syncing;
+
+        string? FindLost(Snapshot state) =>
+            ((NodeId[])[nodes.From, nodes.To])
+                .Where(node => state.Find(node)?.State is null or NodeState.Down)
+                .Select(node => state.GetNodeName(node))
+                .FirstOrDefault();
+    }
+
+    private async Task SyncAsync(
+        BackupPlan plan,
+        List<Volume> volumes,
+        (NodeId From, NodeId To) nodes,
+        NodeOperationAttempt attempt,
+        CancellationToken ct
+    )
+    {
+        var (service, syncedAt) = (plan.Service!, _clock.GetUtcNow());
+        var maxPause = service.FileSpec.Standby!.MaxPause ?? StandbyPolicy.DefaultMaxPause;
+        await using var relay = new VolumeCopyRelay();
+        if (await StandbyCalls.ConnectAsync(relay, nodeClient, nodes, volumes, syncedAt, maxPause, ct) is null)
+            await RecordAsync(volume => volume.Standby?.Node == nodes.To ? null : volume.Standby);
+        await VolumeCopyRelay.CopyAheadAsync(() => relay.CopyPassAsync(isFinal: false, progress: null, ct));
+        await relay.CopyPassAsync(isFinal: true, progress: null, ct);
+        await StandbyCalls.CommitAsync(nodeClient, nodes.To, volumes, syncedAt, ct);
+        if (!relay.IsIncremental)
+            await volumeCopies.RefreshAsync(volumes.ConvertAll(volume => VolumeStandby.GetName(volume.Name)), ct);
+        await RecordAsync(volume => volume.FindHome(nodes.To) is null ? new(nodes.To, syncedAt) : null);
+
+        // A failover must not wait for the image, or depend on its registry.
+        if (relay.IsIncremental && plan.Status is { Problem: null } && plan.Status.LastSuccessAt > service.UpdatedAt)
+            return;
+        var state = attempt.State;
+        foreach (
+            var task in state
+                .FindHolders(nodes.From, volumes)
+                .Select(t => createAssignment(state, t))
+                .OfType<AssignedTask>()
+        )
+            await nodeClient.CallAsync(nodes.To, new NodeCommand.PrepareImage(task), ct);
+
+        Task RecordAsync(Func<Volume, VolumeStandby?> getStandby) =>
+            attempt.UpdateAsync(
+                change =>
+                {
+                    foreach (
+                        var volume in volumes.Select(volume => change.Tx.State.FindVolume(volume.Name)).OfType<Volume>()
+                    )
+                        change.Tx.Put(volume with { Standby = getStandby(volume) });
+                },
+                ct
+            );
+    }
+}

@@ -1,0 +1,64 @@
+using Gantry.Manager.NodeCalls;
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Model.Ids;
+using Gantry.Model.NodeOperations;
+using Gantry.Model.Volumes;
+using Gantry.Model.Wire;
+
+namespace Gantry.Manager.Features.VolumeMoves;
+
+/// <summary>The first and the last step of a sync of standby copies, which a move to their node also takes.</summary>
+/// <remarks>Methods throw <see cref="NodeOperationException"/> if a worker cannot be reached, or refuses.</remarks>
+internal static class StandbyCalls
+{
+    public static List<VolumeSpec> GetSpecs(List<Volume> volumes) =>
+        volumes.ConvertAll(v => v.Spec with { Stack = v.Stack });
+
+    /// <param name="maxPause">Null for a move, whose tasks stop instead.</param>
+    /// <returns>The sync that the target has; null if it has no whole copy.</returns>
+    public static async Task<DateTimeOffset?> ConnectAsync(
+        VolumeCopyRelay relay,
+        NodeClient nodeClient,
+        (NodeId From, NodeId To) nodes,
+        List<Volume> volumes,
+        DateTimeOffset syncedAt,
+        TimeSpan? maxPause,
+        CancellationToken ct
+    )
+    {
+        var names = volumes.ConvertAll(volume => volume.Name);
+        var send = new NodeCommand.SendVolumeCopy(names[0], names[1..])
+        {
+            Since = await nodeClient.CallAsync(nodes.To, new NodeCommand.SettleStandby(names), ct),
+            SyncedAt = maxPause is null ? null : syncedAt,
+            MaxPause = maxPause,
+        };
+        await relay.ConnectAsync(
+            nodeClient,
+            nodes,
+            send,
+            () => new NodeCommand.ReceiveStandby(GetSpecs(volumes), syncedAt, relay.IsIncremental),
+            ct
+        );
+        return send.Since;
+    }
+
+    /// <summary>Makes the target apply the sync that it has received.</summary>
+    public static async Task CommitAsync(
+        NodeClient nodeClient,
+        NodeId target,
+        List<Volume> volumes,
+        DateTimeOffset syncedAt,
+        CancellationToken ct
+    )
+    {
+        var commit = new NodeCommand.SettleStandby(volumes.ConvertAll(volume => volume.Name), syncedAt);
+        if (await nodeClient.CallAsync(target, commit, ct) != syncedAt)
+            throw new NodeOperationException(
+                $"Somebody has changed the standby copy of {VolumeMoveTransitions.FormatNames(volumes)}, so it is sent again."
+            )
+            {
+                IsTransient = true,
+            };
+    }
+}

@@ -1,0 +1,31 @@
+using Gantry.Model.Sources;
+
+namespace Gantry.Model.Api;
+
+/// <summary>The git repository that a stack follows, as returned by the API.</summary>
+/// <param name="State">
+/// <c>current</c>: the stack runs the last commit. <c>deploying</c>; <c>paused</c>; <c>unreachable</c>: the last poll
+/// failed. <c>refused</c> and <c>failed</c>: the commit was not accepted, or its deployment failed. <c>held</c>: the stack
+/// was rolled back, deployed or stopped by hand since.
+/// </param>
+/// <param name="Commit">The last commit that was deployed or refused.</param>
+/// <param name="FetchedAt">The end of the last poll. Null until the present leader has made one.</param>
+/// <param name="Problem">Why the state is <c>unreachable</c>, <c>refused</c> or <c>failed</c>.</param>
+/// <param name="Owner">The user whose rights limit its deploys; null for the server's own administrator.</param>
+public sealed record SourceItem(
+    string Stack,
+    string State,
+    GitSettings Settings,
+    GitCommit? Commit,
+    DateTimeOffset? FetchedAt,
+    string? Problem,
+    IReadOnlyList<string> Warnings,
+    string? Owner
+);
+
+/// <summary>Body of <c>PUT /v1/stacks/{name}/source</c>.</summary>
+/// <param name="Credentials">Null keeps the stored ones if the URL is the same.</param>
+/// <param name="HostKey">
+/// The fingerprint of an SSH server's key, <c>SHA256:…</c>. Null keeps the pinned key if the URL is the same.
+/// </param>
+public sealed record PutSourceRequest(GitSettings Settings, GitCredentials? Credentials = null, string? HostKey = null);

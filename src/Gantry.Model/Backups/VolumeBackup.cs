@@ -1,0 +1,54 @@
+namespace Gantry.Model.Backups;
+
+/// <summary>A complete backup of the volumes of one task. The store has a copy of what its repository says about it.</summary>
+/// <param name="Repository">The <see cref="BackupRepository.Name"/>.</param>
+/// <param name="Service">A full name, or <see cref="BackupStatus.Cluster"/> for the cluster's images.</param>
+/// <param name="CreatedAt">When it began. It has everything that was written before.</param>
+/// <param name="Node">The name of the node that had the data.</param>
+public sealed record VolumeBackup(
+    string Id,
+    string Repository,
+    string Stack,
+    string Service,
+    DateTimeOffset CreatedAt,
+    string Node,
+    IReadOnlyList<BackupSnapshot> Snapshots
+)
+{
+    /// <summary>The image that wrote the data.</summary>
+    public string? Image { get; init; }
+
+    /// <summary>The revision of the service.</summary>
+    public int Revision { get; init; }
+
+    /// <summary>Other nodes had data of their own in volumes of the same names.</summary>
+    public bool IsPerNode { get; init; }
+
+    /// <summary>Null if it was never drilled.</summary>
+    public DrillResult? Drill { get; init; }
+
+    /// <summary>Tells apart the backups of equally named volumes; empty if there is only one of each.</summary>
+    public string CopyName => IsPerNode ? Node : "";
+
+    /// <summary>Whether the other one is an earlier or later backup of the same data.</summary>
+    public bool HasSameVolumes(VolumeBackup other) =>
+        (Service, CopyName) == (other.Service, other.CopyName)
+        && Snapshots.Select(s => s.Volume).ToHashSet().SetEquals(other.Snapshots.Select(s => s.Volume));
+}
+
+/// <summary>One volume of a <see cref="VolumeBackup"/>, or the output of its dump command.</summary>
+/// <param name="Id">restic's ID of the snapshot.</param>
+/// <param name="AddedBytes">What the storage did not have before, after compression.</param>
+public sealed record BackupSnapshot(string Volume, string Id, long Files, long Bytes, long AddedBytes)
+{
+    /// <summary>The only file in the snapshot of a dump.</summary>
+    public const string DumpFile = "dump";
+
+    /// <summary>The volume is then the name of the task, followed by <c>.dump</c>.</summary>
+    public bool IsDump { get; init; }
+}
+
+/// <summary>How a test restore of a backup has ended.</summary>
+/// <param name="Duration">From the start of the restore to the end of the check.</param>
+/// <param name="Problem">Null if it has passed.</param>
+public sealed record DrillResult(DateTimeOffset At, TimeSpan Duration, string? Problem = null);

@@ -1,0 +1,34 @@
+namespace Gantry.Model.Sources;
+
+/// <summary>Which files of a git repository a stack follows, and how they are deployed.</summary>
+/// <param name="Url"><c>https://HOST/PATH</c>, <c>ssh://USER@HOST/PATH</c> or <c>USER@HOST:PATH</c>, without a password.</param>
+public sealed record GitSettings(string Url)
+{
+    public static readonly TimeSpan DefaultInterval = TimeSpan.FromMinutes(1);
+
+    /// <summary>A branch or a tag. Null: the default branch.</summary>
+    public string? Ref { get; init; }
+
+    /// <summary>The time between two polls, 5 s to a day. Null: a minute.</summary>
+    public TimeSpan? Interval { get; init; }
+
+    /// <summary>The compose files, relative to the root of the repository. Null: those with the default names.</summary>
+    public IReadOnlyList<string>? Files { get; init; }
+
+    /// <summary>The files with variables. Null: <c>.env</c> in the project directory.</summary>
+    public IReadOnlyList<string>? EnvFiles { get; init; }
+
+    public IReadOnlyList<string>? Profiles { get; init; }
+
+    /// <summary>Null: the folder of the first compose file.</summary>
+    public string? ProjectDirectory { get; init; }
+
+    /// <summary>Keeps the services that a commit removes from the files.</summary>
+    public bool KeepsServices { get; init; }
+
+    /// <summary>Refuses a commit that has warnings.</summary>
+    public bool IsStrict { get; init; }
+
+    /// <summary>The allow rules (<c>FIELD=VALUE</c>) that an operator has given to the repository.</summary>
+    public IReadOnlyList<string>? AllowRules { get; init; }
+}

@@ -1,0 +1,249 @@
+using Gantry.Model.Backups;
+using Gantry.Model.Backups.Restic;
+using Gantry.Model.Files;
+using Gantry.Model.Wire;
+using Gantry.Worker.Docker.Wire;
+using Gantry.Worker.Tasks;
+using Gantry.Worker.Volumes.Files;
+
+namespace Gantry.Worker.Volumes.Backups;
+
+/// <summary>Runs one <see cref="NodeCommand.BackUpVolumes"/>. See decision 0061.</summary>
+internal sealed class VolumeUploader(
+    TaskRunnerContext context,
+    NodeCommand.BackUpVolumes command,
+    ResticClient restic,
+    TimeProvider time
+)
+{
+    private ContainerPauser Pauser => context.VolumeContents.Pauser;
+
+    /// <returns>A warning about the pause; null if there is none.</returns>
+    public Task<string?> RunAsync(CancellationToken ct) => context.Volumes.Transfers.RunAsync(command.Names, async () =>
+        {
+            if (command.Dump is { } dump)
+            {
+                using var folder = new ScratchFolder(restic.WorkFolder);
+                await new DumpWriter(context.Engine, Pauser).WriteAsync(dump, folder.DataPath, ct);
+                await UploadAsync(restic, dump.Name, SnapshotTag.Dump, new Source(folder.Path), ct);
+            }
+
+            var found = await Task.WhenAll(command.Names.Select(name => context.Volumes.GetCurrentAsync(name, ct)));
+            return found is [] ? null
+                : found.All(volume => VolumeFolder.Find(volume) is { HasPlainData: true })
+                    ? await SavePlainAsync(found, ct)
+                : await SaveThroughEngineAsync(found, ct);
+        });
+
+    private async Task<string?> SavePlainAsync(VolumeDetails[] found, CancellationToken ct)
+    {
+        if (await (command.MaxPause is null ? TrySaveLiveAsync(found, ct) : TrySaveIdleAsync(found, ct)))
+            return null;
+        using var copies = new VolumeSnapshotSet(Pauser, context.ClusterId, time);
+        if (await copies.TryCreateAsync(found, command.MaxPause, ct) is not { } obstacle)
+        {
+            foreach (var (volume, copy) in found.Zip(copies.Snapshots))
+                await UploadAsync(restic, volume.Name, SnapshotTag.Volume, new Source(copy.Path), ct);
+            return null;
+        }
+
+        if (command.MaxPause is not { } limit)
+            throw new IOException(
+                $"On this node, restic cannot safely read a volume that is in use. {obstacle} Free some space, or set 'pause: true'."
+            );
+        await SaveInTwoPassesAsync(found, limit, ct);
+        return $"The containers were paused while the last changes were uploaded. {obstacle}";
+    }
+
+    /// <returns>False if the kernel cannot keep restic from following the links that a container makes meanwhile.</returns>
+    private async Task<bool> TrySaveLiveAsync(VolumeDetails[] found, CancellationToken ct)
+    {
+        foreach (var volume in found)
+        {
+            var folder = VolumeFolder.GetPlain(volume);
+            using var view = LinkFreeView.TryOpen(folder.ParentPath);
+            if (view is null)
+                return false;
+            var source = await FlushAsync(volume, ct);
+            await UploadAsync(restic, volume.Name, SnapshotTag.Volume, source with { View = view.Path }, ct);
+            await TouchAsync(volume, source, ct);
+        }
+
+        return true;
+    }
+
+    /// <summary>Saves volumes that nothing writes to. They show one moment without a copy or a pause.</summary>
+    /// <returns>False if one has changed shortly before, or meanwhile. The next snapshots then replace these.</returns>
+    private async Task<bool> TrySaveIdleAsync(VolumeDetails[] found, CancellationToken ct)
+    {
+        var idle = new List<(VolumeDetails Volume, Source Source, UInt128 Digest)>();
+        foreach (var volume in found)
+        {
+            var source = await FlushAsync(volume, ct);
+            if (await FindDigestAsync(volume, source, ct) is not { } digest)
+                return false;
+            idle.Add((volume, source with { IsIdle = true }, digest));
+        }
+
+        foreach (var (volume, source, _) in idle)
+        {
+            using var view = LinkFreeView.TryOpen(source.Folder);
+            if (view is null)
+                return false;
+            try
+            {
+                await UploadAsync(restic, volume.Name, SnapshotTag.Volume, source with { View = view.Path }, ct);
+            }
+            catch (ResticException ex) when (ex.IsIncomplete)
+            {
+                return false;
+            }
+        }
+
+        var digests = await Task.WhenAll(idle.Select(part => FindDigestAsync(part.Volume, part.Source, ct)));
+        return digests.SequenceEqual(idle.Select(part => (UInt128?)part.Digest));
+    }
+
+    private async Task SaveInTwoPassesAsync(VolumeDetails[] found, TimeSpan limit, CancellationToken ct)
+    {
+        var sources = new List<Source>();
+        foreach (var volume in found)
+        {
+            var source = await FlushAsync(volume, ct);
+            using var view = LinkFreeView.TryOpen(source.Folder);
+            try
+            {
+                var draft = await UploadAsync(
+                    restic,
+                    volume.Name,
+                    SnapshotTag.Draft,
+                    source with
+                    {
+                        View = view?.Path,
+                    },
+                    ct
+                );
+                source = source with { Parent = source.FlushedAt == FileTimes.Unreliable ? null : draft };
+            }
+            catch (ResticException ex) when (ex.IsIncomplete)
+            {
+                // Files have changed while they were read. Their data is uploaded, so the pause only takes longer.
+            }
+
+            await TouchAsync(volume, source, ct);
+            sources.Add(source);
+        }
+
+        var urgent = restic with
+        {
+            IsLowPriority = false,
+            Repository = restic.Repository with { UploadBytesPerSecond = null },
+        };
+        await Pauser.RunAsync(
+            command.Names,
+            limit,
+            async pause =>
+            {
+                foreach (var (volume, source) in found.Zip(sources))
+                    await UploadAsync(urgent, volume.Name, SnapshotTag.Volume, source, pause.Ended);
+            },
+            ct
+        );
+        foreach (var (volume, source) in found.Zip(sources))
+            await TouchAsync(volume, source, ct);
+    }
+
+    private async Task<string?> SaveThroughEngineAsync(VolumeDetails[] found, CancellationToken ct)
+    {
+        using var folder = new ScratchFolder(restic.WorkFolder);
+        await Pauser.RunAsync(command.Names, command.MaxPause, pause => CopyAllAsync(pause.Ended), ct);
+        foreach (var volume in found)
+            await UploadAsync(restic, volume.Name, SnapshotTag.Volume, new Source($"{folder.Path}/{volume.Name}"), ct);
+        return command.MaxPause is null
+            ? null
+            : "The containers were paused while all files were copied, because only Docker can read them.";
+
+        async Task CopyAllAsync(CancellationToken token)
+        {
+            foreach (var volume in found)
+            {
+                var copy = Directory.CreateDirectory($"{folder.Path}/{volume.Name}/{ResticClient.DataFolder}");
+                using var root = FolderHandle.Open(copy.FullName);
+                await context.VolumeContents.ReadAsync(
+                    volume,
+                    tar =>
+                        BlockingStream.RunAsync(
+                            new DiskReserveStream(tar, new DriveInfo(folder.Path), share: 1),
+                            archive => new FolderTarReader(archive).Extract(root, token),
+                            token
+                        ),
+                    token
+                );
+            }
+        }
+    }
+
+    private Task<Source> FlushAsync(VolumeDetails volume, CancellationToken ct) =>
+        BlockingStream.RunAsync(
+            Stream.Null,
+            _ =>
+            {
+                var folder = VolumeFolder.GetPlain(volume);
+                using var root = folder.OpenData();
+
+                // The kernel takes the times of files from this clock.
+                var flushedAt = FileTimes.Flush(root, TimeProvider.System);
+                var parent = flushedAt == FileTimes.Unreliable ? null : command.Parents.GetValueOrDefault(volume.Name);
+                return new Source(folder.ParentPath, Parent: parent, FlushedAt: flushedAt);
+            },
+            ct
+        );
+
+    private static async Task<UInt128?> FindDigestAsync(VolumeDetails volume, Source source, CancellationToken ct)
+    {
+        if (source.FlushedAt == FileTimes.Unreliable)
+            return null;
+        using var root = VolumeFolder.GetPlain(volume).OpenData();
+        return await BlockingStream.RunAsync(
+            Stream.Null,
+            _ => FileTimes.FindSettledDigest(root, source.FlushedAt, ct),
+            ct
+        );
+    }
+
+    private static async Task TouchAsync(VolumeDetails volume, Source source, CancellationToken ct)
+    {
+        if (source.FlushedAt == FileTimes.Unreliable)
+            return;
+        using var root = VolumeFolder.GetPlain(volume).OpenData();
+        await BlockingStream.RunAsync(Stream.Null, _ => FileTimes.TouchUnsettled(root, source.FlushedAt, ct), ct);
+    }
+
+    private Task<string> UploadAsync(
+        ResticClient client,
+        string name,
+        string kind,
+        Source source,
+        CancellationToken ct
+    ) =>
+        client.BackUpAsync(
+            Path.Combine(source.Folder, ResticClient.DataFolder),
+            source.View,
+            [
+                .. command.Options,
+                $"--host={name}",
+                $"--tag={SnapshotTag.Kind}={kind}{(source.IsIdle ? $",{SnapshotTag.Idle}=true" : "")}",
+                source.Parent is { } parent ? $"--parent={parent}" : "--force",
+            ],
+            ct
+        );
+
+    /// <param name="Parent">A snapshot whose unchanged files need not be read. Null reads all.</param>
+    private sealed record Source(
+        string Folder,
+        string? View = null,
+        string? Parent = null,
+        long FlushedAt = FileTimes.Unreliable,
+        bool IsIdle = false
+    );
+}

@@ -1,0 +1,111 @@
+using System.Globalization;
+using Gantry.Model.Files;
+using Gantry.Model.Volumes;
+using Gantry.Model.Wire;
+using Gantry.Worker.Volumes.Files;
+
+namespace Gantry.Worker.Volumes.Standbys;
+
+/// <summary>
+/// The standby copy of one volume on this node's disk. A sync is stored beside it, and applied only when it is
+/// complete. Applying it can be repeated from any point, so a crash never leaves a mix of two syncs.
+/// </summary>
+/// <remarks>Methods block, and throw <see cref="IOException"/>.</remarks>
+internal sealed class StandbyCopy(VolumeFolder folder)
+{
+    private readonly string _statePath = Path.Combine(folder.ParentPath, "gantry-standby.json");
+
+    /// <summary>Has a whole copy in a folder, or else the changes in a file for each pass.</summary>
+    private readonly string _incoming = Path.Combine(folder.ParentPath, "gantry-sync");
+
+    public VolumeFolder Folder => folder;
+
+    public StandbyState State
+    {
+        get => File.Exists(_statePath) ? JsonWithoutDefaults.Read<StandbyState>(File.ReadAllBytes(_statePath)) : new();
+        set => DurableFile.Write(_statePath, JsonWithoutDefaults.WriteBytes(value));
+    }
+
+    private string WholeCopyPath => Path.Combine(_incoming, "whole");
+
+    /// <summary>Stores one pass of a sync, and flushes it.</summary>
+    /// <param name="number">From 1.</param>
+    /// <returns>Whether it was the final pass.</returns>
+    public bool ReceivePass(Stream pass, int number, bool isIncremental, CancellationToken ct)
+    {
+        using var root = FolderHandle.Open(
+            Directory.CreateDirectory(isIncremental ? _incoming : WholeCopyPath).FullName
+        );
+        using var receiver = new FolderSyncReceiver(root);
+        using var file = isIncremental ? File.Create(Path.Combine(_incoming, $"{number}")) : null;
+        var isFinal = file is null
+            ? receiver.ReceivePass(new BinaryReader(pass), ct)
+            : FolderSyncJournal.CopyPass(pass, file);
+        file?.Flush();
+        root.FlushFileSystem();
+        return isFinal;
+    }
+
+    /// <summary>Returns the bytes by which the passes that were received can make the copy grow.</summary>
+    public long MeasureChanges() => new DirectoryInfo(_incoming).GetFiles().Sum(pass => pass.Length);
+
+    /// <summary>Applies the sync that was received, if it is this one. Deletes any other.</summary>
+    public void Settle(DateTimeOffset? committed, CancellationToken ct)
+    {
+        if (State is { Received: { } received } state)
+        {
+            if (state.IsCommitted || received == committed)
+            {
+                State = state with { IsCommitted = true };
+                State = TryApply(ct) ? new(received, Digest: ComputeDigest(ct)) : new();
+            }
+            else
+            {
+                State = state with { Received = null };
+            }
+        }
+
+        ScratchFolder.Delete(_incoming);
+    }
+
+    /// <summary>Whether somebody has changed the files since the last sync. It reads no content.</summary>
+    public bool HasChanged(CancellationToken ct) =>
+        State is { InstalledInode: null, Digest: { } digest } && digest != ComputeDigest(ct);
+
+    private string ComputeDigest(CancellationToken ct)
+    {
+        using var root = folder.OpenData();
+        return $"{FolderDigest.Compute(root, ct):x32}";
+    }
+
+    /// <returns>False if somebody has changed the copy, so that it must be sent again.</returns>
+    private bool TryApply(CancellationToken ct)
+    {
+        if (Directory.Exists(WholeCopyPath))
+        {
+            ScratchFolder.Delete(folder.DataPath);
+            LibC.Check(LibC.Rename(WholeCopyPath, folder.DataPath), "rename", WholeCopyPath);
+        }
+
+        using var root = folder.OpenData();
+        using var receiver = new FolderSyncReceiver(root);
+        try
+        {
+            foreach (var path in Directory.GetFiles(_incoming).OrderBy(GetPassNumber))
+            {
+                using (var pass = new BinaryReader(File.OpenRead(path)))
+                    receiver.ReceivePass(pass, ct);
+                root.FlushFileSystem();
+                DurableFile.Delete(path);
+            }
+        }
+        catch (InvalidDataException)
+        {
+            return false;
+        }
+
+        return true;
+    }
+
+    private static int GetPassNumber(string path) => int.Parse(Path.GetFileName(path), CultureInfo.InvariantCulture);
+}

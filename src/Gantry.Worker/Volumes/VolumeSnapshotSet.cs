@@ -1,0 +1,55 @@
+using Gantry.Model.Faults;
+using Gantry.Worker.Docker.Wire;
+
+namespace Gantry.Worker.Volumes;
+
+/// <summary>Temporary copies of the volumes of one task, from one moment. See decision 0060.</summary>
+internal sealed class VolumeSnapshotSet(ContainerPauser pauser, string clusterId, TimeProvider time) : IDisposable
+{
+    private readonly List<VolumeSnapshot> _snapshots = [];
+
+    /// <summary>One for each volume, in order.</summary>
+    public IReadOnlyList<VolumeSnapshot> Snapshots => _snapshots;
+
+    /// <summary>Makes the copies. The caller must hold the transfer locks of the volumes.</summary>
+    /// <param name="maxPause">Null pauses nothing, so the copies are not from one moment.</param>
+    /// <returns>Why this node cannot hold copies of these volumes; null if they were made.</returns>
+    /// <exception cref="InvalidDataException">The pause took too long, or did not hold.</exception>
+    public async Task<string?> TryCreateAsync(
+        IReadOnlyList<VolumeDetails> volumes,
+        TimeSpan? maxPause,
+        CancellationToken ct
+    )
+    {
+        try
+        {
+            foreach (var volume in volumes)
+                _snapshots.Add(await VolumeSnapshot.StartAsync(volume, clusterId, time, ct));
+
+            // These have changed while the others were copied.
+            foreach (var snapshot in _snapshots.SkipLast(1))
+                await snapshot.CopyAheadAsync(ct);
+        }
+        catch (IOException ex)
+        {
+            Dispose();
+            return ex.Message;
+        }
+
+        await pauser.RunAsync([.. volumes.Select(volume => volume.Name)], maxPause, CompleteAsync, ct);
+        return null;
+    }
+
+    /// <summary>Deletes the copies.</summary>
+    public void Dispose()
+    {
+        _snapshots.ForEach(snapshot => snapshot.Dispose());
+        _snapshots.Clear();
+    }
+
+    private Task CompleteAsync(VolumePause pause)
+    {
+        Failpoint.Hit("backup.paused");
+        return Task.WhenAll(_snapshots.Select(snapshot => snapshot.CompleteAsync(pause.Ended)));
+    }
+}

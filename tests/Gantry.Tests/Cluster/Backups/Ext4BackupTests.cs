@@ -1,0 +1,162 @@
+using System.Diagnostics;
+using System.IO.MemoryMappedFiles;
+using System.Security.Cryptography;
+using Gantry.Cli.Output;
+using Gantry.Model.Threading;
+using Gantry.Tests.Cluster.Simulation;
+using Gantry.Tests.Testing;
+
+namespace Gantry.Tests.Cluster.Backups;
+
+/// <summary>Backups on a real ext4 file system of 32 MiB.</summary>
+[Collection(nameof(InProcess))]
+[Trait(Needs.Name, Needs.Root)]
+public sealed class Ext4BackupTests : IAsyncLifetime
+{
+    private const int MostOfTheDisk = 16 << 20;
+
+    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-disk-");
+
+    private string Disk => $"{_folder}/disk";
+
+    public ValueTask InitializeAsync() =>
+        RunAsync(
+            "mkdir disk; truncate -s 32M image; mkfs.ext4 -q -m 0 image; mount -o loop image disk; rmdir disk/lost+found"
+        );
+
+    public async ValueTask DisposeAsync()
+    {
+        await RunAsync("umount --lazy disk");
+        _folder.Delete(recursive: true);
+    }
+
+    [Fact]
+    public async Task Without_room_for_a_copy_two_passes_save_the_moment_of_the_pause_also_of_a_mapped_file()
+    {
+        await using var shop = await Shop.StartAsync(
+            "{backup: {schedule: '@yearly', pause: true, volumes: [data]}}",
+            nodes: 1,
+            volumesFolder: Disk
+        );
+        await File.WriteAllBytesAsync(
+            shop.Home.GetVolumePath("shop_data", "ballast"),
+            new byte[MostOfTheDisk],
+            TestContext.Current.CancellationToken
+        );
+        await using var file = File.Open(
+            shop.Home.GetVolumePath("shop_data", "order"),
+            FileMode.Open,
+            FileAccess.ReadWrite,
+            FileShare.ReadWrite
+        );
+        using var mapping = MemoryMappedFile.CreateFromFile(
+            file,
+            null,
+            0,
+            MemoryMappedFileAccess.ReadWrite,
+            HandleInheritability.None,
+            leaveOpen: true
+        );
+        using var page = mapping.CreateViewAccessor();
+
+        // The worker inspects a volume just before it decides whether that is idle.
+        shop.Home.Engine.Gate.Duration = _ =>
+        {
+            Directory.SetLastWriteTimeUtc(shop.Home.GetVolumePath("shop_data", ""), DateTime.UnixEpoch);
+            return TimeSpan.Zero;
+        };
+        shop.Home.Engine.Gate.Fault = call =>
+        {
+            // The second write finds the page dirty, and so changes no time of the file.
+            if (call.Operation is "pause container" or "resume container")
+                page.Write(0, (byte)call.Operation[0]);
+            return null;
+        };
+
+        await shop.BackUpAsync();
+        Assert.Equal("pirst", await shop.RunAsync("backup cat shop_data order"));
+        shop.Home.Engine.Gate.Fault = _ => null;
+        await shop.BackUpAsync();
+
+        Assert.Equal("rirst", await shop.RunAsync("backup cat shop_data order"));
+        Assert.Equal(2, Directory.GetFiles($"{shop.Repository}/snapshots").Length);
+        Assert.Contains("volume.long_pause", await shop.RunAsync("events"), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Idle_volumes_are_saved_without_a_pause_unless_they_change_meanwhile()
+    {
+        await using var shop = await Shop.StartAsync(
+            "{backup: {schedule: '@yearly', pause: true, keep: 1}}",
+            nodes: 1,
+            volumesFolder: Disk
+        );
+        var wasPaused = true;
+        shop.Home.Engine.Gate.Fault = call =>
+        {
+            wasPaused |= call.Operation == "pause container";
+            return null;
+        };
+
+        // Files count as idle a few seconds after their last change, by the kernel's clock.
+        for (var round = 0; wasPaused; round++)
+        {
+            Assert.True(round < 20, "Each backup has paused the service.");
+            wasPaused = false;
+            await shop.BackUpAsync();
+        }
+
+        Assert.Equal("first", await shop.RunAsync("backup cat shop_data order"));
+
+        // The first volume has been read by then, and the second one has not.
+        using var watcher = new FileSystemWatcher($"{shop.Repository}/snapshots") { EnableRaisingEvents = true };
+        watcher.Created += (_, _) =>
+        {
+            watcher.EnableRaisingEvents = false;
+            shop.Write("second");
+        };
+        await shop.BackUpAsync();
+
+        Assert.Equal("second", await shop.RunAsync("backup cat shop_data order"));
+        Assert.Equal("second", await shop.RunAsync("backup cat shop_log order"));
+        Assert.Equal(2, Directory.GetFiles($"{shop.Repository}/snapshots").Length);
+    }
+
+    [Fact]
+    public async Task A_full_disk_on_the_manager_fails_the_backup_by_name_and_keeps_the_earlier_one()
+    {
+        await using var shop = await Shop.StartAsync(
+            "{backup: {schedule: '@yearly', keep: 1, volumes: [data]}}",
+            nodes: 1
+        );
+        Directory.CreateSymbolicLink($"{shop.Home.Settings.DataDirectory}/backups", Disk);
+        await shop.BackUpAsync();
+        shop.Write("second");
+        await File.WriteAllBytesAsync(
+            shop.Home.GetVolumePath("shop_data", "large"),
+            RandomNumberGenerator.GetBytes(2 * MostOfTheDisk),
+            TestContext.Current.CancellationToken
+        );
+
+        Assert.Contains(
+            "Free some disk space",
+            await shop.RunAsync("backup run shop_db", ExitCode.Error),
+            StringComparison.Ordinal
+        );
+
+        Assert.Equal("first", await shop.RunAsync("backup cat shop_data order"));
+    }
+
+    private async ValueTask RunAsync(string script)
+    {
+        var start = new ProcessStartInfo("sh", ["-ec", script]) { WorkingDirectory = _folder.FullName };
+        var result = await ChildProcess.RunAsync(
+            start,
+            Stream.Null,
+            TimeSpan.FromMinutes(1),
+            TimeProvider.System,
+            CancellationToken.None
+        );
+        Assert.True(result.IsOk, result.Errors);
+    }
+}

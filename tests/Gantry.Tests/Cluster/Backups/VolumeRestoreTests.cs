@@ -1,0 +1,152 @@
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Tests.Cluster.Simulation;
+
+namespace Gantry.Tests.Cluster.Backups;
+
+/// <summary><c>gantry backup restore</c>, with the real restic.</summary>
+[Collection(nameof(InProcess))]
+public sealed class VolumeRestoreTests
+{
+    private const string Policy = "{backup: {schedule: '@yearly', pause: true}}";
+
+    [Fact]
+    public async Task A_restore_as_of_a_time_restarts_the_service_on_exactly_those_files_and_keeps_what_it_replaces()
+    {
+        await using var shop = await Shop.StartAsync(Policy);
+        await shop.BackUpAsync();
+        await shop.Cluster.SkipAsync(TimeSpan.FromMinutes(10));
+        shop.Write("second");
+        await shop.BackUpAsync();
+        await File.WriteAllTextAsync(
+            shop.Home.GetVolumePath("shop_data", "later"),
+            "x",
+            TestContext.Current.CancellationToken
+        );
+        var seen = new List<string>();
+        shop.Cluster.StartedOrEnded += container =>
+            seen.Add($"{container.IsRunning} {string.Join(' ', Shop.Read(shop.Home))}");
+
+        await shop.RunAsync("backup restore shop_db --at 5m --yes");
+
+        Assert.Equal(["False second second", "True first first"], seen);
+        Assert.False(File.Exists(shop.Home.GetVolumePath("shop_data", "later")));
+        var kept = Assert.Single(Shop.ListVolumes(shop.Home), name =>
+            name.StartsWith("shop_data.", StringComparison.Ordinal)
+        );
+        Assert.True(File.Exists(shop.Home.GetVolumePath(kept, "later")));
+    }
+
+    [Fact]
+    public async Task One_file_or_another_name_leaves_the_service_running()
+    {
+        await using var shop = await Shop.StartAsync(Policy, nodes: 1);
+        var path = shop.Home.GetVolumePath("shop_data", "a/[b]*");
+        Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+        await File.WriteAllTextAsync(path, "old", TestContext.Current.CancellationToken);
+        await shop.BackUpAsync();
+        await File.WriteAllTextAsync(path, "new", TestContext.Current.CancellationToken);
+        shop.Write("second");
+        var containers = shop.Cluster.ListContainerIds();
+
+        await shop.RunAsync("backup restore shop_data --path a/[b]* --yes");
+        await shop.RunAsync("backup restore shop --as copy");
+
+        Assert.Equal("old", await File.ReadAllTextAsync(path, TestContext.Current.CancellationToken));
+        Assert.Equal(["second", "second"], Shop.Read(shop.Home));
+        var kept = Assert.Single(Shop.ListVolumes(shop.Home), name =>
+            name.StartsWith("shop_data.", StringComparison.Ordinal)
+        );
+        Assert.Equal(
+            "new",
+            await File.ReadAllTextAsync(shop.Home.GetVolumePath(kept, "[b]*"), TestContext.Current.CancellationToken)
+        );
+        Assert.Equal(containers, shop.Cluster.ListContainerIds());
+        Assert.Contains(
+            "has no file",
+            await shop.RunAsync("backup restore shop_data --path nope --yes", ExitCode.Error),
+            StringComparison.Ordinal
+        );
+        Assert.Contains(
+            "exists already",
+            await shop.RunAsync("backup restore shop_log --as copy_data", ExitCode.Error),
+            StringComparison.Ordinal
+        );
+        await shop.Cluster.DeployAsync(
+            "copy",
+            "services: {db: {image: db, volumes: ['data:/d']}}\nvolumes: {data: {}}"
+        );
+        Assert.Equal("first", Assert.Single(shop.Cluster.RunningContainers("copy_db")).ReadFile("/d/order"));
+    }
+
+    [Fact]
+    public async Task A_damaged_repository_fails_the_restore_the_drill_and_the_check_that_follows_and_changes_no_volume()
+    {
+        await using var shop = await Shop.StartAsync(Policy);
+        await shop.BackUpAsync();
+        shop.Write("second");
+        var containers = shop.Cluster.ListContainerIds();
+        foreach (var pack in Directory.GetFiles($"{shop.Repository}/data", "*", SearchOption.AllDirectories))
+            File.Delete(pack);
+
+        await shop.RunAsync("backup restore shop_db --yes", ExitCode.Error);
+        await shop.RunAsync("backup restore shop_data --as other", ExitCode.Error);
+        await shop.RunAsync("backup verify shop_db", ExitCode.Error);
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(containers, shop.Cluster.ListContainerIds());
+        Assert.Equal(["second", "second"], Shop.Read(shop.Home));
+        Assert.Equal(["shop_data", "shop_log"], shop.Cluster.Nodes.SelectMany(Shop.ListVolumes));
+        Assert.Equal(
+            ["backup_failed shop StoreProblem", "drill_failed shop_db Failed"],
+            await shop.Cluster.ListConditionsAsync()
+        );
+    }
+
+    [Fact]
+    public async Task A_restored_manager_fails_over_to_a_backup_that_is_newer_than_its_state()
+    {
+        await using var shop = await Shop.StartAsync(Policy);
+        var (manager, archive) = (shop.Cluster["one"], await shop.Cluster.BackUpAsync());
+        await shop.BackUpAsync();
+        shop.Home.PowerOff();
+        await manager.StopAsync();
+        await manager.StartAsync(archive);
+        await shop.RunAsync("cluster confirm-restore --force --yes");
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromMinutes(3));
+
+        await shop.RunAsync("volume failover shop_data --yes");
+
+        Assert.Equal(manager, Assert.Single(shop.Cluster.RunningContainers("shop_db")).Node);
+        Assert.Equal(["first", "first"], Shop.Read(manager));
+    }
+
+    [Fact]
+    public async Task The_last_good_backup_is_one_that_exists_also_after_a_restore_of_the_manager_or_a_removal()
+    {
+        await using var shop = await Shop.StartAsync("{backup: {schedule: '@yearly', keep: 2}}", nodes: 1);
+        await shop.BackUpAsync();
+        var (cluster, archive) = (shop.Cluster, await shop.Cluster.BackUpAsync());
+        var (older, newer) = (await shop.BackUpAsync(), await shop.BackUpAsync());
+        await shop.Home.StopAsync();
+        await shop.Home.StartAsync(archive);
+        var backups = await shop.ListBackupsAsync();
+
+        await ExpectLastGoodAsync(newer);
+        await shop.RunAsync($"backup rm {newer} --yes");
+        await ExpectLastGoodAsync(older);
+        await shop.RunAsync($"backup rm {older} --yes");
+        await ExpectLastGoodAsync(id: null);
+
+        async Task ExpectLastGoodAsync(string? id)
+        {
+            var status = (await cluster.GetAsync<ClusterStatus>("cluster status")).Backups.Single(b =>
+                b.Name == "shop_db"
+            );
+            Assert.Equal(
+                (id, backups.Find(backup => backup.Id == id)?.CreatedAt, null),
+                (status.Locations.SingleOrDefault(), status.LastSuccessAt, status.Problem)
+            );
+        }
+    }
+}

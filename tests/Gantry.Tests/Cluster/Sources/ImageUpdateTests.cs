@@ -1,0 +1,59 @@
+using Gantry.Model.Deployments;
+using Gantry.Tests.Cluster.Simulation;
+using Gantry.Tests.Worker.Docker.Simulated;
+
+namespace Gantry.Tests.Cluster.Sources;
+
+/// <summary>Services that follow the tag of their image.</summary>
+[Collection(nameof(InProcess))]
+public sealed class ImageUpdateTests
+{
+    private const string Compose = """
+        services:
+          web: {image: app, healthcheck: {test: check, interval: 1s, retries: 1}, x-gantry: {image_update: {action: deploy}}}
+          api: {image: app, x-gantry: {image_update: {}}}
+          db: {image: app}
+        """;
+
+    [Fact]
+    public async Task A_new_image_is_deployed_or_only_notified_and_one_that_was_rolled_back_is_not_tried_again()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await using var alerts = await AlertReceiver.StartAsync(cluster);
+        cluster["one"].Engine.AddRemoteImage("app", VersionedApp.Healthy);
+        await cluster.DeployAsync("shop", Compose);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        var first = cluster.ListContainerIds();
+        await PublishAsync(VersionedApp.Healthy);
+        Assert.Equal(first, cluster.ListContainerIds());
+        Assert.Empty(alerts.Keys);
+
+        await PublishAsync(VersionedApp.Healthy with { Content = "2" });
+        Assert.Equal(
+            ["shop_web"],
+            cluster
+                .RunningContainers()
+                .ExceptBy(first, container => container.Id)
+                .Select(container => container.Service)
+        );
+        Assert.Equal(["image_outdated shop_api"], alerts.Keys);
+
+        var second = cluster.ListContainerIds();
+        await PublishAsync(VersionedApp.Unhealthy with { Content = "3" });
+        await PublishAsync(VersionedApp.Unhealthy with { Content = "3" });
+        Assert.Equal(second, cluster.ListContainerIds());
+        Assert.Single(await cluster.ListAsync<Deployment>("deployment ls"), deployment =>
+            deployment.State == DeploymentState.Failed
+        );
+
+        await PublishAsync(VersionedApp.Healthy with { Content = "4" });
+        Assert.Equal(["image_outdated shop_api Overdue"], await cluster.ListConditionsAsync());
+
+        async Task PublishAsync(SimulatedImage image)
+        {
+            cluster["one"].Engine.AddRemoteImage("app", image);
+            await cluster.SkipAsync(TimeSpan.FromDays(1));
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(40));
+        }
+    }
+}
