@@ -300,6 +300,13 @@ public sealed class PageActionTests
         await _browser.OpenAsync($"deployments/{deployment}");
         await Button("Promote").WaitForAsync();
         Assert.Equal(0, await Button("Resume").CountAsync());
+
+        // The phases of a task are shown only until its deployment ends, and this one waits.
+        await Page.Locator(".task-line")
+            .Filter(new() { HasText = "ready after" })
+            .Locator(".step-done")
+            .GetByText("healthy")
+            .First.WaitForAsync();
         _problems.AddRange(await _browser.InspectAsync("rollout"));
         await Button("Promote").ClickAsync();
         await Page.GetByText("canary at 100 %, continues after 600 s").WaitForAsync();

@@ -24,6 +24,7 @@ public sealed class PageTests
             image: busybox:1.36
             init: true
             command: sleep 100000
+            stop_grace_period: 10m
             volumes: ["data:/data"]
           report:
             image: busybox:1.36
@@ -100,12 +101,9 @@ public sealed class PageTests
             .WaitForAsync();
         await Button("Deploy 4 changes").ClickAsync();
         await Heading("shop revision 1").WaitForAsync();
-        await page.Locator(".task-line")
-            .Filter(new() { HasText = "ready after" })
-            .Locator(".step-done")
-            .GetByText("healthy")
-            .First.WaitForAsync();
         await State("succeeded").WaitForAsync();
+        await Heading("Tasks when it finished").WaitForAsync();
+        await page.Locator(".task-line").Filter(new() { HasText = "ready after" }).First.WaitForAsync();
 
         // A version that cannot work is rolled back, and the page says why.
         await browser.OpenAsync("deploy/shop");
@@ -223,12 +221,23 @@ public sealed class PageTests
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Delete copy" }).ClickAsync();
         await page.GetByText("stale copy on").WaitForAsync(new() { State = WaitForSelectorState.Detached });
 
+        // A stopped process holds the drain until the page has shown it.
+        var engine = cluster.Lab.Machines[1].Engine;
+        var database = "";
+        await Eventually.HoldsAsync(
+            async ct => (database = (await engine.RunDockerAsync(ct, "ps", "-qf", "name=shop-db")).Trim()).Length > 0,
+            Eventually.WaitTimeout,
+            () => cluster.FormatDiagnosticsAsync("the database runs on m2"),
+            Ct
+        );
+        await engine.RunDockerAsync(Ct, "exec", database, "killall", "-STOP", "sleep");
         await browser.OpenAsync("nodes/m2");
         await Button("Drain").ClickAsync();
         await page.GetByText("The data of shop_db is on this node only").WaitForAsync();
         problems.AddRange(await browser.InspectAsync("busy-dialog"));
         await page.GetByRole(AriaRole.Dialog).GetByRole(AriaRole.Button, new() { Name = "Drain" }).ClickAsync();
         await Heading("still to leave").WaitForAsync();
+        await engine.RunDockerAsync(Ct, "kill", "--signal", "CONT", database);
         await State("drained").WaitForAsync();
 
         // The database has no ready task now, and the nightly report has never run.
