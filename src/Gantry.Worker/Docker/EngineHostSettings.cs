@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net.Sockets;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Gantry.Worker.Docker.Wire;
@@ -9,8 +10,11 @@ namespace Gantry.Worker.Docker;
 /// <param name="root">The root of the host's file system.</param>
 internal sealed partial class EngineHostSettings(string root = "")
 {
-    private const int FirstVersionWithFewFiles = 29;
     private const long EarlierOpenFiles = 1 << 20;
+
+    // SOL_SOCKET and SO_PEERCRED of Linux.
+    private const int SocketLevel = 1;
+    private const int PeerCredentials = 17;
 
     /// <summary>
     /// Returns the folder with the images. A containerd that runs as its own service keeps them outside the engine's
@@ -30,27 +34,47 @@ internal sealed partial class EngineHostSettings(string root = "")
     }
 
     /// <summary>
-    /// Returns the limit of open files for containers that set none; null to leave it to the engine. Engine 29 gives 1,024,
-    /// so a database would fail under load after an upgrade. source: https://github.com/moby/moby/issues/51485
+    /// Returns the limit of open files for containers that set none; null to leave it to the engine. Containers inherit the
+    /// limits of containerd, whose package for Engine 29 has a soft limit of 1,024, so a database would fail under load after
+    /// an upgrade. source: https://github.com/moby/moby/issues/51485
     /// </summary>
-    public long? FindOpenFileLimit(string engineVersion)
+    public long? FindOpenFileLimit(EngineInfo info)
     {
-        if (
-            !int.TryParse(engineVersion.Split('.')[0], CultureInfo.InvariantCulture, out var major)
-            || major < FirstVersionWithFewFiles
-            || HasOwnDefault()
-        )
+        if (info.Containerd?.Address is not { } containerd || HasOwnDefault())
             return null;
 
-        // A host that is itself a container cannot give more than it has.
-        var own = OpenFilesRegex().Match(File.ReadAllText("/proc/self/limits"));
-        return own.Success
-            ? Math.Min(long.Parse(own.Groups[1].Value, CultureInfo.InvariantCulture), EarlierOpenFiles)
-            : EarlierOpenFiles;
+        // The soft limit that containerd was given cannot be read, because Go raises it. More than the hard limit may not
+        // be granted, and then no container would start.
+        return OpenFilesRegex().Match(ReadText($"/proc/{FindListener(containerd)}/limits")) is { Success: true } hard
+            ? Math.Min(long.Parse(hard.Groups[1].Value, CultureInfo.InvariantCulture), EarlierOpenFiles)
+            : null;
+    }
+
+    /// <returns>The process that listens at a unix socket, as a folder of /proc; this process if that one is not visible.</returns>
+    private string FindListener(string path)
+    {
+        try
+        {
+            using var socket = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+            socket.Blocking = false;
+            socket.Connect(new UnixDomainSocketEndPoint(root + path));
+            Span<byte> credentials = stackalloc byte[3 * sizeof(int)];
+            socket.GetRawSocketOption(SocketLevel, PeerCredentials, credentials);
+            return BitConverter.ToInt32(credentials) is > 0 and var id ? $"{id}" : "self";
+        }
+        catch (SocketException)
+        {
+            return "self";
+        }
     }
 
     private bool HasOwnDefault()
     {
+        if (
+            ReadText($"/proc/{ReadText("/run/docker.pid").Trim()}/cmdline")
+                .Contains("nofile=", StringComparison.Ordinal)
+        )
+            return true;
         try
         {
             using var settings = JsonDocument.Parse(ReadText("/etc/docker/daemon.json"));

@@ -39,7 +39,7 @@ internal sealed record TaskRunnerContext(
     /// <summary>Set by the session. Null until this process has received assignments.</summary>
     public FollowedRevision? Followed { get; set; }
 
-    /// <summary>Set when the engine's version is read: see <see cref="EngineHostSettings.FindOpenFileLimit"/>.</summary>
+    /// <summary>Set when the engine's properties are read: see <see cref="EngineHostSettings.FindOpenFileLimit"/>.</summary>
     public long? OpenFileLimit { get; set; }
 
     public StorageHandoverCheck Handover { get; } = new(Engine, ClusterId);

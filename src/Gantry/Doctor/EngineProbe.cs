@@ -35,13 +35,17 @@ internal sealed class EngineProbe(EngineAddress address, TimeProvider time)
             var version = await engine.GetVersionAsync(ct);
             var info = await engine.GetInfoAsync(ct);
             var networks = await engine.Networks.ListAsync(EngineObjectFilter.None, ct);
+            var host = new EngineHostSettings();
             var available = new EngineConnectionResult.Available(
                 version.Version,
                 $"{api}",
                 info.OsType ?? version.Os ?? "linux",
                 info.SecurityOptions.Any(o => o.Contains("rootless", StringComparison.Ordinal)),
                 info.Driver ?? ""
-            );
+            )
+            {
+                OpenFileLimit = host.FindOpenFileLimit(info),
+            };
             return new EngineProbeResult(
                 available,
                 info.DockerRootDir,
@@ -49,7 +53,7 @@ internal sealed class EngineProbe(EngineAddress address, TimeProvider time)
                 [.. networks.SelectMany(GetGateways)]
             )
             {
-                ImageFolder = new EngineHostSettings().FindImageFolder(info),
+                ImageFolder = host.FindImageFolder(info),
             };
         }
         catch (EngineException ex)
@@ -118,5 +122,9 @@ internal abstract record EngineConnectionResult
 
     /// <param name="Api">The API version that Gantry uses with it.</param>
     public sealed record Available(string Version, string Api, string Os, bool IsRootless, string StorageDriver)
-        : EngineConnectionResult;
+        : EngineConnectionResult
+    {
+        /// <summary>See <see cref="EngineHostSettings.FindOpenFileLimit"/>.</summary>
+        public long? OpenFileLimit { get; init; }
+    }
 }

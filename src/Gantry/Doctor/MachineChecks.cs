@@ -10,6 +10,7 @@ internal static class MachineChecks
         [
             .. DataFolderCheck.Evaluate(machine.Folder, machine.IsRoot),
             EngineCheck.Evaluate(engine, machine.Engine),
+            .. OpenFilesCheck.Evaluate(machine.Engine),
             CgroupCheck.Evaluate(machine.Cgroups),
             .. KernelCheck.Evaluate(machine.Kernel, machine.Engine is EngineConnectionResult.Available),
             .. machine.Ports.Select(PortCheck.Evaluate),

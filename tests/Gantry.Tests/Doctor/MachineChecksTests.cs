@@ -46,6 +46,25 @@ public sealed class MachineChecksTests
         TimeService: null
     );
 
+    [Theory]
+    [InlineData(524_288, "PASS open files: 524288 for")]
+    [InlineData(4_096, "WARN open files: Only 4096 for")]
+    public void Few_open_files_are_a_warning(long limit, string expected) =>
+        Assert.Contains(
+            expected,
+            Format(
+                MachineChecks.Evaluate(
+                    Well with
+                    {
+                        Engine = Engine with { OpenFileLimit = limit },
+                    },
+                    "unix:///e.sock",
+                    Now
+                )
+            ),
+            StringComparison.Ordinal
+        );
+
     [Fact]
     public void A_healthy_worker_passes_every_check() =>
         Assert.Equal(

@@ -1,3 +1,4 @@
+using System.Net.Sockets;
 using Gantry.Model.Files;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
@@ -41,14 +42,28 @@ public sealed class EngineHostSettingsTests : IDisposable
     }
 
     [Fact]
-    public void Containers_get_more_open_files_on_engine_29_unless_it_has_a_default_of_its_own()
+    public void Containers_get_the_hard_limit_of_containerd_unless_the_engine_has_a_default_of_its_own()
     {
-        Assert.Null(Settings.FindOpenFileLimit("28.5.2"));
-        Assert.True(Settings.FindOpenFileLimit("29.0.1") > 1024);
+        var info = new EngineInfo { Containerd = new("/c.sock") };
+        _host.Write("proc/self/limits", "Max open files  1073741816  1073741816  files");
+        Assert.Null(Settings.FindOpenFileLimit(new EngineInfo()));
+        Assert.Equal(1_048_576, Settings.FindOpenFileLimit(info));
+
+        using var containerd = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
+        containerd.Bind(new UnixDomainSocketEndPoint(_host.GetPath("c.sock")));
+        containerd.Listen();
+        _host.Write($"proc/{Environment.ProcessId}/limits", "Max open files  1024  524288  files");
+        Assert.Equal(524_288, Settings.FindOpenFileLimit(info));
+
+        _host.Write("run/docker.pid", "7\n");
+        _host.Write("proc/7/cmdline", "dockerd\0--default-ulimit\0nofile=2048:2048\0");
+        Assert.Null(Settings.FindOpenFileLimit(info));
+
+        _host.Write("proc/7/cmdline", "dockerd\0");
         _host.Write(
             "etc/docker/daemon.json",
             """{"default-ulimits": {"nofile": {"Name": "nofile", "Soft": 2048, "Hard": 2048}}}"""
         );
-        Assert.Null(Settings.FindOpenFileLimit("29.0.1"));
+        Assert.Null(Settings.FindOpenFileLimit(info));
     }
 }
