@@ -24,21 +24,23 @@ internal sealed record VolumeSwitch(
     /// <summary>Where the service mounts the present volume after the deploy; null if nowhere.</summary>
     public string? NewPath { get; init; }
 
+    private string VolumeNames => string.Join(", ", Volumes);
+
     /// <summary>Returns the warning of a deploy that makes this change.</summary>
     public string Describe()
     {
         if (NewPath is not null)
-            return $"{Service} gets the data of volume {Source} at {NewPath} instead of {Path}. Check that the program looks for it there.";
+            return $"{Service} gets the data of volume {VolumeNames} at {NewPath} instead of {Path}. Check that the program looks for it there.";
         var replacement = Replacement is { Source: { } source }
             ? $"it mounts {source} there instead"
             : "the file mounts no named volume there";
-        return $"{Service} no longer gets the data of volume {Source} at {Path}: {replacement}. "
+        return $"{Service} no longer gets the data of volume {VolumeNames} at {Path}: {replacement}. "
             + "The data is not copied, and the volume is kept.";
     }
 
     /// <summary>Returns why a deploy with this change is refused, and what to do.</summary>
     public string DescribeRejection() =>
-        $"{Service} would start without its data at {Path}, which is in volume {string.Join(", ", Volumes)}. "
+        $"{Service} would start without its data at {Path}, which is in volume {VolumeNames}. "
         + $"To keep the data, mount a volume with `name: \"{Source}\"` at that path. "
         + "To start empty, repeat the command with --allow-empty-volumes.";
 }
