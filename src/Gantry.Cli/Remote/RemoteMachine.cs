@@ -31,6 +31,9 @@ internal sealed record RemoteMachine(
     /// <summary>Whether it has git, ssh and SQLite.</summary>
     public bool HasManagerTools { get; init; }
 
+    /// <summary>Whether root has a context file, as on the machine that has founded a cluster.</summary>
+    public bool HasContext { get; init; }
+
     public bool HasSnapDocker { get; init; }
 
     public bool HasActiveUfw { get; init; }
@@ -64,6 +67,7 @@ internal sealed record RemoteMachine(
         )
         {
             HasManagerTools = GetValue("manager_tools") == "yes",
+            HasContext = GetValue("context") == "yes",
             HasSnapDocker = GetValue("snap") == "yes",
             HasActiveUfw = GetValue("ufw") == "yes",
             Address = GetValue("address"),

@@ -100,7 +100,7 @@ internal static class ClusterInitCommand
             { } twice
         )
             throw CliException.CreateUsageError($"{twice.Key.Host} is named twice.");
-        var taken = first.Facts.HasServer
+        var taken = first.Facts is { HasServer: true, HasContext: true } or { HasServer: true, Node: null }
             ? null
             : machines.Find(machine => machine.Installer.Facts is not { Node: null, HasServer: false });
         if (taken is not null)

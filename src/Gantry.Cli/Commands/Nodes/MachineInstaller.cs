@@ -85,8 +85,12 @@ internal sealed class MachineInstaller(
             await EnsureProgramsAsync(ct);
         if (machine.HasActiveUfw)
             await OpenFirewallAsync(ct);
-        if (isNew && request.Settings.Count > 0)
+        if (request.Settings.Count == 0)
+            return;
+        if (isNew)
             await SaveSettingsAsync(ct);
+        else
+            PrintStep("config", "kept; to change a setting, edit /etc/gantry/gantry.yaml there and restart Gantry");
     }
 
     /// <summary>Runs a script as root, and returns its output.</summary>

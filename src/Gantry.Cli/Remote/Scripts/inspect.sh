@@ -38,6 +38,7 @@ if have sha256sum && [ -f /usr/local/bin/gantry ]; then
 fi
 echo "programs=$(find /usr/lib/gantry /usr/local/lib/gantry -type f -exec basename {} \; 2>/dev/null | tr '\n' ' ')"
 if as_root test -e /var/lib/gantry/state.db || as_root test -e /var/lib/gantry/etcd.json; then echo server=yes; fi
+if as_root test -e ~root/.config/gantry/config.yaml; then echo context=yes; fi
 if as_root test -e /var/lib/gantry/node.json; then
   echo "node=$(as_root cat /var/lib/gantry/node.json | sed -n 's/.*"nodeId":"\([a-z0-9]*\)".*/\1/p')"
 fi
