@@ -4,14 +4,22 @@ using Gantry.Model.Nodes;
 
 namespace Gantry.Manager.BlobStorage;
 
-/// <summary>Finds which connected nodes have an image. Pure.</summary>
+/// <summary>Finds which nodes have an image. Pure.</summary>
 internal static class ImageSourceNodeFinder
 {
     /// <param name="isOnlyIfLocal">If true, no nodes are returned when any copy comes from a registry.</param>
-    public static IReadOnlyList<NodeId> Find(Snapshot state, string image, bool isOnlyIfLocal)
+    /// <returns>The nodes that are ready.</returns>
+    public static IReadOnlyList<NodeId> Find(Snapshot state, string image, bool isOnlyIfLocal) =>
+        Find(state, image, isOnlyIfLocal, node => node == NodeState.Ready);
+
+    /// <summary>Like <see cref="Find(Snapshot, string, bool)"/>, but with the nodes that may be about to connect.</summary>
+    public static IReadOnlyList<NodeId> FindUnlessDown(Snapshot state, string image, bool isOnlyIfLocal) =>
+        Find(state, image, isOnlyIfLocal, node => node != NodeState.Down);
+
+    private static List<NodeId> Find(Snapshot state, string image, bool isOnlyIfLocal, Func<NodeState, bool> counts)
     {
         var found = state
-            .Images.Where(i => state.Find(i.NodeId) is { State: NodeState.Ready })
+            .Images.Where(i => state.Find(i.NodeId) is { } node && counts(node.State))
             .Select(i => (i.NodeId, Image: i.Find(image)))
             .Where(i => i.Image is not null)
             .ToList();

@@ -60,7 +60,7 @@ internal sealed partial class ImageRelay(StateStore store, BlobStore blobs, Time
 
             // A node may have anything under a name of the registry. For an ID, it checks what it receives.
             if (ClusterRegistry.Contains(request.Image) || !await TryRelayAsync(node, request, receiver, nodeClient))
-                await SendFromRegistryAsync(node, request.Image, receiver);
+                await SendFromRegistryAsync(node, request, receiver);
         }
         catch (Exception ex)
         {
@@ -122,15 +122,25 @@ internal sealed partial class ImageRelay(StateStore store, BlobStore blobs, Time
         return false;
     }
 
-    private async Task SendFromRegistryAsync(NodeId node, string image, Stream receiver)
+    private static ImageOffer DescribeMissing(Snapshot state, NodeId node, ImageTransferRequest request)
     {
-        var (state, ct) = (store.Current, CancellationToken.None);
+        if (ClusterRegistry.Contains(request.Image))
+            return ImageOffer.FromProblem("it is not there. Push it, or see 'gantry image ls'");
+        var sources = ImageSourceNodeFinder.FindUnlessDown(state, request.Image, request.IsOnlyIfLocal);
+        return sources.Where(source => source != node).Select(state.Find).FirstOrDefault() is { } owner
+            ? ImageOffer.FromProblem($"node {owner.Name} has it, but cannot send it now") with
+            {
+                IsTemporary = true,
+            }
+            : ImageOffer.FromProblem("no other node has the image");
+    }
+
+    private async Task SendFromRegistryAsync(NodeId node, ImageTransferRequest request, Stream receiver)
+    {
+        var (state, image, ct) = (store.Current, request.Image, CancellationToken.None);
         if (state.FindRegistryImage(image) is not { } manifest || state.Find(node)?.Facts is not { } facts)
         {
-            var problem = ClusterRegistry.Contains(image)
-                ? "it is not there. Push it, or see 'gantry image ls'"
-                : "no other node has the image";
-            await receiver.WriteMessageAsync(ImageOffer.FromProblem(problem), ct);
+            await receiver.WriteMessageAsync(DescribeMissing(state, node, request), ct);
             return;
         }
 

@@ -11,6 +11,9 @@ public sealed record ImageOffer(string Id, long Bytes, IReadOnlyList<string> Lay
     /// <summary>Why there is no image to send; null when there is one.</summary>
     public string? Problem { get; init; }
 
+    /// <summary>Whether the <see cref="Problem"/> may pass: a node has the image, but cannot send it now.</summary>
+    public bool IsTemporary { get; init; }
+
     /// <summary>The names that it has at the sender, as the engine lists them.</summary>
     public IReadOnlyList<string> Tags
     {

@@ -36,6 +36,7 @@ internal sealed class ImageTransferClient(
     /// it has this tag on the source node.
     /// </param>
     /// <param name="isOnlyIfLocal">Whether to fetch the image only if it comes from no registry.</param>
+    /// <exception cref="WorkerConnectionException">The manager or the nodes with the image cannot send it now.</exception>
     public async Task<ImageFetchResult> FetchAsync(
         string image,
         string name,
@@ -53,6 +54,8 @@ internal sealed class ImageTransferClient(
                 ct
             );
             var offer = await stream.ReadMessageAsync<ImageOffer>(ct);
+            if (offer.IsTemporary)
+                throw new WorkerConnectionException($"Waiting for image {name}: {offer.Problem}.");
             if (offer.Problem is { } problem)
                 return new ImageFetchResult(null, problem);
             try
@@ -205,7 +208,7 @@ internal sealed class ImageTransferClient(
 }
 
 /// <summary>The result of fetching an image from another node.</summary>
-/// <param name="Id">The image's id here; null when no node can send it.</param>
+/// <param name="Id">The image's id here; null when no node has it.</param>
 /// <param name="Problem">The reason why the image was not fetched.</param>
 /// <param name="IsFromRegistry">See <see cref="ImageOffer.IsFromRegistry"/>.</param>
 internal sealed record ImageFetchResult(string? Id, string? Problem, bool IsFromRegistry = false);

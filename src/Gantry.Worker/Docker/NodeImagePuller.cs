@@ -37,6 +37,7 @@ internal sealed partial class NodeImagePuller(
     /// <param name="content">An image of the same name and with this content is as good as the one with the id.</param>
     /// <param name="stack">The stack whose registry login is tried before that of the cluster.</param>
     /// <exception cref="EngineException">The image is not on this node and cannot be pulled.</exception>
+    /// <exception cref="WorkerConnectionException">The manager or a node with the image cannot send it now; try again.</exception>
     public async Task<ImageDetails> EnsureAsync(
         string image,
         ContainerSpec container,
@@ -214,7 +215,7 @@ internal sealed partial class NodeImagePuller(
         }
     }
 
-    /// <returns>Null when the image is here; otherwise why no other node sends it.</returns>
+    /// <returns>Null when the image is here; otherwise why no other node will send it.</returns>
     private async Task<string?> FetchAsync(
         ImagePullRequest request,
         bool isOnlyIfLocal,
@@ -222,34 +223,20 @@ internal sealed partial class NodeImagePuller(
         CancellationToken ct
     )
     {
-        try
-        {
-            var fetched = await transfers.FetchAsync(
-                request.Image,
-                request.Container.Image,
-                isOnlyIfLocal,
-                progress,
-                ct
-            );
-            var isExact = ImageReferenceParser.IsId(request.Image) || ImageReferenceParser.HasDigest(request.Image);
-            if (fetched.Id is not { } id || id == request.Image || !(isExact || fetched.IsFromRegistry))
-                return fetched.Problem;
+        var fetched = await transfers.FetchAsync(request.Image, request.Container.Image, isOnlyIfLocal, progress, ct);
+        var isExact = ImageReferenceParser.IsId(request.Image) || ImageReferenceParser.HasDigest(request.Image);
+        if (fetched.Id is not { } id || id == request.Image || !(isExact || fetched.IsFromRegistry))
+            return fetched.Problem;
 
-            // Engines with another image store give the same image another id. But the sender may be compromised: only
-            // an image with the content that the cluster has on record may run in place of the one that was asked for.
-            if (
-                !fetched.IsFromRegistry
-                && ImageContentHash.Compute(await engine.Images.InspectAsync(id, ct)) != request.Content
-            )
-                return "the image that another node sent has different content";
-            _own[request.Image] = id;
-            return null;
-        }
-        catch (WorkerConnectionException ex)
-        {
-            var reason = ex.Message.TrimEnd('.');
-            return ClusterRegistry.Contains(request.Image) ? reason : $"no other node can send it right now: {reason}";
-        }
+        // Engines with another image store give the same image another id. But the sender may be compromised: only
+        // an image with the content that the cluster has on record may run in place of the one that was asked for.
+        if (
+            !fetched.IsFromRegistry
+            && ImageContentHash.Compute(await engine.Images.InspectAsync(id, ct)) != request.Content
+        )
+            return "the image that another node sent has different content";
+        _own[request.Image] = id;
+        return null;
     }
 
     private async Task PullAsync(ImagePullRequest request, Action<string> progress, CancellationToken ct)

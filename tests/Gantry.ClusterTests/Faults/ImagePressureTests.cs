@@ -1,7 +1,7 @@
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Services;
-using Gantry.Model.Wire;
+using Gantry.Tests.Worker.Docker.Simulated;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Usage;
 using Gantry.Worker.Docker.Wire;
@@ -25,12 +25,7 @@ public sealed class ImagePressureTests
         var images = new NodeImagePuller(
             engine.Engine,
             (_, _, _) => Task.FromResult<EngineRegistryAuth?>(registry.Login),
-            new ImageTransferClient(
-                engine.Engine,
-                _ => throw new WorkerConnectionException("There is no manager."),
-                Path.GetTempPath(),
-                TimeProvider.System
-            ),
+            new ImageTransferClient(engine.Engine, NoImageSource.OpenAsync, Path.GetTempPath(), TimeProvider.System),
             pulled,
             TimeProvider.System,
             NullLogger<NodeImagePuller>.Instance

@@ -3,6 +3,7 @@ using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Wire;
+using Gantry.Tests.Worker.Docker.Simulated;
 using Gantry.Worker.Concurrency;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
@@ -33,12 +34,7 @@ internal sealed class RealWorker : IAsyncDisposable
         var images = new NodeImagePuller(
             engine,
             loginFor ?? ((_, _, _) => Task.FromResult<EngineRegistryAuth?>(null)),
-            new ImageTransferClient(
-                engine,
-                _ => throw new WorkerConnectionException("There is no manager."),
-                Path.GetTempPath(),
-                TimeProvider.System
-            ),
+            new ImageTransferClient(engine, NoImageSource.OpenAsync, Path.GetTempPath(), TimeProvider.System),
             Pulled,
             TimeProvider.System,
             NullLogger<NodeImagePuller>.Instance

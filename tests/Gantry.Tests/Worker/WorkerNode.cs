@@ -82,8 +82,7 @@ internal sealed class WorkerNode : IAsyncDisposable
     public Dictionary<(SecretKind, string, int), byte[]> Secrets { get; } = [];
 
     /// <summary>Opens the stream over which this node gets images from others.</summary>
-    public Func<CancellationToken, Task<Stream>> ImageStreams { get; set; } =
-        _ => throw new WorkerConnectionException("There is no manager.");
+    public Func<CancellationToken, Task<Stream>> ImageStreams { get; set; } = NoImageSource.OpenAsync;
 
     /// <summary>Ranges that the machine's interfaces have.</summary>
     public List<string> Interfaces { get; } = [];

@@ -79,7 +79,7 @@ public sealed class TaskPullTests : IAsyncDisposable
         _worker.Run(task);
 
         var status = await _worker.ReachesAsync(task, TaskState.Failed);
-        Assert.Matches("'sim:runs'.*There is no manager.*'never'", status.Message);
+        Assert.Matches("'sim:runs'.*no other node has the image.*'never'", status.Message);
         Wording.Check(status.Message);
         Assert.DoesNotContain("pull image", requested);
         Assert.Empty(await _worker.GetContainersAsync());

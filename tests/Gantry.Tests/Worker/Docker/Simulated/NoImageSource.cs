@@ -1,0 +1,15 @@
+using Gantry.Model.Wire;
+
+namespace Gantry.Tests.Worker.Docker.Simulated;
+
+/// <summary>What the only worker of a cluster is told when it asks for an image.</summary>
+internal static class NoImageSource
+{
+    public static async Task<Stream> OpenAsync(CancellationToken ct)
+    {
+        var answer = new MemoryStream();
+        await answer.WriteMessageAsync(ImageOffer.FromProblem("no other node has the image"), ct);
+        answer.Position = 0;
+        return new DuplexStream(answer, Stream.Null);
+    }
+}
