@@ -323,8 +323,7 @@ internal sealed partial class TaskRunner(
             return;
         if (
             report.State == TaskState.Failed
-            || _probes.ApplyStartTimeout(_probes.Result?.Health ?? observed.Health, _desired, observed)
-                == TaskHealth.Unhealthy
+            || GetHealthToReport(_probes.Result?.Health ?? observed.Health, observed) == TaskHealth.Unhealthy
         )
             _lastOutput = await ContainerOutputTailReader.ReadAsync(
                 context.Engine,
@@ -379,8 +378,7 @@ internal sealed partial class TaskRunner(
         if (_hadProcess)
             WatchProcess(found.Pid);
 
-        // The engine notices later than the kernel.
-        var hasEnded = isRunning && found.Pid == _endedPid;
+        var hasEnded = HasEnded(found);
         _container = hasEnded ? found with { Addresses = [] } : found;
         if (isRunning && !hasEnded)
             _isExitReported = false;
@@ -388,6 +386,10 @@ internal sealed partial class TaskRunner(
 
     private bool HasProcess(ObservedTaskContainer observed) =>
         observed.Pid != _endedPid && context.HasProcess(observed);
+
+    // The engine notices later than the kernel.
+    private bool HasEnded(ObservedTaskContainer observed) =>
+        observed is { Phase: ContainerPhase.Running, Pid: > 0 } && observed.Pid == _watchedPid && !HasProcess(observed);
 
     private void WatchProcess(int pid)
     {
@@ -587,12 +589,18 @@ internal sealed partial class TaskRunner(
         var health = _probes.Result ?? new ProbeSummary(observed.Health, observed.HealthOutput);
         return view.Describe(observed) with
         {
-            Health = _probes.ApplyStartTimeout(health.Health, _desired, view),
+            Health = GetHealthToReport(health.Health, view),
             IsHealthProvisional = _probes.IsProvisional,
             HealthOutput = health.Output ?? observed.HealthOutput,
             IsPublished = context.Published.Contains(view.Addresses) ?? _desired.Observed == TaskState.Running,
         };
     }
+
+    // The exit of the first process fails the checks before the engine reports it, and its exit code is the better reason.
+    private TaskHealth GetHealthToReport(TaskHealth found, ObservedTaskContainer view) =>
+        found == TaskHealth.Unhealthy && HasEnded(view)
+            ? _observed.Health
+            : _probes.ApplyStartTimeout(found, _desired, view);
 
     // The manager already knows how a task ended that ended before this process started. This process knows only the
     // state, and must not overwrite the rest.

@@ -17,7 +17,6 @@ public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedS
             stop_signal: SIGKILL
             healthcheck: {test: "true", interval: 1s, retries: 1}
             deploy: {update_config: {monitor: 5s}}
-            x-gantry: {release: {progress_deadline: 10s}}
         """;
 
     private readonly DirectoryInfo _project = Directory.CreateTempSubdirectory("gt-bad-");
@@ -86,10 +85,9 @@ public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedS
         var failed = (await DeployAsync("-f", "new.yaml")).Expect(ExitCode.DeploymentFailed);
 
         var last = failed.Errors.TrimEnd().Split('\n')[^1];
-        Assert.StartsWith(
-            $"error: Deployment of {_stack} failed: {_stack}_web.1{reason}",
-            last,
-            StringComparison.Ordinal
+        Assert.True(
+            last.StartsWith($"error: Deployment of {_stack} failed: {_stack}_web.1{reason}", StringComparison.Ordinal),
+            last
         );
         Assert.EndsWith(" The update was rolled back.", last, StringComparison.Ordinal);
         var record = (await RunAsync("deployment", "inspect", _stack)).ExpectSuccess().Output;

@@ -76,6 +76,34 @@ public sealed class EngineAwayTests : IAsyncDisposable
         Assert.False(IsReached(task));
     }
 
+    // The exit of a container's first process kills a check that is running. Its exit code is the cause to report.
+    [Fact]
+    public async Task A_check_that_fails_because_the_process_has_ended_does_not_make_the_task_unhealthy()
+    {
+        var task = _worker.NewTask("sim:unhealthy-after-20s");
+        await _worker.Tasks.PostAsync(
+            new NodeTaskReconcilerMessage.AssignmentsReceived(
+                new Assignments(Term: 1, Version: 1, IsFull: true, [task], [])
+            ),
+            Ct
+        );
+        await _worker.Tasks.StartAsync(Ct);
+        await _watch.StartAsync(Ct);
+        await _worker.ReachesAsync(task, TaskState.Running);
+        var runner = _worker.Tasks.Find(task.Id)!;
+
+        _worker.ProcessEnds[runner.Container!.Pid]();
+        await _worker.AdvanceUntilAsync(() => runner.Container.Health == TaskHealth.Unhealthy);
+
+        // A pause causes a report in any case.
+        await _worker.Engine.Containers.PauseAsync(runner.Container.Id, Ct);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)!.IsPaused);
+        Assert.False(_worker.FindStatus(task.Id)!.FailedItsCheck);
+
+        _worker.Engine.EndContainer(runner.Container.Id, exitCode: 7);
+        await _worker.AdvanceUntilAsync(() => _worker.FindStatus(task.Id)!.Reason == "Exited with code 7.");
+    }
+
     [Fact]
     public async Task After_two_network_list_timeouts_the_engine_is_down_despite_pings_until_a_list_succeeds()
     {
