@@ -22,6 +22,10 @@ test_engines() {
     summary+=("$engine: Docker Engine $(cat "$results/$engine.version"): $passed passed, $failed failed, $skipped skipped")
     failures=$((failures + failed))
   done
+  if [[ " $* " == *" sid "* ]]; then
+    GANTRY_NEWER_ENGINE="$state/engines/sid" GANTRY_BINARY="$PWD/$packages/gantry" test_cluster --filter-trait Tier=Engines ||
+      failures=$((failures + 1))
+  fi
   for line in "${summary[@]}"; do echo "$line"; done
   [ $failures = 0 ]
 }

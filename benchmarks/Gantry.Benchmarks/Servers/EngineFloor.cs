@@ -35,8 +35,7 @@ internal sealed class EngineFloor(DockerEngine engine, TimeProvider time, string
             NetworkCreateRequestMapper.ToRequest(
                 new AssignedNetwork(spec.Networks.Single(), stack, Subnet, []),
                 _cluster,
-                Subnet,
-                []
+                Subnet
             ),
             ct
         );
@@ -61,8 +60,7 @@ internal sealed class EngineFloor(DockerEngine engine, TimeProvider time, string
             NetworkCreateRequestMapper.ToRequest(
                 new AssignedNetwork(spec.Networks.Single(), stack, Subnet, []),
                 _cluster,
-                Subnet,
-                []
+                Subnet
             ),
             ct
         );

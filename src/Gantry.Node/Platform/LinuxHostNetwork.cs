@@ -29,8 +29,6 @@ internal sealed class LinuxHostNetwork(TimeProvider time, ILoggerFactory logs) :
 
     public IReadOnlyList<string> ListAddresses() => _addresses.Read();
 
-    public IReadOnlyList<string> ListInterfaces() => InterfaceAddressReader.ListInterfaces();
-
     public IReadOnlyList<string> ListRanges() => UsedSubnetDetector.GetInterfaceRanges();
 
     public Task<ListeningPorts> ReadListeningPortsAsync(CancellationToken ct) => ListeningPorts.ReadAsync(ct);

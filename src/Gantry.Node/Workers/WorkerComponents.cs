@@ -94,10 +94,7 @@ internal sealed class WorkerComponents : IDisposable
 
         var firstId = MachineMemory.ResolveFirstId(machineFolder, settings.DataDirectory, Identity.Id);
         var meshName = GetMeshInterfaceName(firstId);
-        var networks = new NodeNetworkProvisioner(engine, clusterId, network.ListRanges, Routes.Follow)
-        {
-            Entries = () => [meshName, .. network.ListInterfaces()],
-        };
+        var networks = new NodeNetworkProvisioner(engine, clusterId, network.ListRanges, Routes.Follow);
         var mesh = new MeshReconciler(
             Identity.Id,
             network.CreateMeshInterface(meshName, meshKey),

@@ -25,9 +25,6 @@ internal sealed class NodeNetworkProvisioner(
     Action<IReadOnlyDictionary<string, ExternalNetworkSubnet>> onUpdated
 ) : IDisposable
 {
-    /// <summary>The API version of engine 28.2, the first that supports trusted interfaces.</summary>
-    private static readonly EngineApiVersion FirstWithTrustedInterfaces = new(1, 50);
-
     private readonly SemaphoreSlim _one = new(1, 1);
     private readonly ChangeSignal _created = new();
 
@@ -39,9 +36,6 @@ internal sealed class NodeNetworkProvisioner(
     private volatile bool _hasAssignment;
     private volatile Dictionary<string, AssignedNetwork> _assigned = [];
     private volatile Dictionary<string, ExternalNetworkSubnet>? _external;
-
-    /// <summary>Returns the names of the interfaces through which containers of other nodes connect.</summary>
-    public Func<IReadOnlyList<string>> Entries { get; init; } = () => [];
 
     /// <summary>Ranges that were assigned but cannot be used.</summary>
     public IReadOnlyList<SubnetConflict> Refused => _rejections.GetConflicts(_assigned);
@@ -379,7 +373,7 @@ internal sealed class NodeNetworkProvisioner(
             // The engine finishes the call even if its task is replaced meanwhile, and the next task must find the
             // network.
             await engine.Networks.CreateAsync(
-                NetworkCreateRequestMapper.ToRequest(assigned, clusterId, subnet, await GetTrustedInterfacesAsync(ct)),
+                NetworkCreateRequestMapper.ToRequest(assigned, clusterId, subnet),
                 CancellationToken.None
             );
             _rejections.Accept(assigned);
@@ -412,12 +406,6 @@ internal sealed class NodeNetworkProvisioner(
     private static bool IsNodeFault(NetworkSpec network, EngineException failure) =>
         failure is { Failure: EngineFailureReason.Refused, Status: HttpStatusCode.InternalServerError }
         && network is { IsBridge: true, Subnet: null, Options.Count: 0 };
-
-    // Since version 28, the engine drops external packets for a container's own address before our rules run.
-    private async Task<IReadOnlyList<string>> GetTrustedInterfacesAsync(CancellationToken ct) =>
-        EngineApiVersion.Parse((await engine.GetVersionAsync(ct)).ApiVersion) >= FirstWithTrustedInterfaces
-            ? Entries()
-            : [];
 
     private async Task<NetworkDetails?> FindSubnetOwnerAsync(string subnet, CancellationToken ct)
     {

@@ -95,6 +95,7 @@ internal sealed record DesiredIpv6Networks(IReadOnlyList<Ipv6Network> All, Appli
             add table ip6 {{table}}
             delete table ip6 {{table}}
             table ip6 {{table}} {
+            {{IptablesForwardRules.FormatMarkChains([.. All.Select(n => $"ip6 daddr {n.Subnet}")])}}
               chain spoof {
                 type filter hook prerouting priority -150; policy accept;
                 {{JoinLines(

@@ -25,9 +25,6 @@ internal interface IHostNetwork
     /// <inheritdoc cref="InterfaceAddressReader.Read"/>
     IReadOnlyList<string> ListAddresses();
 
-    /// <inheritdoc cref="InterfaceAddressReader.ListInterfaces"/>
-    IReadOnlyList<string> ListInterfaces();
-
     /// <summary>Returns the address ranges that the machine's interfaces use, in CIDR notation.</summary>
     IReadOnlyList<string> ListRanges();
 

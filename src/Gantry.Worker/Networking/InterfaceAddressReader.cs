@@ -18,17 +18,6 @@ internal static class InterfaceAddressReader
                 .SelectMany(i => i.Addresses),
         ];
 
-    /// <summary>The names of this machine's external interfaces.</summary>
-    /// <exception cref="NetworkingException">The interfaces cannot be read.</exception>
-    public static IReadOnlyList<string> ListInterfaces() =>
-        [
-            .. HostInterfaces
-                .Select(i => (i.Name, IsOut: GetAddresses(i).Count > 0))
-                .Where(i => i.IsOut)
-                .Select(i => i.Name)
-                .Order(StringComparer.Ordinal),
-        ];
-
     private static IReadOnlyList<string> GetAddresses(NetworkInterface network) =>
         network
             is {

@@ -12,7 +12,7 @@ namespace Gantry.Worker.Networking;
 /// </summary>
 internal sealed class Ipv6NetworkReconciler(string table)
 {
-    private readonly IptablesForwardRule _forward = new(table, "ip6tables");
+    private readonly IptablesForwardRules _forward = new(table, "ip6tables");
 
     /// <summary>Distinguishes our routes and our address from those of others: IPv6 has no labels.</summary>
     private readonly string _metric = $"{2000 + (StableHash.Compute(table) % 1_000_000)}";

@@ -8,13 +8,13 @@ namespace Gantry.Worker.Networking;
 
 /// <summary>
 /// Reconciles the kernel's published ports with a full set of routes. Idempotent; the rules outlive the process. Uses
-/// one own table <c>ip gantry_…</c>, one rule in DOCKER-USER, and two settings of the container bridges; for IPv6,
+/// one own table <c>ip gantry_…</c>, two iptables rules, and two settings of the container bridges; for IPv6,
 /// <see cref="Ipv6NetworkReconciler"/>. Not for concurrent use.
 /// </summary>
 internal sealed partial class PortRouteReconciler : IPortRules
 {
     private readonly string _table;
-    private readonly IptablesForwardRule _forward;
+    private readonly IptablesForwardRules _forward;
     private readonly Ipv6NetworkReconciler _ipv6;
     private readonly ILogger<PortRouteReconciler> _log;
 
@@ -49,7 +49,7 @@ internal sealed partial class PortRouteReconciler : IPortRules
                 nameof(suffix)
             );
         _table = $"gantry_{suffix}";
-        _forward = new IptablesForwardRule(_table);
+        _forward = new IptablesForwardRules(_table);
         _ipv6 = new Ipv6NetworkReconciler(_table);
         _log = log;
     }

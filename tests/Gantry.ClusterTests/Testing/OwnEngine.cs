@@ -44,6 +44,9 @@ internal sealed class OwnEngine : IAsyncDisposable
 
     public string Folder => _folder.FullName;
 
+    /// <summary>The script that the next start runs in the engine's own mounts. Its arguments are the command.</summary>
+    public string StartScript { private get; set; } = OwnMounts;
+
     /// <summary>The path of the engine's mount table, which includes its private mounts.</summary>
     public string MountsPath =>
         $"/proc/{(_process ?? throw new InvalidOperationException("It was never started.")).Id}/mounts";
@@ -296,7 +299,7 @@ internal sealed class OwnEngine : IAsyncDisposable
     private string[] Enter() =>
         _host is null
             ? []
-            : [.. _host.Enter, "unshare", "--mount", "--propagation", "slave", "sh", "-c", OwnMounts, "sh"];
+            : [.. _host.Enter, "unshare", "--mount", "--propagation", "slave", "sh", "-c", StartScript, "sh"];
 
     private string[] Flags() =>
         [

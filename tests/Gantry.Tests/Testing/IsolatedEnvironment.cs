@@ -27,6 +27,7 @@ internal static class IsolatedEnvironment
         "GANTRY_CORPUS",
         "GANTRY_FUZZ",
         "GANTRY_LONG",
+        "GANTRY_NEWER_ENGINE",
         "GANTRY_SEEDS",
         "GANTRY_SHRINK",
         "GANTRY_PACKAGES",

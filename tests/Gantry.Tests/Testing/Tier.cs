@@ -16,6 +16,9 @@ internal static class Tier
     /// <summary>Runs only in <c>./dev test-long stateful</c>.</summary>
     public const string Stateful = nameof(Stateful);
 
+    /// <summary>Runs only in <c>./dev test-long engines</c>.</summary>
+    public const string Engines = nameof(Engines);
+
     /// <summary>Runs only in <c>./dev test-long faults</c>, which selects classes by name.</summary>
     public const string Faults = nameof(Faults);
 }

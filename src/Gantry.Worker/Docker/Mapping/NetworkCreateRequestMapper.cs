@@ -15,21 +15,10 @@ internal static class NetworkCreateRequestMapper
     /// <summary>Marks a network that our rules keep internal, not the engine's.</summary>
     private const string ClosedLabel = "dev.gantry.internal";
 
-    private const string TrustedInterfaces = "com.docker.network.bridge.trusted_host_interfaces";
-
     /// <param name="subnet">
     /// This node's range, CIDR; its first address is the node's unless the compose file sets another.
     /// </param>
-    /// <param name="trusted">
-    /// Interfaces from which the engine lets packets for a container's own address pass. An empty list uses the
-    /// engine's default.
-    /// </param>
-    public static CreateNetworkRequest ToRequest(
-        AssignedNetwork network,
-        string clusterId,
-        string subnet,
-        IReadOnlyList<string> trusted
-    )
+    public static CreateNetworkRequest ToRequest(AssignedNetwork network, string clusterId, string subnet)
     {
         var spec = network.Spec;
         List<IpamAddressPool> pools =
@@ -58,7 +47,7 @@ internal static class NetworkCreateRequestMapper
             // instead.
             Internal = spec is { Internal: true, SpansNodes: false } ? true : null,
             Attachable = spec.Attachable ? true : null,
-            Options = BuildOptions(spec, trusted),
+            Options = spec.Options.Count > 0 ? spec.Options : null,
             Labels = BuildLabels(spec, network.Stack, clusterId),
             EnableIpv6 = spec.EnableIpv6 ? true : null,
             Addressing = new NetworkIpamConfig { Config = pools },
@@ -66,12 +55,6 @@ internal static class NetworkCreateRequestMapper
     }
 
     private static string GetEngineDriver(NetworkSpec spec) => spec.IsBridge ? "bridge" : spec.Driver;
-
-    private static IReadOnlyDictionary<string, string>? BuildOptions(NetworkSpec spec, IReadOnlyList<string> trusted) =>
-        spec.IsBridge && trusted.Count > 0
-            ? new Dictionary<string, string>(spec.Options) { [TrustedInterfaces] = string.Join(':', trusted) }
-        : spec.Options.Count > 0 ? spec.Options
-        : null;
 
     /// <param name="blocks">The engine gives addresses from the first to containers that are not Gantry's.</param>
     private static IpamAddressPool BuildPool(

@@ -62,7 +62,7 @@ internal sealed record MeshFirewallRules(
     {
         List<IPNetwork> own = [Plan.Own, .. Plan.OwnBlocks.Select(IPNetwork.Parse)];
         var fromOwn = SubnetMatchBuilder.MatchAny("ip saddr", own).ToList();
-        var toOwn = SubnetMatchBuilder.MatchAny("ip daddr", own);
+        var toOwn = SubnetMatchBuilder.MatchAny("ip daddr", own).ToList();
         var nodes = string.Join(
             ", ",
             Plan.Others.Select(n => NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(n.Range)))
@@ -74,6 +74,7 @@ internal sealed record MeshFirewallRules(
                 type ipv4_addr
                 elements = { {{nodes}} }
               }
+            {{IptablesForwardRules.FormatMarkChains(toOwn)}}
               chain spoof {
                 type filter hook prerouting priority -150; policy accept;
                 {{FormatRules(fromOwn, "iifname @bridges ct direction original fib saddr . iif oif missing drop")}}

@@ -55,8 +55,6 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
 
     public IReadOnlyList<string> ListAddresses() => [address];
 
-    public IReadOnlyList<string> ListInterfaces() => ["eth0"];
-
     public IReadOnlyList<string> ListRanges() => [$"{address}/32"];
 
     public Task<ListeningPorts> ReadListeningPortsAsync(CancellationToken ct) =>

@@ -90,7 +90,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
                 Assert.True(
                     _worker
                         .Engine.Networks.CreateAsync(
-                            NetworkCreateRequestMapper.ToRequest(network, WorkerNode.Cluster, "10.128.0.0/25", []),
+                            NetworkCreateRequestMapper.ToRequest(network, WorkerNode.Cluster, "10.128.0.0/25"),
                             Ct
                         )
                         .IsCompletedSuccessfully

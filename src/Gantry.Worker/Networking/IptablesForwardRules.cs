@@ -1,0 +1,85 @@
+namespace Gantry.Worker.Networking;
+
+/// <summary>Manages our two rules outside our own table, which cannot undo a drop by the engine's rules.</summary>
+/// <remarks>
+/// The engine sets the policy of the chain FORWARD to DROP and accepts only ports that it published itself. So connections
+/// with our mark are accepted in DOCKER-USER, the chain that the engine reserves for others and does not flush.
+/// <para>
+/// Since version 28, the engine also drops packets from other machines for a container's own address, in the raw table. So
+/// packets with our mark are accepted there. The engine's option <c>trusted_host_interfaces</c> cannot replace this: it
+/// cannot be added to the networks from before an upgrade.
+/// </para>
+/// </remarks>
+/// <param name="comment">Distinguishes our rules from all others.</param>
+/// <param name="tool"><c>iptables</c> or <c>ip6tables</c>.</param>
+internal sealed class IptablesForwardRules(string comment, string tool = "iptables")
+{
+    private const string EngineChain = "DOCKER-USER";
+    private const string ForwardChain = "FORWARD";
+    private const string RawChain = "PREROUTING";
+
+    private readonly IptablesRule _filter = new(tool, "filter", "connmark", comment);
+    private readonly IptablesRule _raw = new(tool, "raw", "mark", comment);
+
+    /// <inheritdoc cref="IptablesRule.WasListed"/>
+    public bool WasListed => _filter.WasListed;
+
+    /// <summary>
+    /// Returns nftables chains that mark packets while they pass the raw table, at priority -300. Other software may route by
+    /// the mark of a packet, so it is removed afterwards.
+    /// </summary>
+    /// <param name="matches">For the addresses of containers whose traffic our own table filters.</param>
+    public static string FormatMarkChains(IReadOnlyList<string> matches)
+    {
+        return $"{Format("mark_for_raw", -310, $"or 0x{NftablesScriptBuilder.Mark:x}")}\n{Format("unmark", -290, $"and 0x{~NftablesScriptBuilder.Mark:x}")}";
+
+        string Format(string name, int priority, string change) =>
+            $$"""
+                  chain {{name}} {
+                    type filter hook prerouting priority {{priority}}; policy accept;
+                    {{string.Join("\n    ", matches.Select(match => $"{match} meta mark set meta mark {change}"))}}
+                  }
+                """;
+    }
+
+    /// <summary>Adds the rules that are missing, behind those with which an administrator blocks traffic. Idempotent.</summary>
+    /// <returns>Whether a rule had to be added.</returns>
+    public async Task<bool> EnsureAsync(CancellationToken ct)
+    {
+        // Without the iptables command, nobody can have set FORWARD to DROP with it.
+        if (await _filter.TryListAsync(ForwardChain, ct) is not { } forward)
+            return false;
+        var isAdded = await EnsureInFilterAsync(forward, ct);
+        return (
+                await _raw.TryListAsync(RawChain, ct) is { } raw
+                && await _raw.EnsureAsync(RawChain, raw, IsEngineDrop, ct)
+            ) || isAdded;
+    }
+
+    public async Task RemoveAsync(CancellationToken ct)
+    {
+        foreach (var (rule, chain) in new[] { (_filter, EngineChain), (_filter, ForwardChain), (_raw, RawChain) })
+            await rule.RemoveAsync(await rule.TryListAsync(chain, ct), ct);
+    }
+
+    private async Task<bool> EnsureInFilterAsync(IReadOnlyList<string> forward, CancellationToken ct)
+    {
+        if (await _filter.TryListAsync(EngineChain, ct) is not { } rules)
+            return await _filter.EnsureAsync(ForwardChain, forward, static _ => true, ct);
+        var isAdded = await _filter.EnsureAsync(
+            EngineChain,
+            rules,
+            static rule => rule == $"-A {EngineChain} -j RETURN",
+            ct
+        );
+
+        // A firewall that was reloaded has removed the call, until the engine restarts. Its own rules then come first.
+        if (!forward.Any(rule => rule.EndsWith($" -j {EngineChain}", StringComparison.Ordinal)))
+            return await _filter.EnsureAsync(ForwardChain, forward, static _ => false, ct) || isAdded;
+        await _filter.RemoveAsync(forward, ct);
+        return isAdded;
+    }
+
+    private static bool IsEngineDrop(string rule) =>
+        IptablesRule.SplitArguments(rule) is [_, _, "-d", _, "!", "-i", _, .., "-j", "DROP"];
+}
