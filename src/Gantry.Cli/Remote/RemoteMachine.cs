@@ -24,14 +24,22 @@ internal sealed record RemoteMachine(
     NodeId? Node
 )
 {
+    private const string SettingPrefix = "setting.";
+
     public bool ThroughSudo => Root == "sudo";
 
     public bool IsReadyForTasks => EngineVersion.Length > 0 && HasTools;
 
+    /// <summary>Whether it is neither a server nor a worker of any cluster.</summary>
+    public bool IsNew => Node is null && !HasServer;
+
+    /// <summary>Whether it has founded a cluster, or has begun to.</summary>
+    public bool IsFounder => HasServer && (HasContext || Node is null);
+
     /// <summary>Whether it has git, ssh and SQLite.</summary>
     public bool HasManagerTools { get; init; }
 
-    /// <summary>Whether root has a context file, as on the machine that has founded a cluster.</summary>
+    /// <summary>Whether root has a context file, which the first start of a cluster writes.</summary>
     public bool HasContext { get; init; }
 
     public bool HasSnapDocker { get; init; }
@@ -43,6 +51,9 @@ internal sealed record RemoteMachine(
 
     /// <summary>The names of the programs in Gantry's folders, such as <c>etcd</c>.</summary>
     public IReadOnlyList<string> Programs { get; init; } = [];
+
+    /// <summary>The settings of its configuration file that name a port, such as <c>api-listen</c>.</summary>
+    public IReadOnlyDictionary<string, string> PortSettings { get; init; } = new Dictionary<string, string>();
 
     public static RemoteMachine Parse(string text)
     {
@@ -72,6 +83,9 @@ internal sealed record RemoteMachine(
             HasActiveUfw = GetValue("ufw") == "yes",
             Address = GetValue("address"),
             Programs = GetValue("programs").Split(' ', StringSplitOptions.RemoveEmptyEntries),
+            PortSettings = found
+                .Where(fact => fact.Key.StartsWith(SettingPrefix, StringComparison.Ordinal) && fact.Value.Length > 0)
+                .ToDictionary(fact => fact.Key[SettingPrefix.Length..], fact => fact.Value),
         };
 
         string GetValue(string key) => found.GetValueOrDefault(key, "");

@@ -123,6 +123,13 @@ internal sealed class SshServer : IAsyncDisposable
     public Task<string> RunScriptAsync(string script, CancellationToken ct) =>
         HostTool.RunAsync(ct, "nsenter", $"--target={_process.Id}", "--mount", "--net", "--uts", "sh", "-ec", script);
 
+    /// <summary>Does what the package of ufw does when it is installed, and then what its administrator does.</summary>
+    public Task EnableUfwAsync(CancellationToken ct) =>
+        RunScriptAsync(
+            "cp /usr/share/ufw/ufw.conf /usr/share/ufw/iptables/*.rules /etc/ufw/; ufw logging off; ufw allow 22/tcp; ufw --force enable",
+            ct
+        );
+
     /// <summary>Creates a folder for <c>PATH</c> with an ssh that knows these servers, and has their keys.</summary>
     public static async Task<string> CreateClientAsync(IReadOnlyList<SshServer> servers, CancellationToken ct)
     {

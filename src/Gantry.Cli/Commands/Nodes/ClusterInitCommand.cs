@@ -100,14 +100,11 @@ internal static class ClusterInitCommand
             { } twice
         )
             throw CliException.CreateUsageError($"{twice.Key.Host} is named twice.");
-        var taken = first.Facts is { HasServer: true, HasContext: true } or { HasServer: true, Node: null }
-            ? null
-            : machines.Find(machine => machine.Installer.Facts is not { Node: null, HasServer: false });
-        if (taken is not null)
+        if (!first.Facts.IsFounder && machines.Find(machine => !machine.Installer.Facts.IsNew) is { } taken)
             throw new CliException(
                 ExitCode.Conflict,
                 $"{taken.Installer.Target} is a node of a cluster already. Nothing was changed.",
-                "To extend that cluster, name the machine that has founded it first, or use gantry node add."
+                "To extend that cluster, begin the list with its first machine, or use gantry node add."
             );
         if (
             machines.Count >= ManagerCount
@@ -223,6 +220,6 @@ internal static class ClusterInitCommand
     private sealed record Machine(string Host, MachineInstaller Installer)
     {
         public string ApiAddress =>
-            $"https://{(Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]" : Host)}:{Installer.Request.Settings.GetValueOrDefault("api-listen", "4000").Split(':')[^1]}";
+            $"https://{(Host.Contains(':', StringComparison.Ordinal) ? $"[{Host}]" : Host)}:{Installer.GetPort("api-listen", 4000)}";
     }
 }

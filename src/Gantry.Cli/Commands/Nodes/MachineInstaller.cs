@@ -73,11 +73,10 @@ internal sealed class MachineInstaller(
             "look",
             $"{machine.System}, {machine.Architecture}, {(machine.EngineVersion.Length > 0 ? $"engine {machine.EngineVersion}" : "no engine")}"
         );
-        var isNew = machine is { Node: null, HasServer: false };
         await EnsureEngineAsync(ct);
         if (machine.BinaryHash == request.Binary.Hash)
             PrintStep("binary", "already up to date");
-        else if (isNew)
+        else if (machine.IsNew)
             await CopyAsync("binary", request.Binary, BinaryPath, "version", ct);
         else
             PrintStep("binary", "kept; to replace it, use gantry cluster upgrade");
@@ -87,7 +86,7 @@ internal sealed class MachineInstaller(
             await OpenFirewallAsync(ct);
         if (request.Settings.Count == 0)
             return;
-        if (isNew)
+        if (machine.IsNew)
             await SaveSettingsAsync(ct);
         else
             PrintStep("config", "kept; to change a setting, edit /etc/gantry/gantry.yaml there and restart Gantry");
@@ -114,6 +113,14 @@ internal sealed class MachineInstaller(
             ct
         );
     }
+
+    /// <returns>The port that a setting has once the machine is installed, or <c>off</c>.</returns>
+    public string GetPort(string setting, int fallback) =>
+        (
+            (machine.IsNew ? request.Settings.GetValueOrDefault(setting) : null)
+            ?? machine.PortSettings.GetValueOrDefault(setting)
+        )?.Split(':')[^1]
+        ?? $"{fallback}";
 
     public void PrintStep(string step, string text)
     {
@@ -250,6 +257,7 @@ internal sealed class MachineInstaller(
 
     private async Task OpenFirewallAsync(CancellationToken ct)
     {
+        // A worker gets the ports of a manager too, because it can be promoted without SSH.
         string[] ports =
         [
             $"{GetPort("ingress-listen", 80)}/tcp",
@@ -266,10 +274,6 @@ internal sealed class MachineInstaller(
             "ufw",
             $"{(context.IsDryRun ? "would allow" : "allows")} {string.Join(", ", ports)}, and DNS from containers"
         );
-
-        // A worker gets the ports of a manager too, because it can be promoted without SSH.
-        string GetPort(string setting, int fallback) =>
-            request.Settings.GetValueOrDefault(setting)?.Split(':')[^1] ?? $"{fallback}";
     }
 
     private async Task SaveSettingsAsync(CancellationToken ct)

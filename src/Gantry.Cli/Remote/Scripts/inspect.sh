@@ -28,7 +28,7 @@ echo "installer=$installer"
 if [ -d /run/systemd/system ]; then echo systemd=yes; fi
 if have nft && have wg; then echo tools=yes; fi
 if have git && have ssh && ldconfig -p 2>/dev/null | grep -q libsqlite3.so.0; then echo manager_tools=yes; fi
-if [ -e /snap/bin/docker ]; then echo snap=yes; fi
+if [ -e /snap/bin/docker ] || [ -e /var/lib/snapd/snap/bin/docker ]; then echo snap=yes; fi
 if have ufw && as_root env LC_ALL=C ufw status 2>/dev/null | grep -qx 'Status: active'; then echo ufw=yes; fi
 # Behind NAT, this is the machine's own address, and not the one that the client has dialled.
 echo "address=$(echo "${SSH_CONNECTION:-}" | cut -d ' ' -f 3)"
@@ -37,6 +37,7 @@ if have sha256sum && [ -f /usr/local/bin/gantry ]; then
   echo "gantry=$(sha256sum /usr/local/bin/gantry | cut -d ' ' -f 1)"
 fi
 echo "programs=$(find /usr/lib/gantry /usr/local/lib/gantry -type f -exec basename {} \; 2>/dev/null | tr '\n' ' ')"
+as_root sed -En "s/^([a-z-]+-(listen|port)): *[\"']?([^\"' #]*).*/setting.\\1=\\3/p" /etc/gantry/gantry.yaml 2>/dev/null || true
 if as_root test -e /var/lib/gantry/state.db || as_root test -e /var/lib/gantry/etcd.json; then echo server=yes; fi
 if as_root test -e ~root/.config/gantry/config.yaml; then echo context=yes; fi
 if as_root test -e /var/lib/gantry/node.json; then
