@@ -36,15 +36,38 @@ internal sealed class LabInternet(HostNamespace network) : IDisposable
             "-c",
             $"cd {here}; openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout key.pem -out cert.pem -subj /CN=lab -addext subjectAltName=IP:{Address} 2>&1"
         );
-        _folder.Write(
-            "example.com.zone",
-            $"$TTL 1\n@ SOA ns admin 1 60 60 60 1\n@ NS ns\nns A {Address}\n_acme-challenge.alias CNAME delegated\n"
+        var pebble = _folder.Write(
+            "pebble.json",
+            $$$"""{"pebble": {"listenAddress": "{{{Address}}}:14000", "managementListenAddress": "{{{Address}}}:15000", "certificate": "{{{CertificateFile}}}", "privateKey": "{{{here}}}/key.pem"}}"""
         );
-        var knot = _folder.Write(
-            "knot.conf",
+        await Task.WhenAll(
+            StartDnsAsync(Address, $"@ NS ns\nns A {Address}\n_acme-challenge.alias CNAME delegated", ct),
+            StartAsync(
+                "Listening on",
+                ct,
+                "env",
+                "PEBBLE_VA_NOSLEEP=1",
+                "PEBBLE_AUTHZREUSE=0",
+                "pebble",
+                "-config",
+                pebble,
+                "-dnsserver",
+                $"{Address}:53"
+            )
+        );
+    }
+
+    /// <summary>Serves a version of example.com at one of the network's addresses.</summary>
+    public Task StartDnsAsync(string address, string records, CancellationToken ct)
+    {
+        var here = Path.GetDirectoryName(
+            _folder.Write($"{address}/example.com.zone", $"$TTL 1\n@ SOA ns admin 1 60 60 60 1\n{records}\n")
+        );
+        var settings = _folder.Write(
+            $"{address}/knot.conf",
             $"""
             server:
-              listen: {Address}@53
+              listen: {address}@53
               rundir: {here}
             database:
               storage: {here}
@@ -66,26 +89,18 @@ internal sealed class LabInternet(HostNamespace network) : IDisposable
 
             """
         );
-        var pebble = _folder.Write(
-            "pebble.json",
-            $$$"""{"pebble": {"listenAddress": "{{{Address}}}:14000", "managementListenAddress": "{{{Address}}}:15000", "certificate": "{{{CertificateFile}}}", "privateKey": "{{{here}}}/key.pem"}}"""
-        );
-        await Task.WhenAll(
-            StartAsync("server started", ct, "knotd", "-c", knot),
-            StartAsync(
-                "Listening on",
-                ct,
-                "env",
-                "PEBBLE_VA_NOSLEEP=1",
-                "PEBBLE_AUTHZREUSE=0",
-                "pebble",
-                "-config",
-                pebble,
-                "-dnsserver",
-                $"{Address}:53"
-            )
-        );
+        return StartAsync("server started", ct, "knotd", "-c", settings);
     }
+
+    /// <param name="record">For example <c>www.example.com 1 A 192.0.2.1</c>.</param>
+    public Task AddRecordAsync(string server, string record, CancellationToken ct) =>
+        network.RunAsync(
+            ct,
+            "knsupdate",
+            "-y",
+            $"hmac-sha256:acme:{_secret}",
+            _folder.Write("update", $"server {server}\nzone example.com\nadd {record}\nsend\n")
+        );
 
     /// <summary>Call it after <see cref="StartAcmeAsync"/>. The first push creates <see cref="Repository"/>, which is private.</summary>
     /// <returns>An access token of the user <c>ana</c>.</returns>
