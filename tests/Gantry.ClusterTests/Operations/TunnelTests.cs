@@ -7,6 +7,7 @@ using Gantry.Client.Routes;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
+using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
@@ -22,7 +23,7 @@ public sealed class TunnelTests
         await cluster.AllowLateHeartbeatsAsync(Ct);
         var laptop = cluster.Lab.Switch.Neighbour;
         var gantry = await cluster.Server.CreateDeployerAsync(Ct, laptop);
-        await cluster.Server.DeployAndWaitAsync("shop", Compose("v1"), Ct);
+        await cluster.Server.DeployAndWaitAsync("shop", Compose("sha256sum; echo v1"), Ct);
 
         await CheckCopiesAsync(gantry);
         await CheckPortAsync(cluster, gantry, laptop);
@@ -32,13 +33,41 @@ public sealed class TunnelTests
         Assert.Equal(2, Regex.Count(events, "ci connected to port 7000 of shop_main.1."));
     }
 
-    // It answers when the client has closed its side.
-    private static string Compose(string version) =>
+    // As for a slow query, nothing is sent in either direction meanwhile.
+    [Fact]
+    [Trait(Tier.Name, Tier.Faults)]
+    public async Task A_connection_outlasts_ten_idle_minutes()
+    {
+        await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);
+        var laptop = cluster.Lab.Switch.Neighbour;
+        var gantry = await cluster.Server.CreateDeployerAsync(Ct, laptop);
+        await cluster.Server.DeployAndWaitAsync("shop", Compose("sleep 600; echo late"), Ct);
+
+        await gantry.WatchAsync(
+            ["port-forward", "shop_main", "7000"],
+            async line =>
+            {
+                using var socket = NetworkNamespace.Open(
+                    $"/run/netns/{laptop.Name}",
+                    SocketType.Stream,
+                    ProtocolType.Tcp
+                );
+                await socket.ConnectAsync(IPEndPoint.Parse(line.Split(' ')[1]), Ct);
+                using var reader = new StreamReader(new NetworkStream(socket));
+                Assert.Equal("late", await reader.ReadLineAsync(Ct));
+                return true;
+            },
+            Ct
+        );
+    }
+
+    /// <param name="reply">The script for each connection. sha256sum answers when the client has closed its side.</param>
+    private static string Compose(string reply) =>
         $$"""
             services:
               main:
                 image: busybox:1.36
-                command: [sh, -c, "mkdir /data; chown 70 /data; echo 'sha256sum; echo {{version}}' >/reply; exec nc -ll -p 7000 -e sh /reply"]
+                command: [sh, -c, "mkdir /data; chown 70 /data; echo '{{reply}}' >/reply; exec nc -ll -p 7000 -e sh /reply"]
                 stop_signal: SIGKILL
                 network_mode: none
                 tmpfs: [/cache]
@@ -91,7 +120,7 @@ public sealed class TunnelTests
                     await Task.WhenAll(AskAsync(endpoint, 20 << 20), AskAsync(endpoint, 1), AskAsync(endpoint, 0))
                 );
 
-                await cluster.Server.DeployAndWaitAsync("shop", Compose("v2"), Ct);
+                await cluster.Server.DeployAndWaitAsync("shop", Compose("sha256sum; echo v2"), Ct);
                 Assert.Equal("v2", await AskAsync(endpoint, 1));
                 await cluster.Server.Api.TryRemoveAsync("shop", Ct);
                 return false;
