@@ -55,7 +55,7 @@ test_system() {
   finish packages || end_run
 
   use_packages
-  start_tests Gantry.ClusterTests system 62m --filter-not-trait Tier=Core Tier=Stateful Tier=Faults
+  start_tests Gantry.ClusterTests system 62m --filter-not-trait Tier=Core Tier=Stateful Tier=Faults Tier=Engines
   finish_tests Gantry.ClusterTests
   end_run
 }
@@ -99,7 +99,7 @@ test_faults() {
   export GANTRY_LONG=1
   test_fast --filter-class '*StackChangePlannerTests' '*PlacerPropertyTests'
   test_native --filter-class '*KillLoopTests' '*JobKillTests' '*FaultTests' '*MovingTasksTests' '*ShopTests' \
-    '*WellKnownStacksTests' '*TutorialTests' "$@"
+    '*WellKnownStacksTests' '*TunnelTests' "$@"
 }
 
 # Formats the files that differ from the last commit, then builds and runs the fast tier.

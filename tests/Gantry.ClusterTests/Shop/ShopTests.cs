@@ -9,6 +9,7 @@ namespace Gantry.ClusterTests.Shop;
 /// <c>samples/shop</c> on three hosts. <c>./dev test-long</c> takes 100 random steps: <c>GANTRY_SEED</c> repeats those
 /// of an earlier run, and <c>GANTRY_STEPS</c> is another number of steps or a list of their names, separated by commas.
 /// </summary>
+[Trait(Tier.Name, Tier.Faults)]
 public sealed class ShopTests(ITestOutputHelper output)
 {
     private static readonly ShopStep[] ShortRun =

@@ -4,19 +4,13 @@ using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Files;
-using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Shop;
 
 /// <summary>Runs the commands of docs/getting-started.md from a laptop, against three machines with sshd and ufw.</summary>
-[Trait(Tier.Name, Tier.Faults)]
 public sealed class TutorialTests : IAsyncDisposable
 {
     private const string Tutorial = "getting-started.md";
-
-    // What the package of ufw does when it is installed, and then its administrator.
-    private const string EnableUfw =
-        "cp /usr/share/ufw/ufw.conf /usr/share/ufw/iptables/*.rules /etc/ufw/; ufw logging off; ufw allow 22/tcp; ufw --force enable";
 
     private readonly WorkFolder _home = new("laptop");
     private readonly List<SshServer> _servers = [];
@@ -110,9 +104,10 @@ public sealed class TutorialTests : IAsyncDisposable
             );
             await _servers[^1]
                 .RunScriptAsync(
-                    $"cat {internet.CertificateFile} >>/etc/ssl/certs/ca-certificates.crt; echo nameserver {LabInternet.Address} >/etc/resolv.conf; {EnableUfw}",
+                    $"cat {internet.CertificateFile} >>/etc/ssl/certs/ca-certificates.crt; echo nameserver {LabInternet.Address} >/etc/resolv.conf",
                     Ct
                 );
+            await _servers[^1].EnableUfwAsync(Ct);
         }
 
         _home.Write("token", token);
