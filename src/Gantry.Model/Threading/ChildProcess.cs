@@ -10,6 +10,20 @@ public static class ChildProcess
     private const int Terminate = 15;
 
     private static readonly TimeSpan StopTimeout = TimeSpan.FromSeconds(2);
+    private static readonly string[] InheritedVariables = ["PATH", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY"];
+
+    /// <summary>
+    /// Removes the variables that a program would inherit, which may hold credentials or change what it does. It keeps
+    /// <c>PATH</c>, the proxy settings, and those in <paramref name="kept"/>.
+    /// </summary>
+    public static void RestrictEnvironment(ProcessStartInfo start, params string[] kept)
+    {
+        foreach (var name in start.Environment.Keys.ToList())
+        {
+            if (!InheritedVariables.Concat(kept).Contains(name, StringComparer.OrdinalIgnoreCase))
+                start.Environment.Remove(name);
+        }
+    }
 
     /// <summary>If the call is cancelled or times out, the program is killed with its children.</summary>
     /// <param name="input">The standard input. The program need not read all of it.</param>

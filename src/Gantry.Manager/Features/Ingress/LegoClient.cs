@@ -26,15 +26,6 @@ internal sealed class LegoClient(AcmeSettings acme, DataKeyCipher cipher, TimePr
 
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(20);
 
-    private static readonly string[] InheritedVariables =
-    [
-        "PATH",
-        "https_proxy",
-        "HTTPS_PROXY",
-        "no_proxy",
-        "NO_PROXY",
-    ];
-
     /// <param name="signingRequest">In DER format.</param>
     /// <returns>The chain in PEM format.</returns>
     /// <exception cref="AcmeException">lego is missing, or has failed.</exception>
@@ -61,8 +52,7 @@ internal sealed class LegoClient(AcmeSettings acme, DataKeyCipher cipher, TimePr
         var variables = JsonSerializer
             .Deserialize(cipher.Open(provider.SealedVariables), ApiJsonContext.Default.PutDnsProviderRequest)!
             .Variables;
-        foreach (var name in start.Environment.Keys.Except(InheritedVariables).ToList())
-            start.Environment.Remove(name);
+        ChildProcess.RestrictEnvironment(start);
         start.Environment["HOME"] = folder.FullPath;
         if (acme.Roots is { } roots)
             start.Environment["LEGO_CA_CERTIFICATES"] = folder.Write("roots.pem", roots);

@@ -24,16 +24,6 @@ internal sealed class GitClient(GitUrl origin, GitCredentials credentials, strin
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(2);
     private static readonly TimeSpan ScanTimeout = TimeSpan.FromSeconds(20);
 
-    private static readonly string[] InheritedVariables =
-    [
-        "PATH",
-        "https_proxy",
-        "HTTPS_PROXY",
-        "no_proxy",
-        "NO_PROXY",
-        "GIT_SSL_CAINFO",
-    ];
-
     /// <summary>The home folder of git, and the place for its repositories.</summary>
     public WorkFolder Folder { get; } = new("git");
 
@@ -119,6 +109,7 @@ internal sealed class GitClient(GitUrl origin, GitCredentials credentials, strin
         {
             WorkingDirectory = Folder.FullPath,
         };
+        ChildProcess.RestrictEnvironment(start, "GIT_SSL_CAINFO");
         SetEnvironment(start.Environment, url);
         start.Environment["GIT_DIR"] = repository ?? Folder.GetPath("none");
         try
@@ -136,8 +127,6 @@ internal sealed class GitClient(GitUrl origin, GitCredentials credentials, strin
 
     private void SetEnvironment(IDictionary<string, string?> environment, GitUrl? url)
     {
-        foreach (var name in environment.Keys.Except(InheritedVariables).ToList())
-            environment.Remove(name);
         environment["HOME"] = Folder.FullPath;
         environment["GIT_CONFIG_NOSYSTEM"] = "1";
         environment["GIT_TERMINAL_PROMPT"] = "0";

@@ -15,8 +15,6 @@ public sealed record ResticClient(string Program, RepositoryAccess Repository, s
 
     private const int MaxErrorLength = 600;
 
-    private static readonly string[] InheritedVariables = ["HTTPS_PROXY", "HTTP_PROXY", "NO_PROXY", "SSL_CERT_FILE"];
-
     public bool IsLowPriority { get; init; }
 
     /// <summary>Called about once a second during a backup or a restore.</summary>
@@ -114,10 +112,8 @@ public sealed record ResticClient(string Program, RepositoryAccess Repository, s
         if (Repository.UploadBytesPerSecond is { } limit)
             start.ArgumentList.Insert(0, $"--limit-upload={Math.Max(1, limit / 1024)}");
 
-        // The variables of a user's own restic must not apply.
+        ChildProcess.RestrictEnvironment(start, "SSL_CERT_FILE");
         var variables = start.Environment;
-        foreach (var name in variables.Keys.Except(InheritedVariables, StringComparer.OrdinalIgnoreCase).ToList())
-            variables.Remove(name);
         variables["RESTIC_REPOSITORY"] = Repository.Url;
         variables["RESTIC_PASSWORD"] = Repository.Password;
         variables["RESTIC_KEY_HINT"] = Repository.KeyId;
