@@ -133,30 +133,7 @@ internal static class PortForwardCommand
         using var listener = Listen(port);
         context.Printer.WriteLine($"Forwarding {listener.LocalEndPoint} to {target}.");
         context.Printer.Flush();
-        await AcceptAsync(context, listener, connect, ct);
-    }
-
-    private static async Task AcceptAsync(
-        CommandContext context,
-        Socket listener,
-        ApiRequest<WebSocket> connect,
-        CancellationToken ct
-    )
-    {
-        List<Task> connections = [];
-        try
-        {
-            while (true)
-            {
-                var socket = await listener.AcceptAsync(ct);
-                connections.RemoveAll(connection => connection.IsCompleted);
-                connections.Add(ForwardAsync(context, socket, connect, ct));
-            }
-        }
-        finally
-        {
-            await Task.WhenAll(connections).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        }
+        await SocketAcceptor.RunAsync(listener, socket => ForwardAsync(context, socket, connect, ct), ct);
     }
 
     // A failure ends only this connection. If it breaks later, its two ends see a reset, as they would without Gantry.

@@ -53,16 +53,7 @@ internal sealed class RepositoryConnector(
         using var listener = new Socket(AddressFamily.Unix, SocketType.Stream, ProtocolType.Unspecified);
         listener.Bind(new UnixDomainSocketEndPoint(path));
         listener.Listen();
-        var connections = new List<Task>();
-        try
-        {
-            while (true)
-                connections.Add(ForwardAsync(await listener.AcceptAsync(ct), ct));
-        }
-        finally
-        {
-            await Task.WhenAll(connections);
-        }
+        await SocketAcceptor.RunAsync(listener, socket => ForwardAsync(socket, ct), ct);
     }
 
     // If either side fails, restic sees a closed connection, and retries or says so.
