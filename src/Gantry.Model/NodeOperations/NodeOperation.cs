@@ -69,7 +69,16 @@ public sealed record NodeOperation(int Id, NodeOperationType Type, string Subjec
 
     /// <summary>Whether it moves, backs up or restores data.</summary>
     [JsonIgnore]
-    public bool CopiesData => Type is >= NodeOperationType.MoveVolume and <= NodeOperationType.FailOverVolume;
+    public bool CopiesData =>
+        Type
+            is NodeOperationType.MoveVolume
+                or NodeOperationType.BackUpCluster
+                or NodeOperationType.BackUpVolumes
+                or NodeOperationType.RestoreVolumes
+                or NodeOperationType.DrillBackup
+                or NodeOperationType.MaintainRepository
+                or NodeOperationType.SyncStandby
+                or NodeOperationType.FailOverVolume;
 
     byte[] IEncryptedObject.Ciphertext => SealedInput ?? [];
 

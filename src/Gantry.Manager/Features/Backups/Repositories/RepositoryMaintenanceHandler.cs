@@ -21,8 +21,8 @@ internal sealed class RepositoryMaintenanceHandler(
     public static void Postpone(ChangeContext change, NodeOperation operation)
     {
         NodeOperationTransitions.Cancel(change, operation);
-        var status = change.Tx.State.GetBackupStatus(operation.Subject);
-        change.Tx.Put(status with { IsRunning = false, Requests = status.Requests + 1 });
+        change.Tx.Put(change.Tx.State.GetBackupStatus(operation.Subject) with { IsRunning = false });
+        change.Tx.RequestRun(operation.Subject);
     }
 
     // One on another manager waits until that leads again.
