@@ -37,7 +37,7 @@ internal static class RestoreDialog
         ];
         return await actions.ConfirmAsync(
             new ConfirmationDialogContent($"{verb} {names}?", lines, verb, command),
-            "It has started. Its operation on the page Provisioning shows how it ends.",
+            "It has started. Its operation on the Provisioning page shows how it ends.",
             () => api.SendAsync(createRequest(plan))
         );
     }
