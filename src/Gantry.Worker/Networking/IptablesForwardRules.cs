@@ -49,11 +49,7 @@ internal sealed class IptablesForwardRules(string comment, string tool = "iptabl
         // Without the iptables command, nobody can have set FORWARD to DROP with it.
         if (await _filter.TryListAsync(ForwardChain, ct) is not { } forward)
             return false;
-        var isAdded = await EnsureInFilterAsync(forward, ct);
-        return (
-                await _raw.TryListAsync(RawChain, ct) is { } raw
-                && await _raw.EnsureAsync(RawChain, raw, IsEngineDrop, ct)
-            ) || isAdded;
+        return await EnsureInFilterAsync(forward, ct) | await EnsureInRawAsync(forward, ct);
     }
 
     public async Task RemoveAsync(CancellationToken ct)
@@ -74,11 +70,21 @@ internal sealed class IptablesForwardRules(string comment, string tool = "iptabl
         );
 
         // A firewall that was reloaded has removed the call, until the engine restarts. Its own rules then come first.
-        if (!forward.Any(rule => rule.EndsWith($" -j {EngineChain}", StringComparison.Ordinal)))
+        if (!Calls(forward, EngineChain))
             return await _filter.EnsureAsync(ForwardChain, forward, static _ => false, ct) || isAdded;
         await _filter.RemoveAsync(forward, ct);
         return isAdded;
     }
+
+    // An older engine needs no rule, and the first rule would create a table that stays. Since 28.0.1, the chain
+    // DOCKER-FORWARD shows the version before the first container starts.
+    private async Task<bool> EnsureInRawAsync(IReadOnlyList<string> forward, CancellationToken ct) =>
+        await _raw.TryListAsync(RawChain, ct) is { } rules
+        && (Calls(forward, "DOCKER-FORWARD") || rules.Any(IsEngineDrop))
+        && await _raw.EnsureAsync(RawChain, rules, IsEngineDrop, ct);
+
+    private static bool Calls(IReadOnlyList<string> rules, string chain) =>
+        rules.Any(rule => rule.EndsWith($" -j {chain}", StringComparison.Ordinal));
 
     private static bool IsEngineDrop(string rule) =>
         IptablesRule.SplitArguments(rule) is [_, _, "-d", _, "!", "-i", _, .., "-j", "DROP"];
