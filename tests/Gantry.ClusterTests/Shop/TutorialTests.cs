@@ -8,6 +8,7 @@ using Gantry.Model.Files;
 namespace Gantry.ClusterTests.Shop;
 
 /// <summary>Runs the commands of docs/getting-started.md from a laptop, against three machines with sshd and ufw.</summary>
+[Collection(nameof(Alone))]
 public sealed class TutorialTests : IAsyncDisposable
 {
     private const string Tutorial = "getting-started.md";

@@ -34,7 +34,6 @@ public sealed class FaultsFirst : XunitTestFramework
             typeof(Managers.ManagerFaultTests),
             typeof(Managers.HighAvailabilityTests),
             typeof(Monitoring.MonitorStackTests),
-            typeof(Shop.TutorialTests),
             typeof(Importing.ShopImportTests),
             typeof(Hosts.PageActionTests),
             typeof(Managers.MembershipTests),
