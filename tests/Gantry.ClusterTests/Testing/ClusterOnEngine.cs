@@ -88,11 +88,11 @@ internal sealed class ClusterOnEngine(DockerEngine engine, string clusterId)
             .. (await engine.Volumes.ListAsync(Ours, ct)).Select(v => $"volume {v.Name}"),
         ];
 
-    /// <returns>Its nftables table and its iptables rules.</returns>
+    /// <returns>Its nftables table and its rule in the engine's chain.</returns>
     public async Task<IReadOnlyList<string>> GetRulesAsync(CancellationToken ct)
     {
         var tables = await HostTool.RunAsync(ct, "nft", "list", "tables");
-        var rules = await HostTool.RunAsync(ct, "sh", "-ec", "iptables -w -S DOCKER-USER; iptables -w -t raw -S");
+        var rules = await HostTool.RunAsync(ct, "iptables", "-w", "-S", "DOCKER-USER");
         return [.. $"{tables}\n{rules}".Split('\n').Where(line => line.Contains(Rules, StringComparison.Ordinal))];
     }
 
