@@ -141,7 +141,7 @@ internal sealed class NodeStatusCollector(
             var version = await TimeoutRunner.RunAsync(timeout, time, context.Engine.GetVersionAsync, ct);
             var info = await TimeoutRunner.RunAsync(timeout, time, context.Engine.GetInfoAsync, ct);
             var host = new EngineHostSettings();
-            context.OpenFileLimit = host.FindOpenFileLimit(info);
+            context.EngineInfo = info;
             List<string> folders =
             [
                 .. new[] { info.DockerRootDir, host.FindImageFolder(info) }

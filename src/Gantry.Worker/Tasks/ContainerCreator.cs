@@ -24,7 +24,11 @@ internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogge
     {
         var networks = await context.Networks.AssignAddressesAsync(task, ct);
         task = task with { Container = task.Container with { Networks = networks } };
-        if (context.OpenFileLimit is { } limit && task.Container.Ulimits.All(own => own.Name != OpenFiles))
+        var engine = context.EngineInfo ??= await context.Engine.GetInfoAsync(ct);
+        if (
+            new EngineHostSettings().FindOpenFileLimit(engine) is { } limit
+            && task.Container.Ulimits.All(own => own.Name != OpenFiles)
+        )
             task = task with
             {
                 Container = task.Container with { Ulimits = [.. task.Container.Ulimits, new(OpenFiles, limit, limit)] },

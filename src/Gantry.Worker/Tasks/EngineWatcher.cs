@@ -75,6 +75,7 @@ internal sealed partial class EngineWatcher(
                 LogBroken(ex);
             }
 
+            context.EngineInfo = null;
             _lost++;
             await Task.Delay(ReconnectDelay, time, ct);
         }

@@ -3,6 +3,7 @@ using Gantry.Model.Wire;
 using Gantry.Worker.Concurrency;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
+using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Probes;
 using Gantry.Worker.ProjectFiles;
@@ -39,8 +40,8 @@ internal sealed record TaskRunnerContext(
     /// <summary>Set by the session. Null until this process has received assignments.</summary>
     public FollowedRevision? Followed { get; set; }
 
-    /// <summary>Set when the engine's properties are read: see <see cref="EngineHostSettings.FindOpenFileLimit"/>.</summary>
-    public long? OpenFileLimit { get; set; }
+    /// <summary>The engine's description of itself. Null after each lost connection, because an upgrade restarts it.</summary>
+    public EngineInfo? EngineInfo { get; set; }
 
     public StorageHandoverCheck Handover { get; } = new(Engine, ClusterId);
 

@@ -96,6 +96,27 @@ public sealed class EngineVersionTests : IAsyncDisposable
         );
     }
 
+    // A task that waits for the engine is created before the next ping, and so before the next report of the node.
+    [Fact]
+    public async Task The_first_container_after_an_upgrade_gets_the_limit_of_open_files_of_the_new_engine()
+    {
+        await _worker.Tasks.StartAsync(Ct);
+        await _watch.StartAsync(Ct);
+        var (before, after) = (_worker.NewTask(), _worker.NewTask());
+        _worker.Run(before);
+        await _worker.ReachesAsync(before, TaskState.Running);
+        _worker.Engine.GoDown(withContainers: false);
+        await _worker.AdvanceUntilAsync(() => _watch.Lost > 0);
+        _worker.Engine.Info = _worker.Engine.Info with { Containerd = new("/nonexistent.sock") };
+        _worker.Engine.ComeUp();
+
+        _worker.Run(after);
+
+        var status = await _worker.ReachesAsync(after, TaskState.Running);
+        var container = await _worker.Engine.Containers.InspectAsync(status.ContainerId!, Ct);
+        Assert.Equal("nofile", Assert.Single(container.HostConfig.Ulimits ?? []).Name);
+    }
+
     [Fact]
     public async Task Nothing_is_reported_about_an_engine_that_has_never_responded()
     {
