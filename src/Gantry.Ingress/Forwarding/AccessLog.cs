@@ -12,10 +12,8 @@ namespace Gantry.Ingress.Forwarding;
 /// Writes a line for each request in the combined log format, which most tools read, followed by the service, the
 /// milliseconds and what has failed. If the disk is too slow, lines are dropped so that responses are not delayed.
 /// </summary>
-/// <param name="path">The log file. When it is full, it is renamed to <c>PATH.1</c>.</param>
-internal sealed class AccessLog(string path, TimeProvider time)
+internal sealed class AccessLog(TimeProvider time)
 {
-    private const long MaxFileBytes = 32 << 20;
     private const int MaxPendingLines = 100_000;
 
     /// <summary>Lines logged within this interval are written together.</summary>
@@ -53,7 +51,7 @@ internal sealed class AccessLog(string path, TimeProvider time)
     }
 
     /// <summary>Writes to the file until cancelled, then flushes the remaining lines.</summary>
-    public async Task RunAsync(CancellationToken ct)
+    public async Task RunAsync(RotatingLogFile file, CancellationToken ct)
     {
         while (!ct.IsCancellationRequested)
         {
@@ -63,34 +61,23 @@ internal sealed class AccessLog(string path, TimeProvider time)
             await Task.Delay(FlushInterval, time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             try
             {
-                await WriteWaitingAsync();
+                await WriteWaitingAsync(file);
             }
-            catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
+            catch (IOException)
             {
-                // The disk is full or the node is gone. Requests are still served.
+                // The disk is full. Requests are still served.
                 await Task.Delay(TimeSpan.FromSeconds(1), time, ct)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
 
-    private async Task WriteWaitingAsync()
+    private async Task WriteWaitingAsync(RotatingLogFile file)
     {
-        if (new FileInfo(path) is { Exists: true, Length: > MaxFileBytes })
-            File.Move(path, $"{path}.1", overwrite: true);
-        await using var file = new FileStream(
-            path,
-            new FileStreamOptions
-            {
-                Mode = FileMode.Append,
-                Access = FileAccess.Write,
-                UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite,
-            }
-        );
         var text = new StringBuilder();
         while (_lines.Reader.TryRead(out var line))
             text.Append(line);
-        await file.WriteAsync(Encoding.UTF8.GetBytes(text.ToString()));
+        await file.AppendAsync(Encoding.UTF8.GetBytes(text.ToString()));
     }
 
     // Prevent clients from injecting log lines.

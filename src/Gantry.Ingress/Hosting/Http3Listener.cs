@@ -5,6 +5,7 @@ using Gantry.Model.Ingress;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
+using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Ingress.Hosting;
 
@@ -18,7 +19,7 @@ internal sealed partial class Http3Listener(
     IngressRuntimeFolder folder,
     TimeProvider time,
     ILogger log
-)
+) : IDisposable
 {
     /// <summary>How long open requests may continue once another process waits for the port.</summary>
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(10);
@@ -26,6 +27,7 @@ internal sealed partial class Http3Listener(
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly string _altSvc = $"h3=\":{address.Port}\"";
+    private readonly SafeFileHandle _portLock = NativeMethods.OpenLockFile(folder.Http3Lock);
     private volatile bool _isListening;
 
     /// <param name="https">The descriptor of the listening TCP socket.</param>
@@ -52,12 +54,24 @@ internal sealed partial class Http3Listener(
             return answer(http);
         };
 
+    /// <summary>Blocks until no other process has the port.</summary>
+    /// <returns>False if this process was finished first.</returns>
+    public bool WaitForPort(CancellationToken finished)
+    {
+        while (!NativeMethods.TryLock(_portLock))
+        {
+            if (finished.WaitHandle.WaitOne(RetryInterval))
+                return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>Call it after <see cref="WaitForPort"/>. The port is bound on the calling thread.</summary>
     /// <param name="create">Returns the server for an address, not started.</param>
     public async Task RunAsync(Func<IPEndPoint, WebApplication> create, CancellationToken finished)
     {
-        await using var lease = await AcquireLockAsync(finished);
-        if (lease is null)
-            return;
+        using var lease = _portLock;
         await using var server = create(address);
         try
         {
@@ -77,23 +91,7 @@ internal sealed partial class Http3Listener(
         await server.StopAsync(timeoutCts.Token);
     }
 
-    /// <returns>Null if this process was finished first.</returns>
-    private async Task<FileStream?> AcquireLockAsync(CancellationToken finished)
-    {
-        while (!finished.IsCancellationRequested)
-        {
-            try
-            {
-                return new FileStream(folder.Http3Lock, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None);
-            }
-            catch (IOException)
-            {
-                await Task.Delay(RetryInterval, time, finished).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            }
-        }
-
-        return null;
-    }
+    public void Dispose() => _portLock.Dispose();
 
     [LoggerMessage(LogLevel.Warning, "HTTP/3 is off: cannot listen on UDP {Address}: {Reason}")]
     private static partial void LogNotListening(ILogger log, IPEndPoint address, string reason);

@@ -2,7 +2,6 @@ using System.Net;
 using System.Text.Json;
 using Gantry.Ingress.Forwarding;
 using Gantry.Ingress.Routing;
-using Gantry.Model.Files;
 using Gantry.Model.Ingress;
 using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Builder;
@@ -21,7 +20,7 @@ namespace Gantry.Ingress.Hosting;
 
 /// <summary>
 /// The process that answers requests. Its worker gives it each configuration over a socket; the last one is also in a
-/// file, for its successor.
+/// file, for its successor. It opens its files and sockets as root, and drops that user before it reads a request.
 /// </summary>
 /// <param name="owner">The node's data folder, for the access log.</param>
 /// <param name="sockets">Descriptors of the listening sockets.</param>
@@ -33,6 +32,8 @@ public sealed partial class IngressServer(
     ILoggerFactory logs
 ) : IDisposable
 {
+    private const long MaxAccessLogBytes = 32 << 20;
+
     /// <summary>
     /// How long streams to a task may continue after it leaves the service: about as long as the task itself may run.
     /// </summary>
@@ -45,6 +46,7 @@ public sealed partial class IngressServer(
     private readonly ServiceRequestCounters _counters = new(time);
     private readonly PublicListenerOptions _listeners = new();
     private readonly ProxyProtocolMiddleware _proxyProtocol = new(time);
+    private readonly TaskCompletionSource _privilegesDropped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private RequestHandler? _handler;
     private IngressStatus _status = new("", IngressStatus.GetProgramIdentity(Environment.ProcessPath ?? ""));
 
@@ -53,7 +55,8 @@ public sealed partial class IngressServer(
     /// </param>
     public async Task RunAsync(Action onReady, CancellationToken finished)
     {
-        var log = new AccessLog(Path.Combine(owner, "ingress-access.log"), time);
+        var log = new AccessLog(time);
+        using var logFile = TryOpenAccessLog();
         await using var open = BuildApplication(ListenPublic, builder => builder.Services.AddHttpForwarder());
         _handler = new RequestHandler(
             new RequestForwarder(open.Services.GetRequiredService<IHttpForwarder>(), time),
@@ -61,7 +64,7 @@ public sealed partial class IngressServer(
             log,
             time
         );
-        var http3 = Http3Listener.CreateForSocket(sockets.Https, folder, time, _log);
+        using var http3 = Http3Listener.CreateForSocket(sockets.Https, folder, time, _log);
         open.Use(
             (context, next) =>
             {
@@ -80,11 +83,12 @@ public sealed partial class IngressServer(
         await open.StartAsync(finished);
         await control.StartAsync(finished);
         IngressRuntimeFolder.ReplaceLink(folder.Control, socket);
+        var quic = DropPrivilegesAndServeHttp3Async(http3, finished);
+        await await Task.WhenAny(_privilegesDropped.Task, quic);
         onReady();
 
         using var endedCts = new CancellationTokenSource();
-        var logging = log.RunAsync(endedCts.Token);
-        var quic = http3?.RunAsync(BuildQuicApplication, finished) ?? Task.CompletedTask;
+        var logging = logFile is null ? Task.CompletedTask : log.RunAsync(logFile, endedCts.Token);
         await Task.Delay(Timeout.InfiniteTimeSpan, time, finished)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await control.StopAsync(CancellationToken.None);
@@ -101,16 +105,49 @@ public sealed partial class IngressServer(
         _applyLock.Dispose();
     }
 
+    // Capabilities belong to a thread. This one keeps the right to bind the UDP port, and ends when it has done so.
+    private Task DropPrivilegesAndServeHttp3Async(Http3Listener? http3, CancellationToken finished) =>
+        Task
+            .Factory.StartNew(
+                () =>
+                {
+                    // A node that was upgraded under an older systemd unit must keep serving.
+                    if (Environment.IsPrivilegedProcess && !ProcessPrivileges.TryDrop(keepsLowPorts: http3 is not null))
+                        LogStillRoot();
+                    _privilegesDropped.SetResult();
+                    return http3?.WaitForPort(finished) == true
+                        ? http3.RunAsync(BuildQuicApplication, finished)
+                        : Task.CompletedTask;
+                },
+                CancellationToken.None,
+                TaskCreationOptions.LongRunning,
+                TaskScheduler.Default
+            )
+            .Unwrap();
+
+    private RotatingLogFile? TryOpenAccessLog()
+    {
+        try
+        {
+            return new RotatingLogFile(Path.Combine(owner, "ingress-access.log"), MaxAccessLogBytes);
+        }
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
+        {
+            LogNoAccessLog(ex.Message);
+            return null;
+        }
+    }
+
     private void ListenPublic(KestrelServerOptions kestrel)
     {
         _listeners.Configure(kestrel);
         if (sockets.Http is { } plain)
-            kestrel.ListenHandle(plain, UseProxyProtocol);
+            kestrel.ListenHandle(plain, UseConnectionMiddleware);
         if (sockets.Https is { } secure)
         {
             kestrel.ListenHandle(secure, listen =>
             {
-                UseProxyProtocol(listen);
+                UseConnectionMiddleware(listen);
                 listen.Use(next =>
                     async connection =>
                     {
@@ -124,8 +161,14 @@ public sealed partial class IngressServer(
         }
     }
 
-    private void UseProxyProtocol(ListenOptions listen) =>
-        listen.Use(next => connection => _proxyProtocol.InvokeAsync(connection, next));
+    private void UseConnectionMiddleware(ListenOptions listen) =>
+        listen.Use(next =>
+            async connection =>
+            {
+                await _privilegesDropped.Task;
+                await _proxyProtocol.InvokeAsync(connection, next);
+            }
+        );
 
     private WebApplication BuildQuicApplication(IPEndPoint address)
     {
@@ -150,7 +193,7 @@ public sealed partial class IngressServer(
         Action<WebApplicationBuilder> configure
     )
     {
-        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions());
+        var builder = WebApplication.CreateEmptyBuilder(new WebApplicationOptions { ContentRootPath = "/" });
         builder.Services.AddSingleton(logs);
         builder
             .WebHost.UseKestrelCore()
@@ -190,9 +233,7 @@ public sealed partial class IngressServer(
         {
             using var body = new MemoryStream();
             await context.Request.Body.CopyToAsync(body, context.RequestAborted);
-            var config = body.ToArray();
-            await ApplyAsync(config, context.RequestAborted);
-            DurableFile.Write(folder.Config, config);
+            await ApplyAsync(body.ToArray(), context.RequestAborted);
         }
 
         await context.Response.Body.WriteAsync(
@@ -225,6 +266,15 @@ public sealed partial class IngressServer(
         "Cannot read the stored ingress configuration; waiting for a new one from the worker: {Reason}"
     )]
     private partial void LogDamaged(string reason);
+
+    [LoggerMessage(
+        LogLevel.Warning,
+        "The proxy runs as root, because it lacks the capabilities SETUID and SETGID. Run 'gantry doctor'"
+    )]
+    private partial void LogStillRoot();
+
+    [LoggerMessage(LogLevel.Warning, "Requests are not logged until the proxy restarts: {Reason}")]
+    private partial void LogNoAccessLog(string reason);
 }
 
 /// <summary>The file descriptors of the inherited listening sockets.</summary>

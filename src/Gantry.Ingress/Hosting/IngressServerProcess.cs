@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Gantry.Model.Ingress;
+using Gantry.Model.Threading;
 
 namespace Gantry.Ingress.Hosting;
 
@@ -67,6 +68,10 @@ internal sealed class IngressServerProcess : IDisposable
             },
             EnableRaisingEvents = true,
         };
+
+        // The worker's variables may hold a join token, or the keys of a bucket.
+        ChildProcess.RestrictEnvironment(process.StartInfo, "DOTNET_*", "LD_LIBRARY_PATH", "OPENSSL_*", "SSL_CERT_*");
+        ProcessPrivileges.ForbidNewPrivileges();
         process.Exited += (_, _) => onExited();
         foreach (var listener in open)
             NativeMethods.SetInherited(listener.Socket!.Handle, true);

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Ingress.Hosting;
 
@@ -11,6 +12,8 @@ internal static partial class NativeMethods
     private const int CloseOnExec = 1;
     private const int Hangup = 1;
     private const int OpenFiles = 7;
+    private const int LockedMemory = 8;
+    private const int ExclusiveWithoutWaiting = 2 | 4;
 
     // MCL_CURRENT, MCL_FUTURE and MCL_ONFAULT: pages are locked once they are used, so reserved address space costs
     // nothing.
@@ -44,15 +47,29 @@ internal static partial class NativeMethods
     /// Keeps the memory of this process, which has secrets and keys in clear, out of swap. Only where that is needed:
     /// the kernel cannot take locked pages of the program's file back either.
     /// </summary>
-    /// <returns>False if the memory may be swapped: locking needs CAP_IPC_LOCK.</returns>
-    public static bool TryLockMemory()
+    /// <param name="dropsPrivileges">
+    /// Without CAP_IPC_LOCK, allocations fail beyond the limit of locked memory. Such a process locks only if it has none.
+    /// </param>
+    /// <returns>False if the memory may be swapped.</returns>
+    public static bool TryLockMemory(bool dropsPrivileges)
     {
         if (!File.Exists("/proc/swaps") || !File.ReadLines("/proc/swaps").Skip(1).Any())
             return true;
         var limit =
             $"/sys/fs/cgroup{File.ReadLines("/proc/self/cgroup").FirstOrDefault(line => line.StartsWith("0::", StringComparison.Ordinal))?[3..]}/memory.swap.max";
-        return (File.Exists(limit) && File.ReadAllText(limit).Trim() == "0") || LockAll(AllPagesOnUse) == 0;
+        if (File.Exists(limit) && File.ReadAllText(limit).Trim() == "0")
+            return true;
+        if (dropsPrivileges && SetLimit(LockedMemory, new ResourceLimit(ulong.MaxValue, ulong.MaxValue)) != 0)
+            return false;
+        return LockAll(AllPagesOnUse) == 0;
     }
+
+    /// <summary>Opens or creates an empty file for <see cref="TryLock"/>. .NET opens no file that another process has locked.</summary>
+    public static SafeFileHandle OpenLockFile(string path) =>
+        new(CreateFile(path, UnixFileMode.UserRead | UnixFileMode.UserWrite), ownsHandle: true);
+
+    /// <returns>False while another process has the lock. Closing the file releases it.</returns>
+    public static bool TryLock(SafeFileHandle file) => LockFile(file, ExclusiveWithoutWaiting) == 0;
 
     /// <summary>Redirects standard output and error to a file, and detaches standard input.</summary>
     public static void RedirectStandardStreams(string logFile)
@@ -91,6 +108,12 @@ internal static partial class NativeMethods
 
     [LibraryImport("libc", EntryPoint = "mlockall")]
     private static partial int LockAll(int flags);
+
+    [LibraryImport("libc", EntryPoint = "creat", StringMarshalling = StringMarshalling.Utf8)]
+    private static partial int CreateFile(string path, UnixFileMode mode);
+
+    [LibraryImport("libc", EntryPoint = "flock")]
+    private static partial int LockFile(SafeFileHandle file, int operation);
 
     [LibraryImport("libc", EntryPoint = "dup2")]
     private static partial int Duplicate(int from, int to);

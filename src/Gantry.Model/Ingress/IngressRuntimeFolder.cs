@@ -6,6 +6,9 @@ namespace Gantry.Model.Ingress;
 /// <param name="Path">Short: the paths of sockets may have 107 bytes.</param>
 public sealed record IngressRuntimeFolder(string Path)
 {
+    /// <summary>Has a folder for each node of this machine.</summary>
+    public const string Parent = "/run/gantry/ingress";
+
     /// <summary>The lock file, held while the ingress supervisor runs.</summary>
     public string Lock => System.IO.Path.Combine(Path, "lock");
 
@@ -60,6 +63,9 @@ public sealed record IngressRuntimeFolder(string Path)
 
     /// <summary>The process id of the supervisor; null if none runs.</summary>
     public int? Keeper => IsKept && int.TryParse(File.ReadAllText(ProcessId), out var id) ? id : null;
+
+    /// <summary>The process id of the newest proxy; null if none has started.</summary>
+    public int? Proxy => int.TryParse(new FileInfo(Control).LinkTarget?.Split('.')[^1], out var id) ? id : null;
 
     /// <summary>Atomically points a link to another target.</summary>
     public static void ReplaceLink(string link, string target)

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.IO.Enumeration;
 using System.Runtime.InteropServices;
 
 namespace Gantry.Model.Threading;
@@ -14,13 +15,13 @@ public static class ChildProcess
 
     /// <summary>
     /// Removes the variables that a program would inherit, which may hold credentials or change what it does. It keeps
-    /// <c>PATH</c>, the proxy settings, and those in <paramref name="kept"/>.
+    /// <c>PATH</c>, the proxy settings, and those in <paramref name="kept"/>, where <c>*</c> is a wildcard.
     /// </summary>
     public static void RestrictEnvironment(ProcessStartInfo start, params string[] kept)
     {
         foreach (var name in start.Environment.Keys.ToList())
         {
-            if (!InheritedVariables.Concat(kept).Contains(name, StringComparer.OrdinalIgnoreCase))
+            if (!InheritedVariables.Concat(kept).Any(pattern => FileSystemName.MatchesSimpleExpression(pattern, name)))
                 start.Environment.Remove(name);
         }
     }

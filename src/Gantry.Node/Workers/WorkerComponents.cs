@@ -36,8 +36,6 @@ internal sealed class WorkerComponents : IDisposable
     private const int StartsPerCore = 3;
 
     /// <summary>These folders also contain private keys.</summary>
-    private const string IngressFolders = "/run/gantry/ingress";
-
     private readonly TaskRunnerContext _context;
 
     /// <param name="meshKey">Null if WireGuard is not installed.</param>
@@ -193,7 +191,7 @@ internal sealed class WorkerComponents : IDisposable
         );
         Ingress = new IngressProcessSupervisor(
             settings.Ingress,
-            new IngressRuntimeFolder(platform.GetPath($"{IngressFolders}/{firstId}")),
+            new IngressRuntimeFolder(platform.GetPath($"{IngressRuntimeFolder.Parent}/{firstId}")),
             settings.DataDirectory,
             new IngressSecretResolver(
                 (kind, name, version, ct) => managerClient.GetSecretAsync(Identity.Id, kind, name, version, ct)

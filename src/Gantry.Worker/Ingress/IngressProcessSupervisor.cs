@@ -52,6 +52,7 @@ internal sealed partial class IngressProcessSupervisor(
     private volatile IngressConfig? _desired;
     private (long Version, long Since)? _pending;
     private volatile string? _sentHash;
+    private string? _savedHash;
     private long? _failingSince;
     private int? _reported;
     private int? _ending;
@@ -232,9 +233,18 @@ internal sealed partial class IngressProcessSupervisor(
 
         if (status.Config != (_sentHash = IngressStatus.ComputeHash(desired)))
             status = await _control.TryApplyAsync(desired, ct) ?? status;
+        if (status.Config == _sentHash && _savedHash != _sentHash)
+            Save(desired);
         Traffic = status.Traffic;
         UpdateProgram(status);
         return status.Config == _sentHash;
+    }
+
+    /// <summary>Saves the configuration for the next proxy process, which may start while no worker runs.</summary>
+    private void Save(byte[] config)
+    {
+        DurableFile.Write(folder.Config, config);
+        _savedHash = IngressStatus.ComputeHash(config);
     }
 
     private void UpdateProgram(IngressStatus status)
@@ -276,7 +286,7 @@ internal sealed partial class IngressProcessSupervisor(
         File.WriteAllText(folder.Addresses, $"{settings}");
 
         // Without it, the ingress would answer 404 until its first update.
-        DurableFile.Write(folder.Config, config);
+        Save(config);
         List<string> arguments = ["ingress", "keep", "--folder", folder.Path, "--owner", owner];
         foreach (var (option, address) in settings.Options)
             arguments.AddRange([option, address]);

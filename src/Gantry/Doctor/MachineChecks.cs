@@ -14,6 +14,7 @@ internal static class MachineChecks
             CgroupCheck.Evaluate(machine.Cgroups),
             .. KernelCheck.Evaluate(machine.Kernel, machine.Engine is EngineConnectionResult.Available),
             .. machine.Ports.Select(PortCheck.Evaluate),
+            .. IngressCheck.Evaluate(machine.Proxies),
             .. machine.Disks.Select(DiskSpaceCheck.Evaluate),
             MemoryCheck.Evaluate(machine.Memory),
             machine.Manager?.ClockDifference is { } difference

@@ -42,7 +42,10 @@ internal sealed class MachineProbe(MachineProbeSettings target, TimeProvider tim
             MtuProbe.Read(engine.Bridge),
             answers.MinBy(answer => answer.Problem is not null),
             TimeServiceProbe.Find()
-        );
+        )
+        {
+            Proxies = IngressProbe.Read(),
+        };
     }
 
     private static MemoryProbeResult ProbeMemory()

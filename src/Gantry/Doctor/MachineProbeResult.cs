@@ -16,7 +16,10 @@ internal sealed record MachineProbeResult(
     MtuProbeResult? Links,
     ManagerProbeResult? Manager,
     string? TimeService
-);
+)
+{
+    public IReadOnlyList<IngressProbeResult> Proxies { get; init; } = [];
+}
 
 /// <summary>The machine's cgroup version and controllers.</summary>
 /// <param name="Version">1 or 2; null if none are mounted.</param>

@@ -47,7 +47,7 @@ internal static class IngressProcessRunner
     )
     {
         using var logs = ServerLoggerFactory.CreateOnErrorStream();
-        ProcessLimits.Prepare(logs);
+        ProcessLimits.Prepare(logs, dropsPrivileges: true);
         using var finished = CancellationTokenSource.CreateLinkedTokenSource(ct);
         using var server = new IngressServer(
             new IngressRuntimeFolder(folder),

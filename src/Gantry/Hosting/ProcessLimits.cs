@@ -8,16 +8,16 @@ namespace Gantry.Hosting;
 /// </summary>
 internal static partial class ProcessLimits
 {
-    public static void Prepare(ILoggerFactory logs)
+    public static void Prepare(ILoggerFactory logs, bool dropsPrivileges = false)
     {
         _ = NativeMethods.RaiseOpenFiles();
-        if (!NativeMethods.TryLockMemory())
+        if (!NativeMethods.TryLockMemory(dropsPrivileges))
             LogMaySwap(logs.CreateLogger(typeof(ProcessLimits).FullName ?? ""));
     }
 
     [LoggerMessage(
         LogLevel.Warning,
-        "This machine has swap, and secrets in Gantry's memory may be written to it. Give the process the capability IPC_LOCK"
+        "This machine has swap, and secrets in Gantry's memory may be written to it. Give the process the capability IPC_LOCK, and no limit on locked memory (ulimit -l)"
     )]
     private static partial void LogMaySwap(ILogger log);
 }

@@ -9,6 +9,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Faults;
 
 /// <summary>Tests that the server and its users work with minimal privileges.</summary>
+[Trait(Area.Name, Area.Setup)]
 public sealed partial class LeastPrivilegeTests(LocalEngine engine)
 {
     private const string Web = "image: 'busybox:1.36', init: true, command: sleep 100000";
@@ -19,19 +20,12 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
     [Fact]
     public async Task With_the_capabilities_of_its_unit_and_any_umask_the_server_works_and_its_files_are_private()
     {
-        var allowed = (await File.ReadAllLinesAsync(UnitFile(), Ct))
-            .Single(l => l.StartsWith("CapabilityBoundingSet=", StringComparison.Ordinal))
-            .Split('=')[1]
-            .Split(' ');
-        string[] restricted =
-        [
-            "sh",
-            "-c",
-            $"umask 0; exec setpriv --no-new-privs --bounding-set -all,{string.Join(',', allowed.Select(c => $"+{c[4..].ToLowerInvariant()}"))} \"$@\"",
-            "sh",
-        ];
+        var allowed = ReadUnitCapabilities();
         await using var server = await ServerProcess.StartAsync(
-            new ServerPlace(engine.Engine, engine.Address.SocketPath) { Tracer = restricted },
+            new ServerPlace(engine.Engine, engine.Address.SocketPath)
+            {
+                Tracer = CreateWrapper(allowed, "--no-new-privs"),
+            },
             Ct
         );
         var stack = RandomStack.CreateName("least");
@@ -46,7 +40,7 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
             "text",
             (await GetAdmin(server).RunAsync(Ct, "exec", $"{stack}_web", "cat", "/c")).ExpectSuccess().Output
         );
-        Assert.Empty(allowed.Intersect(["CAP_SYS_MODULE", "CAP_SYS_RAWIO", "CAP_SETUID", "CAP_MKNOD"]));
+        Assert.Empty(allowed.Intersect(["CAP_SYS_MODULE", "CAP_SYS_RAWIO", "CAP_MKNOD"]));
         Assert.Equal(
             "",
             await HostTool.RunAsync(
@@ -187,7 +181,23 @@ public sealed partial class LeastPrivilegeTests(LocalEngine engine)
         Assert.Equal(before, await foreign.ListAsync(Ct));
     }
 
-    private static GantryCommand GetAdmin(ServerProcess server) =>
+    internal static string[] ReadUnitCapabilities() =>
+        File.ReadLines(UnitFile())
+            .Single(line => line.StartsWith("CapabilityBoundingSet=", StringComparison.Ordinal))
+            .Split('=')[1]
+            .Split(' ');
+
+    /// <summary>Returns a command that runs its arguments with only these capabilities, and without a umask.</summary>
+    /// <param name="options">More options of <c>setpriv</c>.</param>
+    internal static string[] CreateWrapper(IEnumerable<string> capabilities, string options) =>
+        [
+            "sh",
+            "-c",
+            $"umask 0; exec setpriv {options} --bounding-set -all,{string.Join(',', capabilities.Select(c => $"+{c[4..].ToLowerInvariant()}"))} \"$@\"",
+            "sh",
+        ];
+
+    internal static GantryCommand GetAdmin(ServerProcess server) =>
         new(server.Folder) { ["GANTRY_HOST"] = $"unix://{server.SocketPath}" };
 
     private static string UnitFile([CallerFilePath] string here = "") =>

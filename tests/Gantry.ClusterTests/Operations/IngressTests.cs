@@ -15,6 +15,7 @@ namespace Gantry.ClusterTests.Operations;
 /// </summary>
 /// <remarks>Runs alone, because it changes the modification time of the binary.</remarks>
 [Collection(nameof(Alone))]
+[Trait(Area.Name, Area.Ingress)]
 public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private const int Clients = 4;
@@ -49,7 +50,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         var folder = await FolderAsync();
 
         await shared.Process.KillAsync(Ct);
-        await HostTool.RunAsync(Ct, "kill", "-KILL", $"{GetProcess(folder)}");
+        await HostTool.RunAsync(Ct, "kill", "-KILL", $"{folder.Proxy}");
         var answer = await GetAsync("/");
         await shared.Process.StartAgainAsync(Ct);
 
@@ -62,13 +63,14 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         (await DeployAsync("v1")).ExpectSuccess();
         await WaitUntilAnsweredAsync("v1");
         var folder = await FolderAsync();
-        var oldSocket = folder.GetSocketPath(GetProcess(folder));
+        var oldSocket = folder.GetSocketPath(folder.Proxy!.Value);
         using var client = new TcpClient();
         await client.ConnectAsync(IPAddress.Loopback, shared.Process.Ingress.Port, Ct);
 
         await HostTool.RunAsync(Ct, "kill", "-HUP", $"{folder.Keeper}");
         await shared.Process.WaitUntilAsync(
-            _ => Task.FromResult(!File.Exists(oldSocket)),
+            async ct =>
+                !(await File.ReadAllTextAsync("/proc/net/unix", ct)).Contains(oldSocket, StringComparison.Ordinal),
             Eventually.WaitTimeout,
             "the old process stops",
             Ct
@@ -136,7 +138,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     {
         (await DeployAsync("v1")).ExpectSuccess();
         await WaitUntilAnsweredAsync("v1");
-        var limit = (await File.ReadAllLinesAsync($"/proc/{GetProcess(await FolderAsync())}/limits", Ct))
+        var limit = (await File.ReadAllLinesAsync($"/proc/{(await FolderAsync()).Proxy}/limits", Ct))
             .First(l => l.StartsWith("Max open files", StringComparison.Ordinal))
             .Split(' ', StringSplitOptions.RemoveEmptyEntries);
         Assert.Equal(limit[4], limit[3]);
@@ -168,7 +170,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         (await DeployAsync("v1")).ExpectSuccess();
         await WaitUntilAnsweredAsync("v1");
         var folder = await FolderAsync();
-        var old = GetProcess(folder);
+        var old = folder.Proxy;
         using var request = new HttpRequestMessage(HttpMethod.Get, new Uri(shared.Process.Ingress, "/cgi-bin/held"))
         {
             Headers = { Host = $"{_stack}.test" },
@@ -178,14 +180,14 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         await shared.Process.TerminateAsync(Ct);
         await shared.Process.StartAgainAsync(Ct);
         Assert.Equal("v1", await GetAsync("/"));
-        Assert.Equal(old, GetProcess(folder));
+        Assert.Equal(old, folder.Proxy);
 
         // A binary with a different modification time counts as an upgrade.
         await shared.Process.TerminateAsync(Ct);
         await HostTool.RunAsync(Ct, "touch", GantryBinary.Path);
         await shared.Process.StartAgainAsync(Ct);
         await shared.Process.WaitUntilAsync(
-            _ => Task.FromResult(GetProcess(folder) != old),
+            _ => Task.FromResult(folder.Proxy != old),
             Eventually.WaitTimeout,
             "another process answers",
             Ct
@@ -339,7 +341,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
 
         await WaitUntilAsync(HttpVersion.Version30, "v1 ");
         var folder = await FolderAsync();
-        var old = GetProcess(folder);
+        var old = folder.Proxy;
         await HostTool.RunAsync(Ct, "kill", "-HUP", $"{folder.Keeper}");
         await shared.Process.WaitUntilAsync(
             _ => Task.FromResult(!Directory.Exists($"/proc/{old}")),
@@ -449,13 +451,7 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
         );
 
     private async Task<IngressRuntimeFolder> FolderAsync() =>
-        new($"/run/gantry/ingress/{(await shared.Process.Api.GetNodesAsync(Ct)).Items[0].Id}");
-
-    private static int GetProcess(IngressRuntimeFolder folder) =>
-        int.Parse(
-            Path.GetExtension(new FileInfo(folder.Control).LinkTarget ?? "").TrimStart('.'),
-            CultureInfo.InvariantCulture
-        );
+        new($"{IngressRuntimeFolder.Parent}/{(await shared.Process.Api.GetNodesAsync(Ct)).Items[0].Id}");
 
     private async Task<CommandOutcome> DeployAsync(string version, string options = "")
     {

@@ -6,6 +6,8 @@ namespace Gantry.ClusterTests.Packaging;
 /// <summary>
 /// What <c>./dev publish</c> makes, installed as its users install it. <c>GANTRY_PACKAGES</c> names its folder.
 /// </summary>
+[Trait(Area.Name, Area.Setup)]
+[Trait(Area.Name, Area.Smoke)]
 public sealed class PackageTests(LocalEngine engine) : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-package-");
@@ -83,6 +85,8 @@ public sealed class PackageTests(LocalEngine engine) : IDisposable
             "SYS_PTRACE",
             "--cap-add",
             "IPC_LOCK",
+            "--ulimit",
+            "memlock=-1",
             "--security-opt",
             "systempaths=unconfined",
             "--security-opt",

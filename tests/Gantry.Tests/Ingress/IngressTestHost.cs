@@ -30,7 +30,7 @@ internal static class IngressTestHost
         new(
             new RequestForwarder(server.Services.GetRequiredService<IHttpForwarder>(), TimeProvider.System),
             new ServiceRequestCounters(TimeProvider.System),
-            new AccessLog("/dev/null", TimeProvider.System),
+            new AccessLog(TimeProvider.System),
             TimeProvider.System
         );
 }
