@@ -69,14 +69,18 @@ link_command() {
   fi
 }
 
-# An ordinary build: publishing native code takes minutes and a linker. The running server keeps its own copy.
+# Debug has its own output folders, so the tests' build still runs the analyzers on every project. As a variable, the
+# setting also reaches the build of the web UI.
+build_quickly() { RunAnalyzers=false DOTNET_TieredPGO=0 dotnet build src/Gantry -c Debug "$@" >&2; }
+
+# The running server keeps its own copy.
 build_binary() {
-  say "building"
-  dotnet build src/Gantry -c Release -v quiet --nologo >&2
-  diff -rq artifacts/bin/Gantry/release "$state/bin" >/dev/null 2>&1 && return 0
+  say "building each project, and then the web UI; the first time takes a few minutes"
+  build_quickly -v minimal
+  diff -rq artifacts/bin/Gantry/debug "$state/bin" >/dev/null 2>&1 && return 0
   rm -rf "$state/bin.new"
   mkdir -p "$state"
-  cp -r artifacts/bin/Gantry/release "$state/bin.new"
+  cp -r artifacts/bin/Gantry/debug "$state/bin.new"
   # Containers keep running when the server stops, so replacing the binary is safe.
   stop_server
   rm -rf "$state/bin"
@@ -122,5 +126,6 @@ url_answers() { timeout 5 busybox wget -q -O /dev/null "$url" 2>/dev/null; }
 
 run() {
   [ -S "$socket" ] && export GANTRY_HOST="${GANTRY_HOST:-unix://$socket}"
-  dotnet run -c Release --project src/Gantry -- "$@"
+  build_quickly -v quiet -clp:NoSummary
+  artifacts/bin/Gantry/debug/gantry "$@"
 }
