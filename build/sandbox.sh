@@ -8,6 +8,8 @@
 #   core     also the images of samples/shop
 #   system   all tools and images
 #   bench    like system, on the real disk
+#
+# All engines are those of Debian 13 (26.1), or with GANTRY_TEST_ENGINE=bookworm those of Debian 12 (20.10).
 set -euo pipefail
 cd "$(dirname "$(readlink -f "$0")")/.."
 cache="${GANTRY_DEV_CACHE:-/var/cache/gantry-dev}"
@@ -49,7 +51,15 @@ cover() {
 }
 
 mount_tools() {
-  local tools=("$cache/debian/core") programs=()
+  local tools=("$cache/debian/core") programs=() engine="$cache/debian/engine-${GANTRY_TEST_ENGINE:-trixie}"
+  if [ -d "$engine/usr" ]; then
+    tools=("$engine" "${tools[@]}")
+  elif [ -n "${GANTRY_TEST_ENGINE:-}${CI:-}" ]; then
+    say "There is no Docker Engine in $engine. Set GANTRY_DEBIAN_MIRROR, and run ./dev install test."
+    exit 1
+  else
+    say "the tests use this distribution's Docker Engine, because apt has no Debian mirror; set GANTRY_DEBIAN_MIRROR"
+  fi
   if has_all_tools; then tools+=("$cache/debian/system") programs=("$cache/opt"); fi
   cover /usr "${tools[@]/%//usr}"
   cover /etc "${tools[@]/%//etc}"

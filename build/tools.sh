@@ -2,7 +2,7 @@
 # services starts. Single programs are linked in $cache/bin; the others are visible only in build/sandbox.sh.
 
 core_tools=(
-  docker.io=dockerd       # the engines
+  docker.io=dockerd       # runc and the client; also the engine, if fetch_engine has no mirror
   busybox-static          # the image of most tests
   wireguard-go            # the mesh, where the kernel has no WireGuard
   docker-registry         # private registries
@@ -51,10 +51,12 @@ fetch_tools() (
   fetch_fast_tools
   [ "$1" != fast ] || return 0
   unpack_missing core "${core_tools[@]}"
+  fetch_engine trixie
   build/sandbox.sh disk samples/shop/make-images --root-only
   [ "$1" != core ] || return 0
   mkdir -p "$cache/opt"
   unpack_missing system "${system_tools[@]}"
+  fetch_engine bookworm
   fetch_conda_tools
   fetch_lego
   fetch_oidc_provider
@@ -74,6 +76,9 @@ fetch_fast_tools() {
     say "the etcd tests are skipped: they need etcd 3.5 as the command etcd-3.5, or GANTRY_DEBIAN_MIRROR"
   fi
 }
+
+# fetch_engine trixie|bookworm: Debian 13 has Docker Engine 26.1, and Debian 12 has 20.10.
+fetch_engine() { [ -x "$cache/debian/engine-$1/usr/sbin/dockerd" ] || unpack_debian "$cache/debian/engine-$1" "$own_arch" "$1" docker.io containerd; }
 
 # fetch_etcd amd64|arm64: Debian 12 has etcd 3.4, so this unpacks the package of Debian 13.
 fetch_etcd() { [ -x "$cache/debian/etcd-$1/usr/bin/etcd" ] || unpack_debian "$cache/debian/etcd-$1" "$1" trixie etcd-server; }
