@@ -1,6 +1,8 @@
 # Sourced by ./dev: the test commands. The trait `Tier` puts each test into either test_core or test_system.
 
 packages=artifacts/gantry
+# The values of the trait `Area`.
+areas=(network ingress managers data tasks compose clients setup smoke old-engine)
 
 test_core() {
   local tools=core filter=() remark='' is_ready=true
@@ -33,7 +35,14 @@ test_core() {
   end_run
 }
 
+# test_system [AREA...]: the few system tests outside of Gantry.ClusterTests always run, beside the native compiler.
 test_system() {
+  local area traits=() has_old_engine=false
+  [ $# != 0 ] || set -- "${areas[@]}"
+  for area in "$@"; do
+    [[ " ${areas[*]} " == *" $area "* ]] || die "There is no area '$area'. Choose from: ${areas[*]}"
+    if [ "$area" = old-engine ]; then has_old_engine=true; else traits+=("Area=$area"); fi
+  done
   [ "$(id -u)" = 0 ] || die "The system tests need root. Run ./dev test-system as root."
   begin_run system
   install_for system
@@ -55,9 +64,20 @@ test_system() {
   finish packages || end_run
 
   use_packages
-  start_tests Gantry.ClusterTests system 62m --filter-not-trait Tier=Core Tier=Stateful Tier=Faults Tier=Engines
-  finish_tests Gantry.ClusterTests
+  if [ ${#traits[@]} != 0 ]; then
+    start_tests Gantry.ClusterTests system 75m --filter-trait "${traits[@]}" --filter-not-trait Tier=Core Tier=Faults
+    finish_tests Gantry.ClusterTests
+  fi
+  if $has_old_engine; then test_old_engine; fi
   end_run
+}
+
+test_old_engine() {
+  local -x GANTRY_TEST_ENGINE=bookworm
+  start_tests Gantry.DockerTests@20.10 engine 20m
+  finish_tests Gantry.DockerTests@20.10
+  start_tests Gantry.ClusterTests@20.10 system 20m --filter-trait Area=old-engine
+  finish_tests Gantry.ClusterTests@20.10
 }
 
 # test_long [RUN [ARGUMENT...]]: without a name, every run, even if one fails.
@@ -110,9 +130,20 @@ check() {
   test_fast "$@"
 }
 
+# simulate [COUNT [FIRST]]: a process runs one cluster at a time, so each core gets a process and a share of the seeds.
 simulate() {
-  export GANTRY_SEEDS="${2:-$((RANDOM * 32768))} ${1:-100}"
-  test_fast --filter-method '*.The_steps_of_a_seed_break_no_rule'
+  local count="${1:-100}" first="${2:-$((RANDOM * 32768))}" cores share step steps=()
+  prepare_tests fast
+  build_project tests/Gantry.Tests -p:BuildWebUi=false
+  begin_run simulation
+  for ((cores = $(nproc); count > 0; cores--)); do
+    share=$(((count + cores - 1) / cores))
+    steps+=("Gantry.Tests@$first")
+    GANTRY_SEEDS="$first $share" start_tests "${steps[-1]}" disk $((30 + share))m --filter-method '*.The_steps_of_a_seed_break_no_rule'
+    first=$((first + share)) count=$((count - share))
+  done
+  for step in "${steps[@]}"; do finish_tests "$step"; done
+  end_run
 }
 
 test_fast() {
@@ -152,7 +183,7 @@ prepare_tests() {
   fetch_tools "$1"
 }
 
-# Every command builds this one configuration, so that each reuses the work of the others. The compilers run too briefly
+# Every test command builds this one configuration, so that each reuses the work of the others. The compilers run too briefly
 # to profit from being profiled.
 build_project() { DOTNET_TieredPGO=0 dotnet build -c Release -v quiet "$@"; }
 
@@ -186,10 +217,10 @@ pack_for_tests() { DPKG_DEB_COMPRESSOR_LEVEL=0 build/sandbox.sh engine ./dev pac
 # Makes the cluster tests run the published packages instead of the development build.
 use_packages() { export GANTRY_BINARY="$PWD/$packages/gantry" GANTRY_PACKAGES="$PWD/$packages"; }
 
-# start_tests PROJECT SANDBOX TIMEOUT OPTION...: a timeout far above the usual time turns a hang into a reported failure.
+# start_tests PROJECT[@LABEL] SANDBOX TIMEOUT OPTION...: a timeout far above the usual time turns a hang into a reported failure.
 start_tests() {
   # The runner only cancels, which does not end a test that spins.
-  kill_after=$((${3%m} + 2))m start "$1" run_tests "$1" "$2" --timeout "$3" --no-ansi --progress off --output detailed --results-directory "$results" \
+  kill_after=$((${3%m} + 2))m start "$1" run_tests "${1%@*}" "$2" --timeout "$3" --no-ansi --progress off --output detailed --results-directory "$results" \
     --report-xunit-xml --report-xunit-xml-filename "$1.xml" "${@:4}"
 }
 

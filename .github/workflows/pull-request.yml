@@ -1,4 +1,4 @@
-# Runs `./dev test` for each pull request. The system tests need the corpus, which is not in the repository: .ci/run runs them.
+# Runs `./dev test` for each pull request. nightly.yml runs the system tests.
 name: pull request
 
 on: pull_request

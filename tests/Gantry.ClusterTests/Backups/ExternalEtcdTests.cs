@@ -5,6 +5,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Backups;
 
 /// <summary>A server whose store is in an etcd that requires client certificates.</summary>
+[Trait(Area.Name, Area.Managers)]
 public sealed class ExternalEtcdTests(LocalEngine engine)
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -7,6 +7,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Backups;
 
 /// <summary>Restores a manager while the containers of its cluster keep running.</summary>
+[Trait(Area.Name, Area.Data)]
 public sealed class RestoreTests(LocalEngine engine)
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -7,6 +7,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Backups;
 
 /// <summary>Scheduled backups of one server, with PostgreSQL and S3 storage.</summary>
+[Trait(Area.Name, Area.Data)]
 public sealed class ScheduledBackupTests(LocalEngine engine)
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

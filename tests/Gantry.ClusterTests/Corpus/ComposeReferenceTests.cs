@@ -8,6 +8,7 @@ using Gantry.Tests.Compose.Conformance;
 namespace Gantry.ClusterTests.Corpus;
 
 /// <summary>Compares <c>gantry config</c> with that of Docker Compose on the corpus.</summary>
+[Trait(Area.Name, Area.Compose)]
 public sealed class ComposeReferenceTests : IDisposable
 {
     private const string Reference = "docker-compose-5.5.1";

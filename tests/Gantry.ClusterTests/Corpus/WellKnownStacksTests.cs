@@ -18,6 +18,7 @@ namespace Gantry.ClusterTests.Corpus;
 /// <summary>
 /// Tests that unmodified third-party stacks deploy, become healthy in dependency order, and are removed completely.
 /// </summary>
+[Trait(Area.Name, Area.Compose)]
 public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
 {
     private static readonly string[] AllPaths =

@@ -10,6 +10,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Faults;
 
 /// <summary>Tests access control over the network.</summary>
+[Trait(Area.Name, Area.Clients)]
 public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

@@ -5,6 +5,7 @@ namespace Gantry.ClusterTests.Faults;
 
 /// <summary>Tests a cluster under network and power failures.</summary>
 [MostlyWaits]
+[Trait(Area.Name, Area.Network)]
 public sealed class CableFaultTests(FaultCluster cluster) : IClassFixture<FaultCluster>
 {
     [Fact]

@@ -6,6 +6,7 @@ using Gantry.Manager.State.Sqlite;
 namespace Gantry.ClusterTests.Faults;
 
 /// <summary>S50: an attacker with access to the store's file deletes the events of their actions.</summary>
+[Trait(Area.Name, Area.Managers)]
 public sealed class ChangedEventsTests(LocalEngine engine)
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

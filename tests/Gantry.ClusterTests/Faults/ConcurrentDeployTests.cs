@@ -3,6 +3,7 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Faults;
 
+[Trait(Area.Name, Area.Tasks)]
 public sealed class ConcurrentDeployTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

@@ -3,6 +3,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Faults;
 
 /// <summary>Tests the control socket.</summary>
+[Trait(Area.Name, Area.Clients)]
 public sealed class ControlSocketTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private const int ErrorExitCode = 1;

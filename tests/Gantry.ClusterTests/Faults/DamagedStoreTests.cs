@@ -5,6 +5,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Faults;
 
+[Trait(Area.Name, Area.Managers)]
 public sealed class DamagedStoreTests(LocalEngine engine)
 {
     private const int StoreRefused = 13;

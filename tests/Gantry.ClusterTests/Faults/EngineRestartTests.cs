@@ -4,6 +4,9 @@ using Gantry.Model.Nodes;
 namespace Gantry.ClusterTests.Faults;
 
 /// <summary>Tests restarts of a real dockerd while the server keeps running.</summary>
+[Trait(Area.Name, Area.Tasks)]
+[Trait(Area.Name, Area.Smoke)]
+[Trait(Area.Name, Area.OldEngine)]
 public sealed class EngineRestartTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Gantry.Model.Nodes;
 namespace Gantry.ClusterTests.Faults;
 
 /// <summary>Tests an engine that is down, hangs, interrupts its event stream or drops responses.</summary>
+[Trait(Area.Name, Area.Tasks)]
 public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
 {
     private EngineProxy _proxy = null!;

@@ -6,6 +6,7 @@ using Gantry.Model.Deployments;
 namespace Gantry.ClusterTests.Faults;
 
 /// <summary>Tests conflicts between a published port and a host process. The first to use the port keeps it.</summary>
+[Trait(Area.Name, Area.Network)]
 public sealed class ForeignListenerTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

@@ -4,6 +4,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Faults;
 
 /// <summary>Tests how other tools on the machine treat Gantry's objects.</summary>
+[Trait(Area.Name, Area.Tasks)]
 public sealed class ForeignToolsTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

@@ -9,6 +9,7 @@ namespace Gantry.ClusterTests.Faults;
 /// Tests recovery from crashes, removals and failed starts, with one stack per test on a shared server.
 /// </summary>
 [MostlyWaits]
+[Trait(Area.Name, Area.Tasks)]
 public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

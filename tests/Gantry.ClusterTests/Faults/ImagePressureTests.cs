@@ -10,6 +10,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gantry.ClusterTests.Faults;
 
 /// <summary>Image collection on an engine whose disk really is full.</summary>
+[Trait(Area.Name, Area.Compose)]
 public sealed class ImagePressureTests
 {
     private const int Mebibyte = 1024 * 1024;

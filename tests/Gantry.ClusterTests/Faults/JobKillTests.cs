@@ -7,6 +7,7 @@ namespace Gantry.ClusterTests.Faults;
 /// <summary>
 /// <c>kill -9</c> of the server while a job runs: each completion has one run, and the job still ends.
 /// </summary>
+[Trait(Area.Name, Area.Tasks)]
 public sealed class JobKillTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

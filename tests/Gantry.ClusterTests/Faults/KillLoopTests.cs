@@ -8,6 +8,7 @@ namespace Gantry.ClusterTests.Faults;
 /// Kills the server with <c>kill -9</c> at named failpoints during continuous deploys. Checks for lost acknowledged
 /// changes, duplicate tasks, needless restarts and leftovers.
 /// </summary>
+[Trait(Area.Name, Area.Tasks)]
 public sealed class KillLoopTests(LocalEngine engine, SharedServer shared) : IClassFixture<SharedServer>
 {
     private static readonly TimeSpan OrphansGoneTimeout = TimeSpan.FromSeconds(60);

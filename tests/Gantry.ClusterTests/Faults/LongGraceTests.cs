@@ -3,6 +3,7 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Faults;
 
+[Trait(Area.Name, Area.Tasks)]
 public sealed class LongGraceTests(LocalEngine engine)
 {
     [Fact]

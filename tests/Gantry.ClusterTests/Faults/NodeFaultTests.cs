@@ -6,6 +6,7 @@ namespace Gantry.ClusterTests.Faults;
 
 /// <summary>Tests a cluster under machine and engine failures.</summary>
 [MostlyWaits]
+[Trait(Area.Name, Area.Managers)]
 public sealed class NodeFaultTests(FaultCluster cluster) : IClassFixture<FaultCluster>
 {
     [Fact]

@@ -5,6 +5,7 @@ namespace Gantry.ClusterTests.Faults;
 
 /// <summary>Tests a cluster whose workers or server crash.</summary>
 [MostlyWaits]
+[Trait(Area.Name, Area.Managers)]
 public sealed class ProcessFaultTests(FaultCluster cluster) : IClassFixture<FaultCluster>
 {
     [Fact]

@@ -5,6 +5,7 @@ namespace Gantry.ClusterTests.Faults;
 /// <summary>
 /// What counts as a failure and what users see of it, with the health and the exit codes that a real engine reports.
 /// </summary>
+[Trait(Area.Name, Area.Tasks)]
 public sealed class RestartPolicyTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

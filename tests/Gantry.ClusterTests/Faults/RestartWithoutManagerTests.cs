@@ -4,6 +4,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Faults;
 
 /// <summary>Tests containers that crash on a node that has lost contact with the manager.</summary>
+[Trait(Area.Name, Area.Tasks)]
 public sealed class RestartWithoutManagerTests
 {
     // The service "first" frees a lower address, which the engine would give to the restarted container.

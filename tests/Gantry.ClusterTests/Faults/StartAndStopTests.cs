@@ -8,6 +8,7 @@ namespace Gantry.ClusterTests.Faults;
 
 /// <summary>Tests that stopping and starting the server does not affect running containers.</summary>
 [MostlyWaits]
+[Trait(Area.Name, Area.Setup)]
 public sealed class StartAndStopTests(LocalEngine engine)
 {
     [Fact]

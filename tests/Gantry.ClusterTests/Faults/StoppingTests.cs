@@ -6,6 +6,7 @@ using Gantry.Model.Api;
 namespace Gantry.ClusterTests.Faults;
 
 /// <summary>Tests the stop signal, grace period and kill on every stop path, and the start order of services.</summary>
+[Trait(Area.Name, Area.Tasks)]
 public sealed class StoppingTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

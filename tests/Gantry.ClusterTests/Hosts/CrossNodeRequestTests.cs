@@ -9,6 +9,7 @@ namespace Gantry.ClusterTests.Hosts;
 /// <summary>Requests whose client, ingress and services are on different machines.</summary>
 [Collection(nameof(SharedCluster))]
 [Trait(Tier.Name, Tier.Core)]
+[Trait(Area.Name, Area.OldEngine)]
 public sealed class CrossNodeRequestTests(SharedCluster shared) : IAsyncDisposable
 {
     private readonly string _stack = RandomStack.CreateName("cross");

@@ -7,6 +7,7 @@ namespace Gantry.ClusterTests.Hosts;
 /// <summary>
 /// A client that connects anew for each request reaches a single database as long as its container runs.
 /// </summary>
+[Trait(Area.Name, Area.Network)]
 public sealed class DatabaseReachabilityTests
 {
     // The engine would run the first health check after an hour. The database listens only once the client has resolved

@@ -6,6 +6,9 @@ namespace Gantry.ClusterTests.Hosts;
 /// Debian's firewall begins with <c>flush ruleset</c>, and the engine puts its rules back only when it restarts
 /// (moby#12294).
 /// </summary>
+[Trait(Area.Name, Area.Network)]
+[Trait(Area.Name, Area.Smoke)]
+[Trait(Area.Name, Area.OldEngine)]
 public sealed class FirewallReloadTests
 {
     private const string Compose = """

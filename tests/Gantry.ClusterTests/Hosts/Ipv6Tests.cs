@@ -6,6 +6,7 @@ namespace Gantry.ClusterTests.Hosts;
 /// Networks with <c>enable_ipv6</c> span machines as others do. <c>./dev test-long engines</c> runs it on newer
 /// engines, too.
 /// </summary>
+[Trait(Area.Name, Area.Network)]
 public sealed class Ipv6Tests
 {
     private const string Fixed = "fd00:6::10";

@@ -3,6 +3,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>A server alone on a machine of a lab.</summary>
+[Trait(Area.Name, Area.Network)]
 public sealed class LabClusterTests
 {
     [Fact]

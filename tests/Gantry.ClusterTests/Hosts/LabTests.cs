@@ -9,6 +9,7 @@ namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>Tests the lab that the fault tests rely on, without Gantry.</summary>
 [Collection(nameof(Alone))]
+[Trait(Area.Name, Area.Network)]
 public sealed class LabTests(SharedLab lab) : IClassFixture<SharedLab>, IAsyncLifetime
 {
     private static readonly TimeSpan ConnectTimeout = TimeSpan.FromSeconds(2);

@@ -11,6 +11,7 @@ namespace Gantry.ClusterTests.Hosts;
 /// Containers on three machines find and reach each other, as if they were on one. <c>./dev test-long engines</c> runs
 /// it on newer engines, too.
 /// </summary>
+[Trait(Area.Name, Area.Network)]
 public sealed class MeshTests
 {
     private const int Port = 8080;

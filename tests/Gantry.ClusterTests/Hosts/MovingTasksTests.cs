@@ -9,6 +9,7 @@ namespace Gantry.ClusterTests.Hosts;
 /// measures how soon routing recovers.
 /// </summary>
 [MostlyWaits]
+[Trait(Area.Name, Area.Network)]
 public sealed class MovingTasksTests
 {
     private const int Connections = 13;

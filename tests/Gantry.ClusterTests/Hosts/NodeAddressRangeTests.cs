@@ -6,6 +6,7 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>Every node has an address range of its own, so that containers on all nodes reach each other.</summary>
+[Trait(Area.Name, Area.Network)]
 public sealed class NodeAddressRangeTests
 {
     private const string Compose = """

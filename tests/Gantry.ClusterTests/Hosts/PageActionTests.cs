@@ -8,6 +8,7 @@ namespace Gantry.ClusterTests.Hosts;
 /// <summary>
 /// Tests in a real browser that the buttons of the web UI take effect and that the page updates without a reload.
 /// </summary>
+[Trait(Area.Name, Area.Clients)]
 public sealed class PageActionTests
 {
     /// <summary>The password of the first user.</summary>

@@ -5,6 +5,7 @@ using Microsoft.Playwright;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>Restores and failovers in a real browser.</summary>
+[Trait(Area.Name, Area.Clients)]
 public sealed class PageBackupTests
 {
     private const string Shop = """

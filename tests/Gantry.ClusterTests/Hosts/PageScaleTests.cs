@@ -7,6 +7,7 @@ namespace Gantry.ClusterTests.Hosts;
 /// The web UI with more tasks than a page should render: each can still be found. How long frames take is in
 /// <c>./dev bench page</c>.
 /// </summary>
+[Trait(Area.Name, Area.Clients)]
 public sealed class PageScaleTests
 {
     private const string Nowhere =

@@ -4,6 +4,7 @@ using Microsoft.Playwright;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary>The web UI in a real browser, used as a person does, on three machines.</summary>
+[Trait(Area.Name, Area.Clients)]
 public sealed class PageTests
 {
     private const string Shop = """

@@ -9,6 +9,7 @@ namespace Gantry.ClusterTests.Hosts;
 /// Tests the web UI under adverse conditions: markup in text, concurrent edits, a replaced server, a wrong clock and a
 /// flood of logs.
 /// </summary>
+[Trait(Area.Name, Area.Clients)]
 public sealed class PageTroubleTests
 {
     private const string Markup = "<img src=nothing onerror=document.title='ran'>";

@@ -9,6 +9,7 @@ namespace Gantry.ClusterTests.Hosts;
 /// Follows docs/cluster.md and the sample on three machines, and serves a website on them.
 /// <c>./dev test-long engines</c> runs it on newer engines, too.
 /// </summary>
+[Trait(Area.Name, Area.Setup)]
 public sealed class ThreeNodesTourTests
 {
     private const string Website = """

@@ -4,6 +4,7 @@ using Gantry.Worker.Tasks;
 namespace Gantry.ClusterTests.Hosts;
 
 /// <summary><c>gantry worker uninstall</c> leaves a machine as it was before it joined.</summary>
+[Trait(Area.Name, Area.Setup)]
 public sealed class WorkerUninstallTests
 {
     private const string Web = """

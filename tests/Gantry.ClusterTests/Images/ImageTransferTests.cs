@@ -7,6 +7,8 @@ namespace Gantry.ClusterTests.Images;
 
 /// <summary>Images that no registry has, on a cluster of three nodes.</summary>
 [Collection(nameof(SharedCluster))]
+[Trait(Area.Name, Area.Compose)]
+[Trait(Area.Name, Area.OldEngine)]
 public sealed class ImageTransferTests(SharedCluster shared) : IAsyncDisposable
 {
     private readonly DirectoryInfo _home = HostNamespace.CreateClientFolder();

@@ -5,6 +5,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Images;
 
 /// <summary>The cluster's registry and bundles, with docker, skopeo, crane and oras as the clients.</summary>
+[Trait(Area.Name, Area.Compose)]
 public sealed class RegistryClientTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -2,6 +2,7 @@ using System.Text.Json;
 using System.Text.RegularExpressions;
 using Gantry.ClusterTests.Corpus;
 using Gantry.ClusterTests.Provisioning;
+using Gantry.ClusterTests.Testing;
 using Gantry.Compose;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
@@ -12,6 +13,7 @@ namespace Gantry.ClusterTests.Importing;
 
 /// <summary>Stack files of other people go through a real Swarm, and are compared with what the import writes.</summary>
 /// <remarks>The Swarm's node is paused, because the files mount folders of the host. So this is a dry run of the import.</remarks>
+[Trait(Area.Name, Area.Compose)]
 public sealed partial class CorpusImportTests(ITestOutputHelper output)
 {
     private const int Stacks = 20;

@@ -5,6 +5,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Importing;
 
 /// <summary><c>samples/shop</c> with orders moves in from Swarm and from Compose, and back, by the commands of the guides.</summary>
+[Trait(Area.Name, Area.Compose)]
 public sealed class ShopImportTests
 {
     private const string Orders = "psql -U postgres -Atc 'select count(*), max(id) from orders' shop";

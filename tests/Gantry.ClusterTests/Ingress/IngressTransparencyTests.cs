@@ -3,6 +3,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Ingress;
 
 /// <summary>Tests that the ingress forwards requests and responses unchanged. Caddy is the reference.</summary>
+[Trait(Area.Name, Area.Ingress)]
 public sealed class IngressTransparencyTests(ProxyPair proxies) : IClassFixture<ProxyPair>
 {
     private const int Exchanges = 3_000;

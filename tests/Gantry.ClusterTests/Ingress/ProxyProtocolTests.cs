@@ -5,6 +5,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Ingress;
 
 /// <summary>The ingress behind the real HAProxy, in TCP mode.</summary>
+[Trait(Area.Name, Area.Ingress)]
 public sealed class ProxyProtocolTests
 {
     private const string Compose = """

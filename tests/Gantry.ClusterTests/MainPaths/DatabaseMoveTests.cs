@@ -7,6 +7,7 @@ namespace Gantry.ClusterTests.MainPaths;
 
 [Collection(nameof(SharedCluster))]
 [Trait(Tier.Name, Tier.Core)]
+[Trait(Area.Name, Area.OldEngine)]
 public sealed class DatabaseMoveTests(SharedCluster shared) : IAsyncDisposable
 {
     private const string Compose = $$$"""

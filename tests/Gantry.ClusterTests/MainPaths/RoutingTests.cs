@@ -7,6 +7,7 @@ namespace Gantry.ClusterTests.MainPaths;
 /// <summary>Each way to reach a service that runs on three nodes.</summary>
 [Collection(nameof(SharedCluster))]
 [Trait(Tier.Name, Tier.Core)]
+[Trait(Area.Name, Area.OldEngine)]
 public sealed class RoutingTests(SharedStack stack) : IClassFixture<SharedStack>
 {
     /// <summary>Keeps a request open to most tasks at all times, and prints a line for each one that is cut off.</summary>

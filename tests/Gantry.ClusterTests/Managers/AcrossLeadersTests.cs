@@ -8,6 +8,7 @@ namespace Gantry.ClusterTests.Managers;
 
 /// <summary>What must go on under another leader, and through an upgrade of all managers.</summary>
 [MostlyWaits]
+[Trait(Area.Name, Area.Managers)]
 public sealed class AcrossLeadersTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

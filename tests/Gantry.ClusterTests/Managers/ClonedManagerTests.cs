@@ -1,8 +1,10 @@
+using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Managers;
 
 /// <summary>A clone has the WireGuard key and the etcd member of the original, which only real ones can show.</summary>
+[Trait(Area.Name, Area.Managers)]
 public sealed class ClonedManagerTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

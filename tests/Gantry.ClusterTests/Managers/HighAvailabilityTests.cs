@@ -9,6 +9,7 @@ namespace Gantry.ClusterTests.Managers;
 
 /// <summary>Runs the guides for several managers on machines with real engines.</summary>
 [MostlyWaits]
+[Trait(Area.Name, Area.Managers)]
 public sealed class HighAvailabilityTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

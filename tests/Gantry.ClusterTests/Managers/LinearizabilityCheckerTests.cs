@@ -1,6 +1,9 @@
+using Gantry.ClusterTests.Testing;
+
 namespace Gantry.ClusterTests.Managers;
 
 /// <summary>Histories are written as <c>w1:0-2</c>: kind, value, start and end.</summary>
+[Trait(Area.Name, Area.Managers)]
 public sealed class LinearizabilityCheckerTests
 {
     [Theory]

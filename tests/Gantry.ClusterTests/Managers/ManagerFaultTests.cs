@@ -10,6 +10,7 @@ namespace Gantry.ClusterTests.Managers;
 
 /// <summary>Kills, pauses and partitions managers under load: each fault once, or 200 faults with <c>./dev test-long</c>.</summary>
 [MostlyWaits]
+[Trait(Area.Name, Area.Managers)]
 public sealed class ManagerFaultTests
 {
     private static readonly Fault[] Faults =

@@ -10,6 +10,7 @@ using Gantry.Worker.Session.Https;
 namespace Gantry.ClusterTests.Managers;
 
 /// <summary>Managers without workers, on loopback: their members, their keys, and who may speak to them.</summary>
+[Trait(Area.Name, Area.Managers)]
 public sealed class MembershipTests
 {
     private const string Marker = "etcd.json";

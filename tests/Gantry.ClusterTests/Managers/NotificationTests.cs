@@ -9,6 +9,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Managers;
 
 /// <summary>Messages from real managers to real receivers.</summary>
+[Trait(Area.Name, Area.Managers)]
 public sealed class NotificationTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

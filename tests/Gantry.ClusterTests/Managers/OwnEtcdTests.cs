@@ -15,6 +15,8 @@ using Microsoft.Extensions.Logging.Abstractions;
 namespace Gantry.ClusterTests.Managers;
 
 /// <summary>The etcd member that a manager runs, without a manager around it.</summary>
+[Trait(Area.Name, Area.Managers)]
+[Trait(Area.Name, Area.Smoke)]
 public sealed class OwnEtcdTests : IAsyncLifetime
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-");

@@ -7,6 +7,7 @@ using Gantry.Model.Api;
 namespace Gantry.ClusterTests.Managers;
 
 /// <summary>Several managers on an etcd that the user runs.</summary>
+[Trait(Area.Name, Area.Managers)]
 public sealed class SharedEtcdTests : IDisposable
 {
     private readonly EtcdCluster _etcd = new();

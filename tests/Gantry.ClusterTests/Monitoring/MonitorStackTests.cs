@@ -6,6 +6,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Monitoring;
 
 /// <summary>One cluster with the real Prometheus, Alertmanager, cAdvisor and node-exporter, and a real receiver of traces.</summary>
+[Trait(Area.Name, Area.Clients)]
 public sealed partial class MonitorStackTests
 {
     private const string TraceReceiver = "/opt/aspire-dashboard/Aspire.Dashboard";

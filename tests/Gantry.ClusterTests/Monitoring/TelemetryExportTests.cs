@@ -6,6 +6,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Monitoring;
 
 /// <summary>What a manager sends to other programs: metrics to VictoriaMetrics, and the audit log to rsyslog.</summary>
+[Trait(Area.Name, Area.Clients)]
 public sealed class TelemetryExportTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

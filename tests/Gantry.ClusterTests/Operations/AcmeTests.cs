@@ -4,6 +4,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests obtaining certificates from an ACME server that validates challenges.</summary>
+[Trait(Area.Name, Area.Ingress)]
 public sealed class AcmeTests(LocalEngine engine) : IDisposable
 {
     private readonly DirectoryInfo _project = Directory.CreateTempSubdirectory("gt-acme-");

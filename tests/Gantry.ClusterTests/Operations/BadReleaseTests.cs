@@ -6,6 +6,7 @@ namespace Gantry.ClusterTests.Operations;
 /// <summary>
 /// New versions that cannot work, on a real engine: each is rolled back, and its reason is on record.
 /// </summary>
+[Trait(Area.Name, Area.Ingress)]
 public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private const string Compose = """

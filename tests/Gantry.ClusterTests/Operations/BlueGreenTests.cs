@@ -4,6 +4,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>A blue-green release under requests.</summary>
+[Trait(Area.Name, Area.Ingress)]
 public sealed class BlueGreenTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private readonly StackProject _project = new(shared.Process, "strategy");

@@ -5,6 +5,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Images that a deploy builds first, with this machine's docker.</summary>
+[Trait(Area.Name, Area.Compose)]
 public sealed class BuildTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private readonly DirectoryInfo _project = Directory.CreateTempSubdirectory("gt-build-");

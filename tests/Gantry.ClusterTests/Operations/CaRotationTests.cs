@@ -8,6 +8,7 @@ namespace Gantry.ClusterTests.Operations;
 /// <summary>
 /// <c>gantry ca rotate</c> under running tasks, with a server that is killed in between.
 /// </summary>
+[Trait(Area.Name, Area.Managers)]
 public sealed class CaRotationTests
 {
     [Fact]

@@ -6,6 +6,7 @@ using Gantry.Model.Files;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary><c>gantry cluster init</c> on a bad day, through a real sshd. <see cref="Shop.TutorialTests"/> has the good one.</summary>
+[Trait(Area.Name, Area.Setup)]
 public sealed class ClusterInitTests
 {
     // The laptop reaches the machines at these addresses. The machines neither have them nor reach them, or anything else.

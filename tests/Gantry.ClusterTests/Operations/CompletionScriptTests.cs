@@ -6,6 +6,7 @@ namespace Gantry.ClusterTests.Operations;
 /// <summary>
 /// Runs the completion scripts in their shells. PowerShell is not tested, because Debian does not package it.
 /// </summary>
+[Trait(Area.Name, Area.Clients)]
 public sealed class CompletionScriptTests : IDisposable
 {
     // Stubs what zsh provides only at a prompt: the typed words, the index of the current word, and the functions that

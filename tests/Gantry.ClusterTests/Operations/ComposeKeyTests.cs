@@ -5,6 +5,7 @@ using Gantry.Model.Tasks;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Keys that take effect around containers: how many there are, and which of them are ready.</summary>
+[Trait(Area.Name, Area.Compose)]
 public sealed class ComposeKeyTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

@@ -8,6 +8,7 @@ using Gantry.Model.Certificates;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Certificates by the DNS challenge, with the real lego, Pebble and Knot.</summary>
+[Trait(Area.Name, Area.Ingress)]
 public sealed class DnsChallengeTests
 {
     private const string PrivateServer = "10.99.0.253";

@@ -6,6 +6,7 @@ namespace Gantry.ClusterTests.Operations;
 /// <summary>
 /// Tests the answers that dig and kdig get from the DNS of a network, and from dnsmasq with the exported hosts file.
 /// </summary>
+[Trait(Area.Name, Area.Network)]
 public sealed class DnsToolTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private const string Compose = """

@@ -11,6 +11,7 @@ using Gantry.Model.Wire;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests <c>gantry doctor</c> on healthy machines and on a faulty one.</summary>
+[Trait(Area.Name, Area.Setup)]
 public sealed class DoctorTests
 {
     private const UnixFileMode OpenToAll =

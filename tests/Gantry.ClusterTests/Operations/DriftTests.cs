@@ -4,6 +4,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests, through the CLI, compose files that differ from an existing network or volume.</summary>
+[Trait(Area.Name, Area.Tasks)]
 public sealed class DriftTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

@@ -5,6 +5,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests that state from an earlier release keeps working.</summary>
+[Trait(Area.Name, Area.Managers)]
 public sealed class EarlierReleaseTests(LocalEngine engine)
 {
     /// <summary>

@@ -9,6 +9,9 @@ namespace Gantry.ClusterTests.Operations;
 /// Tests every compose key that affects a container, from inside the container where possible and otherwise through the
 /// engine.
 /// </summary>
+[Trait(Area.Name, Area.Compose)]
+[Trait(Area.Name, Area.Smoke)]
+[Trait(Area.Name, Area.OldEngine)]
 public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineKeyStack>
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

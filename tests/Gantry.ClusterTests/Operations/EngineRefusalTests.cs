@@ -4,6 +4,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests the engine's create and start errors, and the fixes that <c>gantry explain</c> suggests.</summary>
+[Trait(Area.Name, Area.Compose)]
 public sealed class EngineRefusalTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

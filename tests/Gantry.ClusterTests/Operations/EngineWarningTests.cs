@@ -4,6 +4,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests the engine's warnings about ignored settings, on a kernel without block I/O weights.</summary>
+[Trait(Area.Name, Area.Compose)]
 public sealed class EngineWarningTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private const string Discarded = "Weight discarded.";

@@ -7,6 +7,7 @@ using Gantry.Model.Deployments;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Names and published ports on networks that somebody else made.</summary>
+[Trait(Area.Name, Area.Network)]
 public sealed class ExternalNetworkTests(LocalEngine engine) : IAsyncDisposable
 {
     private readonly string _network = RandomStack.CreateName("lan");

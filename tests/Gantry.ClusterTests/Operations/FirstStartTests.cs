@@ -10,6 +10,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests errors during the first start of a server.</summary>
+[Trait(Area.Name, Area.Setup)]
 public sealed class FirstStartTests(LocalEngine engine)
 {
     private ServerPlace Place => new(engine.Engine, engine.Address.SocketPath);

@@ -5,6 +5,7 @@ using Microsoft.Playwright;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>A stack that follows a repository on a real sshd.</summary>
+[Trait(Area.Name, Area.Compose)]
 public sealed class GitOverSshTests
 {
     [Fact]

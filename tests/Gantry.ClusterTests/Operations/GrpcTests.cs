@@ -7,6 +7,7 @@ using Gantry.Manager.Transport.Grpc;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>The gRPC API, with grpcurl as the client.</summary>
+[Trait(Area.Name, Area.Clients)]
 public sealed class GrpcTests
 {
     private const int Unauthenticated = 64 + 16;

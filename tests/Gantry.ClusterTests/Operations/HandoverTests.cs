@@ -5,6 +5,7 @@ namespace Gantry.ClusterTests.Operations;
 /// <summary>
 /// Ports, addresses and subnets that only one container or network can have pass from one to another, on a real engine.
 /// </summary>
+[Trait(Area.Name, Area.Network)]
 public sealed class HandoverTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private const string Subnet = "10.198.74.0/24";

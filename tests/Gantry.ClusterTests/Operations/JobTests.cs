@@ -8,6 +8,7 @@ using Gantry.Model.Jobs;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Jobs with the command line, on a real engine.</summary>
+[Trait(Area.Name, Area.Tasks)]
 public sealed class JobTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private const string ByHand = """

@@ -6,6 +6,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests which volumes are removed and which are kept, through the command line.</summary>
+[Trait(Area.Name, Area.Data)]
 public sealed class NamedVolumeTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     // The mark is written by the first container that finds none.

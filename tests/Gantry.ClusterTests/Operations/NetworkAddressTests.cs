@@ -6,6 +6,7 @@ namespace Gantry.ClusterTests.Operations;
 /// <summary>
 /// Tests that DNS works on a network with custom subnets and IPv6, at the gateway address from the file.
 /// </summary>
+[Trait(Area.Name, Area.Network)]
 public sealed class NetworkAddressTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private const string Compose = """

@@ -4,6 +4,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests the network modes that use the host's network, no network, or the engine's default network.</summary>
+[Trait(Area.Name, Area.Network)]
 public sealed class NetworkModeTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

@@ -8,6 +8,7 @@ using Gantry.Model.Nodes;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary><c>gantry node add</c> from the server's machine to another one, through ssh and a real sshd.</summary>
+[Trait(Area.Name, Area.Setup)]
 public sealed class NodeAddTests
 {
     [Fact]

@@ -4,6 +4,8 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests an optional key that this engine is too old to support.</summary>
+[Trait(Area.Name, Area.Compose)]
+[Trait(Area.Name, Area.OldEngine)]
 public sealed class OlderEngineTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

@@ -7,6 +7,7 @@ using Gantry.Model.Nodes;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests commands for a task on a remote node, and the errors when that node is unreachable.</summary>
+[Trait(Area.Name, Area.Network)]
 public sealed class OtherMachineTests : IAsyncLifetime
 {
     private readonly DirectoryInfo _home = HostNamespace.CreateClientFolder();

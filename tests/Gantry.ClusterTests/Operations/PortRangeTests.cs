@@ -3,6 +3,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>One port of a range, as <c>8000-9000:80</c> asks for it.</summary>
+[Trait(Area.Name, Area.Network)]
 public sealed class PortRangeTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

@@ -7,6 +7,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>A registry that wants a password, from the login to the running container.</summary>
+[Trait(Area.Name, Area.Compose)]
 public sealed class PrivateRegistryTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private const int DeploymentFailed = 4;

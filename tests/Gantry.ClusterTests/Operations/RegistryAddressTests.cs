@@ -11,6 +11,7 @@ namespace Gantry.ClusterTests.Operations;
 /// S31: a deployer cannot choose where nodes send requests. A registry name is checked by the address that it resolves
 /// to on the node.
 /// </summary>
+[Trait(Area.Name, Area.Compose)]
 public sealed class RegistryAddressTests(LocalEngine engine)
 {
     private const int DeploymentFailed = 4;

@@ -3,6 +3,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests the commands that control and roll back a release.</summary>
+[Trait(Area.Name, Area.Tasks)]
 public sealed class ReleaseCommandTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private readonly StackProject _project = new(shared.Process, "commands");

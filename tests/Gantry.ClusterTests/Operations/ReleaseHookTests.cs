@@ -7,6 +7,7 @@ using Gantry.Tests.Compose.EngineKeys;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests release hooks and the shutdown of replaced tasks on a real engine.</summary>
+[Trait(Area.Name, Area.Tasks)]
 public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private static readonly string[] Drains = ["0s", "2s", "10m"];

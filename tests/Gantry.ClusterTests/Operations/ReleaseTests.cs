@@ -5,6 +5,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Updates on a real engine: no client notices them.</summary>
+[Trait(Area.Name, Area.Ingress)]
 public sealed class ReleaseTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private const int Clients = 4;

@@ -5,6 +5,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>The command line over the network, with the context that the server wrote at its first start.</summary>
+[Trait(Area.Name, Area.Clients)]
 public sealed class RemoteClientTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private const int Usage = 2;

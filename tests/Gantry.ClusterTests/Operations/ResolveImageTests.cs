@@ -4,6 +4,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests deploys that do or do not resolve a tag after it is pushed again.</summary>
+[Trait(Area.Name, Area.Compose)]
 public sealed class ResolveImageTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     /// <summary>Random bytes: no two pushes are alike.</summary>

@@ -6,6 +6,7 @@ using Gantry.Tests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary><c>gantry run</c>: one command in a container like those of a service.</summary>
+[Trait(Area.Name, Area.Tasks)]
 public sealed class RunCommandTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private const string Compose = """

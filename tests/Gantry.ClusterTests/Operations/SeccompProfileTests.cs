@@ -4,6 +4,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>A seccomp profile in a file beside the compose file, as people confine a browser or a build.</summary>
+[Trait(Area.Name, Area.Compose)]
 public sealed class SeccompProfileTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private readonly ServerProcess _server = shared.Process;

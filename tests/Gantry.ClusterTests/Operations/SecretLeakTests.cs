@@ -5,6 +5,8 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests that a secret's value appears only in the containers that use it.</summary>
+[Trait(Area.Name, Area.Tasks)]
+[Trait(Area.Name, Area.Smoke)]
 public sealed class SecretLeakTests(LocalEngine engine) : IDisposable
 {
     private const string Canary = "c4n4ry-Xq7-vv0o-value";

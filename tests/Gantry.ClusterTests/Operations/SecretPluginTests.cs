@@ -5,6 +5,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Secrets with a <c>driver</c>, from a plug-in that the engine runs.</summary>
+[Trait(Area.Name, Area.Tasks)]
 public sealed class SecretPluginTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     // Its value is a counter and the request itself. It runs on this machine's perl, which every Debian has.

@@ -7,6 +7,7 @@ using Gantry.Model.Api;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Secrets and configs of compose files, as a container sees them.</summary>
+[Trait(Area.Name, Area.Tasks)]
 public sealed class SecretTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private const string Compose = """

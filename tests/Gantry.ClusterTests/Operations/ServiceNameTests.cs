@@ -5,6 +5,7 @@ using Gantry.Model.Networks;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Compose lets services have dots and capital letters in their names.</summary>
+[Trait(Area.Name, Area.Network)]
 public sealed class ServiceNameTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private const string Compose = """

@@ -1,4 +1,5 @@
 using Gantry.Cli.Remote;
+using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
@@ -8,6 +9,7 @@ namespace Gantry.ClusterTests.Operations;
 /// files are real, in a separate mount namespace. The package manager and service manager are stubs that record their
 /// calls.
 /// </summary>
+[Trait(Area.Name, Area.Setup)]
 public sealed class SetUpScriptTests : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-setup-");

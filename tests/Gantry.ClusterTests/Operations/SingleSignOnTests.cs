@@ -9,6 +9,7 @@ using OtpNet;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Logins with Chromium and npm's oidc-provider, tokens of a CI system, and one-time passwords.</summary>
+[Trait(Area.Name, Area.Clients)]
 public sealed class SingleSignOnTests : IDisposable
 {
     private readonly int _port = Ports.FindFree(1)[0];

@@ -4,6 +4,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests on a real engine that a release of several services waits and rolls back as a unit.</summary>
+[Trait(Area.Name, Area.Tasks)]
 public sealed class StackReleaseTests(SharedServer shared) : IClassFixture<SharedServer>, IAsyncLifetime
 {
     private readonly StackProject _project = new(shared.Process, "whole");

@@ -7,6 +7,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Services, tasks and networks without a compose file, on a real engine.</summary>
+[Trait(Area.Name, Area.Tasks)]
 public sealed class StandaloneTests
 {
     // What a process can see of its container. Swarm and Gantry use different fields of the engine for the same effect.

@@ -3,6 +3,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>compose#2619: a stack stops in the reverse order of its start.</summary>
+[Trait(Area.Name, Area.Tasks)]
 public sealed class StopOrderTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

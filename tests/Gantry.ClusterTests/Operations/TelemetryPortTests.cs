@@ -6,6 +6,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests the telemetry port of the built binary, including the embedded API documentation.</summary>
+[Trait(Area.Name, Area.Clients)]
 public sealed partial class TelemetryPortTests(SharedServer shared) : IClassFixture<SharedServer>, IDisposable
 {
     private readonly HttpClient _http = new(new SocketsHttpHandler { UseProxy = false })

@@ -4,6 +4,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests that a server leaves nothing behind on its machine.</summary>
+[Trait(Area.Name, Area.Tasks)]
 public sealed class TracesTests(LocalEngine engine)
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -12,6 +12,7 @@ using Gantry.Tests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary><c>port-forward</c> and <c>cp</c>, from a client without SSH to a task on a worker.</summary>
+[Trait(Area.Name, Area.Network)]
 public sealed class TunnelTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

@@ -1,8 +1,10 @@
 using Gantry.ClusterTests.Managers;
+using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>A server that gets its certificate and its first credentials from files.</summary>
+[Trait(Area.Name, Area.Setup)]
 public sealed class UnattendedSetUpTests
 {
     private const string Issue =

@@ -8,6 +8,8 @@ namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Runs docs/upgrading.md on three nodes, while clients send requests through the ingress of each.</summary>
 [MostlyWaits]
+[Trait(Area.Name, Area.Ingress)]
+[Trait(Area.Name, Area.Managers)]
 public sealed class UpgradeTests : IDisposable
 {
     private const string Upgrade = "gantry cluster upgrade --to ./gantry";

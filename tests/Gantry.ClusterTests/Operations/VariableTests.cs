@@ -6,6 +6,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Tests every user-facing <c>GANTRY_*</c> variable and its precedence.</summary>
+[Trait(Area.Name, Area.Compose)]
 public sealed class VariableTests(SharedServer shared, LocalEngine engine) : IClassFixture<SharedServer>
 {
     private const string Nowhere = "unix:///nowhere/gantry.sock";

@@ -5,6 +5,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Operations;
 
 /// <summary>Backup and restore with the command line, on a real engine.</summary>
+[Trait(Area.Name, Area.Data)]
 public sealed class VolumeBackupTests(SharedServer shared) : IClassFixture<SharedServer>
 {
     private const string Files = """

@@ -6,6 +6,7 @@ using Gantry.Model.Files;
 namespace Gantry.ClusterTests.Packaging;
 
 /// <summary><c>install.sh</c> against a web server with the archive of <c>./dev publish</c>.</summary>
+[Trait(Area.Name, Area.Setup)]
 public sealed class InstallScriptTests
 {
     [Fact]

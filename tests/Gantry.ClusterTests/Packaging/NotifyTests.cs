@@ -7,6 +7,7 @@ using Gantry.DockerTests.Testing;
 namespace Gantry.ClusterTests.Packaging;
 
 /// <summary>Tests the notifications that a service manager receives from a <c>Type=notify</c> unit.</summary>
+[Trait(Area.Name, Area.Setup)]
 public sealed class NotifyTests(LocalEngine engine) : IDisposable
 {
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gc-notify-");

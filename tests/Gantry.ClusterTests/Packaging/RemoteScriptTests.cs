@@ -1,9 +1,11 @@
 using Gantry.Cli.Remote;
+using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Packaging;
 
 /// <summary>Tests the scripts that run on remote machines with an unknown shell.</summary>
+[Trait(Area.Name, Area.Setup)]
 public sealed class RemoteScriptTests
 {
     [Fact]

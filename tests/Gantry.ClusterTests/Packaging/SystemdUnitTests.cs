@@ -4,6 +4,7 @@ using Gantry.ClusterTests.Testing;
 
 namespace Gantry.ClusterTests.Packaging;
 
+[Trait(Area.Name, Area.Setup)]
 public sealed class SystemdUnitTests
 {
     [Theory]

@@ -5,6 +5,7 @@ namespace Gantry.ClusterTests.Provisioning;
 /// <summary>The K3s stand-in checks options and tokens. It has no embedded etcd, so the loss of a server is not tested.</summary>
 /// <remarks>Runs alone, because an API server and three kubelets take both cores.</remarks>
 [Collection(nameof(Alone))]
+[Trait(Area.Name, Area.Setup)]
 public sealed class K3sTests
 {
     [Fact]

@@ -10,6 +10,7 @@ namespace Gantry.ClusterTests.Provisioning;
 /// <summary>One manifest on three hosts, with nfs-ganesha, MinIO, Swarm and the K3s stand-in.</summary>
 /// <remarks>Runs alone, because an API server and three kubelets take both cores.</remarks>
 [Collection(nameof(Alone))]
+[Trait(Area.Name, Area.Setup)]
 public sealed class ManifestTests
 {
     // At the mesh address of the first node.

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using Gantry.ClusterTests.Hosts;
+using Gantry.ClusterTests.Testing;
 using Gantry.Tests.Testing;
 
 namespace Gantry.ClusterTests.Shop;
@@ -9,7 +10,7 @@ namespace Gantry.ClusterTests.Shop;
 /// <c>samples/shop</c> on three hosts. <c>./dev test-long</c> takes 100 random steps: <c>GANTRY_SEED</c> repeats those
 /// of an earlier run, and <c>GANTRY_STEPS</c> is another number of steps or a list of their names, separated by commas.
 /// </summary>
-[Trait(Tier.Name, Tier.Faults)]
+[Trait(Area.Name, Area.Data)]
 public sealed class ShopTests(ITestOutputHelper output)
 {
     private static readonly ShopStep[] ShortRun =

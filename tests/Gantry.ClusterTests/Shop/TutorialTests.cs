@@ -9,6 +9,8 @@ namespace Gantry.ClusterTests.Shop;
 
 /// <summary>Runs the commands of docs/getting-started.md from a laptop, against three machines with sshd and ufw.</summary>
 [Collection(nameof(Alone))]
+[Trait(Area.Name, Area.Data)]
+[Trait(Area.Name, Area.Smoke)]
 public sealed class TutorialTests : IAsyncDisposable
 {
     private const string Tutorial = "getting-started.md";

@@ -4,6 +4,7 @@ namespace Gantry.ClusterTests.Transcripts;
 
 /// <summary>Runs alone, because twelve containers are checked every second with a two-second timeout.</summary>
 [Collection(nameof(Alone))]
+[Trait(Area.Name, Area.Clients)]
 public sealed class ReadmeTourTests(Stages stages) : IClassFixture<Stages>
 {
     internal const string Tour = "tour";

@@ -6,6 +6,7 @@ using Gantry.Model.Ids;
 namespace Gantry.ClusterTests.Transcripts;
 
 /// <summary>Tests interactive use of a command in a container through <c>gantry</c> on a terminal.</summary>
+[Trait(Area.Name, Area.Clients)]
 public sealed class TerminalTests(RunningShell running) : IClassFixture<RunningShell>
 {
     private const string CtrlC = "\u0003";

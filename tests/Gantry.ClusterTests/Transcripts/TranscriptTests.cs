@@ -1,5 +1,8 @@
+using Gantry.ClusterTests.Testing;
+
 namespace Gantry.ClusterTests.Transcripts;
 
+[Trait(Area.Name, Area.Clients)]
 public sealed class TranscriptTests(Stages stages) : IClassFixture<Stages>
 {
     public static IEnumerable<TheoryDataRow<string>> Files() =>

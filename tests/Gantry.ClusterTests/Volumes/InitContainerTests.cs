@@ -3,6 +3,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Volumes;
 
 /// <summary><c>pre_start</c> on three machines.</summary>
+[Trait(Area.Name, Area.Data)]
 public sealed class InitContainerTests(VolumeCluster lab) : IClassFixture<VolumeCluster>
 {
     private readonly string _stack = RandomStack.CreateName("init");

@@ -6,6 +6,9 @@ namespace Gantry.ClusterTests.Volumes;
 
 /// <summary>Relative bind mounts on real engines, from a folder that no node can see.</summary>
 [Collection(nameof(SharedCluster))]
+[Trait(Area.Name, Area.Data)]
+[Trait(Area.Name, Area.Smoke)]
+[Trait(Area.Name, Area.OldEngine)]
 public sealed class ProjectFileTests(SharedCluster shared) : IAsyncDisposable
 {
     private const string Compose = """

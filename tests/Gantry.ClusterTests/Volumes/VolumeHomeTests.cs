@@ -3,6 +3,7 @@ using Gantry.ClusterTests.Testing;
 namespace Gantry.ClusterTests.Volumes;
 
 /// <summary>Which data a task finds in its volume, on three machines and with the command line.</summary>
+[Trait(Area.Name, Area.Data)]
 public sealed class VolumeHomeTests(VolumeCluster lab) : IClassFixture<VolumeCluster>
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;

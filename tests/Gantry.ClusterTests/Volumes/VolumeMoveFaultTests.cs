@@ -1,4 +1,5 @@
 using Gantry.Client.Routes;
+using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Volumes;
 
@@ -7,6 +8,8 @@ namespace Gantry.ClusterTests.Volumes;
 /// <summary>
 /// Whatever ends a move early, the service runs on one complete copy, the result says which, and no data is deleted.
 /// </summary>
+[Trait(Area.Name, Area.Data)]
+[Trait(Area.Name, Area.Smoke)]
 public sealed class VolumeMoveFaultTests(VolumeCluster lab) : IClassFixture<VolumeCluster>
 {
     private const string Checksum = "cat /d/table* | md5sum";

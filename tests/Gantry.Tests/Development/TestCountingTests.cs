@@ -42,7 +42,7 @@ public sealed class TestCountingTests : IDisposable
         . "$REPOSITORY/build/tests.sh"
         case "$1" in
           test) test_core ;;
-          test-system) test_system ;;
+          test-system) test_system "${@:2}" ;;
         esac
         """;
 
@@ -154,7 +154,9 @@ public sealed class TestCountingTests : IDisposable
     [InlineData("./dev test", "csharpier", "10 passed, 1 failed, 0 skipped")]
     [InlineData("./dev test", "tools", "0 passed, 1 failed, 0 skipped")]
     [InlineData("./dev test", "build", "0 passed, 1 failed, 0 skipped")]
-    [InlineData("./dev test-system", "actionlint", "10 passed, 1 failed, 0 skipped")]
+    [InlineData("./dev test-system", "actionlint", "15 passed, 1 failed, 0 skipped")]
+    [InlineData("./dev test-system data ingress", "actionlint", "10 passed, 1 failed, 0 skipped")]
+    [InlineData("./dev test-system old-engine", "actionlint", "13 passed, 1 failed, 0 skipped")]
     [InlineData("./dev test-system", "publish", "8 passed, 1 failed, 0 skipped")]
     [InlineData(".ci/run", "publish", "18 passed, 1 failed, 0 skipped")]
     [InlineData(".ci/run", "csharpier", "20 passed, 1 failed, 0 skipped")]
@@ -164,6 +166,12 @@ public sealed class TestCountingTests : IDisposable
         await File.WriteAllTextAsync(GetPath($"plan/{step}"), "1\n", TestContext.Current.CancellationToken);
 
         Assert.Equal((last, 1), await RunAsync(command: command));
+    }
+
+    [Fact]
+    public async Task A_misspelled_area_is_refused_before_any_test_runs()
+    {
+        Assert.Equal(("", 1), await RunAsync(command: "./dev test-system data netwrok"));
     }
 
     [Fact]
