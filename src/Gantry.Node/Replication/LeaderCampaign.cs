@@ -13,9 +13,10 @@ internal sealed class LeaderCampaign(IManagerEtcd etcd, LeaderTracker tracker, E
     {
         while (true)
         {
+            await tracker.WaitUntilLeaderIsLostAsync(ct);
             try
             {
-                if (tracker.Leader is null && await TryTakeOverAsync(ct) is { } ended)
+                if (await TryTakeOverAsync(ct) is { } ended)
                     return ended;
             }
             catch (EtcdRequestException)

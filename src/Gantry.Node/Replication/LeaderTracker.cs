@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using Gantry.Manager.Crypto;
 using Gantry.Model.Managers;
+using Gantry.Model.Threading;
 using Gantry.Model.Wire;
 using Gantry.Worker.Session.Https;
 
@@ -26,6 +27,7 @@ internal sealed class LeaderTracker(
     private readonly Lock _lock = new();
     private readonly ConcurrentDictionary<string, Peer> _peers = new();
     private readonly TaskCompletionSource<long> _dismissed = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly ChangeSignal _leaderFailed = new();
     private CancellationTokenSource _replaced = new();
     private volatile LeaderContact? _last;
     private long _ledAt = time.GetTimestamp();
@@ -78,6 +80,17 @@ internal sealed class LeaderTracker(
         etcd.ElectionTimeout - time.GetElapsedTime(_ledAt) is { Ticks: > 0 } remaining
             ? Task.Delay(remaining, time, CancellationToken.None)
             : Task.CompletedTask;
+
+    /// <summary>Waits until <see cref="Leader"/> is null.</summary>
+    public async Task WaitUntilLeaderIsLostAsync(CancellationToken ct)
+    {
+        for (var failed = _leaderFailed.Next; Leader is { } leader; failed = _leaderFailed.Next)
+        {
+            // Timers count whole milliseconds, and a shorter delay would not wait at all.
+            var remaining = (etcd.ElectionTimeout - time.GetElapsedTime(leader.At)).TotalMilliseconds;
+            await await Task.WhenAny(failed, Task.Delay(TimeSpan.FromMilliseconds(Math.Max(remaining, 1)), time, ct));
+        }
+    }
 
     /// <summary>Pings all managers once, and waits for a short time for their answers.</summary>
     public Task ScanAsync(CancellationToken ct) =>
@@ -159,8 +172,10 @@ internal sealed class LeaderTracker(
         {
             lock (_lock)
             {
-                if (_last?.Address == address)
-                    _last = _last with { HasFailed = true };
+                if (_last?.Address != address)
+                    return;
+                _last = _last with { HasFailed = true };
+                _leaderFailed.Raise();
             }
         }
     }

@@ -121,7 +121,14 @@ internal sealed partial class IngressProcessSupervisor(
             var isDone = desired is null || await ReconcileAsync(desired, stoppingToken);
             if (isDone || desired?.Services.Count == 0)
                 Acknowledge(desired);
-            await WaitAsync(isDone ? CheckInterval : RetryInterval, stoppingToken);
+
+            // A supervisor that is still starting has no lock yet, and must be ended once it has.
+            var isUnused =
+                isDone && desired is not { Services.Count: > 0 } && _supervisor is null or { HasExited: true };
+            if (isUnused)
+                await _changed.WaitAsync(stoppingToken);
+            else
+                await WaitAsync(isDone ? CheckInterval : RetryInterval, stoppingToken);
         }
     }
 

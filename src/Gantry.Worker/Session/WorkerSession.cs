@@ -1,4 +1,5 @@
 using Gantry.Model.Nodes;
+using Gantry.Model.Threading;
 using Gantry.Model.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Ingress;
@@ -49,6 +50,7 @@ internal sealed partial class WorkerSession(
     /// </summary>
     private static readonly TimeSpan ReportInterval = TimeSpan.FromMilliseconds(100);
 
+    private readonly ChangeSignal _removalsAssigned = new();
     private IReadOnlyList<string> _volumesToRemove = [];
     private volatile bool _sendsInventory;
     private long _term;
@@ -187,6 +189,7 @@ internal sealed partial class WorkerSession(
         if (assignments.ImagesToKeep is { } retained)
             images.SetRetainedImages(retained);
         _volumesToRemove = assignments.VolumesToRemove ?? _volumesToRemove;
+        _removalsAssigned.Raise();
         if (assignments.Ingress is { } routed)
             ingress.Follow(routed, overall);
         await tasks.PostAsync(new NodeTaskReconcilerMessage.AssignmentsReceived(assignments), ct);
@@ -299,9 +302,11 @@ internal sealed partial class WorkerSession(
 
     private async Task RemoveVolumesAsync(CancellationToken ct)
     {
-        using var timer = new PeriodicTimer(ReconnectDelay, time);
-        while (await timer.WaitForNextTickAsync(ct))
+        while (true)
         {
+            for (var assigned = _removalsAssigned.Next; _volumesToRemove.Count == 0; assigned = _removalsAssigned.Next)
+                await assigned.WaitAsync(ct);
+            await Task.Delay(ReconnectDelay, time, ct);
             var removed = new List<string>();
             foreach (var volume in _volumesToRemove)
             {
