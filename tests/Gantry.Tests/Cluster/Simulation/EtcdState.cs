@@ -13,8 +13,10 @@ internal sealed record EtcdState(string ClusterId, ImmutableList<Member> Members
 
     public long Revision { get; private init; } = 1;
 
-    private ImmutableSortedDictionary<string, KeyValue> Keys { get; init; } =
-        ImmutableSortedDictionary.Create<string, KeyValue>(StringComparer.Ordinal);
+    private ImmutableSortedSet<KeyValue> Keys { get; init; } =
+        ImmutableSortedSet.Create<KeyValue>(
+            Comparer<KeyValue>.Create((one, other) => one.Key.Span.SequenceCompareTo(other.Key.Span))
+        );
 
     private EtcdState? Previous { get; init; }
 
@@ -40,9 +42,9 @@ internal sealed record EtcdState(string ClusterId, ImmutableList<Member> Members
         foreach (var operation in response.Succeeded ? request.Success : request.Failure)
         {
             if (operation.RequestPut is { } put)
-                keys = keys.SetItem(put.Key.ToStringUtf8(), CreateNextVersion(put));
+                keys = keys.Remove(new KeyValue { Key = put.Key }).Add(CreateNextVersion(put));
             else if (operation.RequestDeleteRange is { } range)
-                keys = keys.RemoveRange(Select(range.Key, range.RangeEnd).Select(pair => pair.Key.ToStringUtf8()));
+                keys = keys.Except(Select(range.Key, range.RangeEnd));
             response.Responses.Add(
                 new ResponseOp { ResponseRange = operation.RequestRange is { } read ? Read(read) : null }
             );
@@ -53,7 +55,7 @@ internal sealed record EtcdState(string ClusterId, ImmutableList<Member> Members
         return (next, response);
     }
 
-    private KeyValue Find(ByteString key) => Keys.GetValueOrDefault(key.ToStringUtf8()) ?? new KeyValue();
+    private KeyValue Find(ByteString key) => Select(key, ByteString.Empty).FirstOrDefault() ?? new KeyValue();
 
     private KeyValue CreateNextVersion(PutRequest put) =>
         new()
@@ -64,12 +66,17 @@ internal sealed record EtcdState(string ClusterId, ImmutableList<Member> Members
             Version = Find(put.Key).Version + 1,
         };
 
-    private IEnumerable<KeyValue> Select(ByteString from, ByteString end) =>
-        Keys.Values.Where(pair =>
-            end.IsEmpty
-                ? pair.Key == from
-                : pair.Key.Span.SequenceCompareTo(from.Span) >= 0 && pair.Key.Span.SequenceCompareTo(end.Span) < 0
-        );
+    private IEnumerable<KeyValue> Select(ByteString from, ByteString end)
+    {
+        var first = Keys.IndexOf(new KeyValue { Key = from });
+        for (var index = first < 0 ? ~first : first; index < Keys.Count; index++)
+        {
+            var key = Keys[index].Key;
+            if (end.IsEmpty ? key != from : key.Span.SequenceCompareTo(end.Span) >= 0)
+                yield break;
+            yield return Keys[index];
+        }
+    }
 
     private bool IsMet(Compare comparison) =>
         comparison switch

@@ -11,11 +11,28 @@ namespace Gantry.Tests.Cluster.Simulation;
 internal sealed class IdleDetector : IDisposable
 {
     private const string ThreadsFolder = "/proc/self/task";
+    private const string PoolThread = ".NET TP Worker";
+    private const int MinPauseMicroseconds = 100;
     private const int MaxPauseMicroseconds = 5_000;
     private static readonly TimeSpan Deadline = TimeSpan.FromMinutes(1);
 
     private static readonly TimeSpan UsualStep = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan LongestBackoff = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Threads that do no work for a node. Linux keeps 15 characters of a name.</summary>
+    private static readonly HashSet<string> HousekeepingThreads =
+    [
+        ".NET BGC",
+        ".NET Debugger",
+        ".NET DebugPipe",
+        ".NET EventPipe",
+        ".NET Finalizer",
+        ".NET SynchManag",
+        ".NET Tiered Com",
+        ".NET Timer",
+        ".NET TP Gate",
+        "Kestrel Timer",
+    ];
 
     /// <summary>The threads of the pool that were blocked when the process was last idle.</summary>
     private static int _blockedWorkers;
@@ -25,8 +42,10 @@ internal sealed class IdleDetector : IDisposable
 
     private static (string Usage, long Since) _children = ("", 0);
 
-    private readonly string _self = Path.GetFileName(new FileInfo("/proc/thread-self").LinkTarget) ?? "";
+    private readonly string _self = $"{ThreadsFolder}/{Path.GetFileName(new FileInfo("/proc/thread-self").LinkTarget)}";
+    private readonly Dictionary<string, string> _names = [];
     private readonly Dictionary<string, SafeFileHandle> _states = [];
+    private string[] _threads = Directory.GetDirectories(ThreadsFolder);
 
     /// <summary>Blocks. Call it on the thread that has created this object, which must not be one of the pool.</summary>
     /// <exception cref="TimeoutException">Some code runs without end.</exception>
@@ -56,11 +75,17 @@ internal sealed class IdleDetector : IDisposable
 
             // Polling must not take the processor from the threads that it waits for.
             _ = Sleep(
-                (uint)Math.Min(TimeProvider.System.GetElapsedTime(start).TotalMicroseconds / 4, MaxPauseMicroseconds)
+                (uint)
+                    Math.Clamp(
+                        TimeProvider.System.GetElapsedTime(start).TotalMicroseconds / 4,
+                        MinPauseMicroseconds,
+                        MaxPauseMicroseconds
+                    )
             );
         }
 
         _blockedWorkers = CountBusyWorkers();
+        ReadNewNames();
     }
 
     public void Dispose()
@@ -112,18 +137,48 @@ internal sealed class IdleDetector : IDisposable
     private bool IsIdle()
     {
         var completed = ThreadPool.CompletedWorkItemCount;
-        return !IsChildWorking()
-            && IsEveryThreadAsleep()
-            && IsEveryThreadAsleep()
+        return ThreadPool.PendingWorkItemCount == 0
+            && !IsChildWorking()
+            && AreAsleep(_threads)
+            && AreAsleep(_threads = Directory.GetDirectories(ThreadsFolder))
             && !IsChildWorking()
             && ThreadPool.CompletedWorkItemCount == completed;
     }
 
-    private bool IsEveryThreadAsleep() =>
-        ThreadPool.PendingWorkItemCount == 0
-        && Directory
-            .EnumerateDirectories(ThreadsFolder)
-            .All(thread => Path.GetFileName(thread) == _self || IsAsleep(thread));
+    private bool AreAsleep(string[] threads)
+    {
+        if (ThreadPool.PendingWorkItemCount != 0)
+            return false;
+
+        // Many threads belong to the pool, which can tell by itself that none of them has work.
+        var isPoolIdle = CountBusyWorkers() == 0;
+        foreach (var thread in threads)
+        {
+            var name = _names.GetValueOrDefault(thread, "");
+            var isIgnored = thread == _self || HousekeepingThreads.Contains(name) || (isPoolIdle && name == PoolThread);
+            if (!isIgnored && !IsAsleep(thread))
+                return false;
+        }
+
+        return true;
+    }
+
+    // A new thread has the name of its creator at first, so names are read only while the process is idle.
+    private void ReadNewNames()
+    {
+        foreach (var thread in _states.Keys.Where(thread => !_names.ContainsKey(thread)))
+        {
+            try
+            {
+                _names[thread] = File.ReadAllText($"{thread}/comm").TrimEnd();
+            }
+            catch (IOException)
+            {
+                // The thread has ended.
+                _names[thread] = "";
+            }
+        }
+    }
 
     // source: proc_pid_stat(5), "PID (NAME) STATE …"
     private bool IsAsleep(string thread)
@@ -142,6 +197,7 @@ internal sealed class IdleDetector : IDisposable
             // The thread has just ended.
             _states.Remove(thread, out var ended);
             ended?.Dispose();
+            _threads = Directory.GetDirectories(ThreadsFolder);
             return false;
         }
     }
