@@ -28,6 +28,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
     private IEnumerable<string> CollectProblems(Snapshot state, StackSpec stack, bool hidesOwners) =>
         [
             .. ValidateNames(stack),
+            .. ValidateFullNames(state, stack, hidesOwners),
             .. ValidateSizes(stack),
             .. UnsupportedFeatureDetector.FindProblems(stack),
             .. ValidateSources(stack),
@@ -74,6 +75,15 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
                 && stack.Services.Any(s => s.Name == name.Groups[1].Value)
             )
                 yield return $"The name of service '{service.Name}' is also the name of task {name.Groups[2].Value} of service '{name.Groups[1].Value}'. Rename one of them.";
+        }
+    }
+
+    private static IEnumerable<string> ValidateFullNames(Snapshot state, StackSpec stack, bool hidesOwners)
+    {
+        foreach (var service in stack.Services.Where(s => state.FindService(stack.Name, s.Name) is null))
+        {
+            if (state.FindServiceNameOwner(stack.Name, service.Name) is { } owner)
+                yield return $"Service '{service.Name}' would have the full name {stack.Name}_{service.Name}, which {DescribeStack(owner, hidesOwners)} already uses. Rename the service.";
         }
     }
 

@@ -60,6 +60,8 @@ public sealed class SimultaneousOperationTests : IDisposable
             DeployAsync(api, "b", "x-gantry: {ingress: {host: a.test, port: 80, tls: site}}"),
         ["publish a port"] = api => DeployAsync(api, "c", "ports: ['8080:80']"),
         ["publish it too"] = api => DeployAsync(api, "d", "ports: ['8080:81']"),
+        ["take a service name"] = api => DeployAsync(api, "g_eu", ""),
+        ["take it from another stack"] = api => DeployAsync(api, "g", "", name: "eu_web"),
         ["take a subnet"] = api =>
             DeployAsync(api, "e", "", "networks: {default: {ipam: {config: [{subnet: 172.30.0.0/16}]}}}"),
         ["take a part of it"] = api =>
@@ -151,6 +153,10 @@ public sealed class SimultaneousOperationTests : IDisposable
             ["certificates exist"] = services
                 .SelectMany(s => s.Ingress)
                 .All(route => state.FindCertificate(route.Tls!) is not null),
+            ["service names are unique"] = state
+                .FindPendingServices(_ => true)
+                .CountBy(name => name)
+                .All(same => same.Value == 1),
             ["a port has one owner"] = services.Sum(s => s.Ports.Count) <= 1,
             ["subnets do not overlap"] =
                 revisions.SelectMany(r => r.Networks).Count(network => network.Subnet is not null) <= 1,
@@ -223,11 +229,17 @@ public sealed class SimultaneousOperationTests : IDisposable
             );
     }
 
-    private static async Task DeployAsync(ServiceProvider api, string stack, string service, string topLevel = "") =>
+    private static async Task DeployAsync(
+        ServiceProvider api,
+        string stack,
+        string service,
+        string topLevel = "",
+        string name = "web"
+    ) =>
         await api.GetRequiredService<DeployStackOperation>()
             .RunAsync(
                 stack,
-                ApiRig.Compose($"services: {{web: {{image: web, {service}}}}}\n{topLevel}"),
+                ApiRig.Compose($"services: {{{name}: {{image: web, {service}}}}}\n{topLevel}"),
                 StackEtagPrecondition.None,
                 Call,
                 Ct

@@ -7,6 +7,7 @@ using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
+using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
@@ -96,12 +97,26 @@ internal static class DeploymentProgressRecorder
     private static bool IsTakenOver(Deployment deployment, IReadOnlyList<Deployment> all) =>
         all.Any(d => d.CreatedAt > deployment.CreatedAt && (d.Service is null || d.Service == deployment.Service));
 
+    private static void FailIfNameIsTaken(ReconcileContext context, Stack stack, Deployment deployment)
+    {
+        if (!stack.IsRemoved && context.Tx.State.FindServiceWithTakenName(stack) is { } service)
+            Finish(
+                context,
+                deployment,
+                DeploymentState.Failed,
+                $"Another stack already has a service with the full name {stack.Name}_{service}. Rename service '{service}', and deploy again."
+            );
+    }
+
     private static void Follow(ReconcileContext context, Deployment deployment)
     {
         var state = context.Tx.State;
         var stack = state.FindStack(deployment.Stack);
         if (stack is not null && stack.AppliedRevision < deployment.ToRevision)
+        {
+            FailIfNameIsTaken(context, stack, deployment);
             return;
+        }
 
         var services = GetServices(state, deployment);
         var release = DeploymentRelease.Find(state, deployment);

@@ -27,6 +27,7 @@ internal static class StackReconciler
         if (
             stack.Revision == stack.AppliedRevision
             || context.Tx.State.FindStackRevision(name, stack.Revision) is not { } revision
+            || context.Tx.State.FindServiceWithTakenName(stack) is not null
         )
             return StopOrStart(context, stack);
 

@@ -86,7 +86,10 @@ internal static class StackRollback
         // A user has removed the service since.
         if (!change.IsRemoved && service is not { IsRemoved: false })
             return true;
-        if (IsStorageInUse(context.Tx.State, stack.Name, previous))
+        if (
+            IsStorageInUse(context.Tx.State, stack.Name, previous)
+            || context.Tx.State.IsServiceNameTaken(stack.Name, name)
+        )
             return false;
         RestoreNetworks(context.Tx, stack, previous);
         var restored = change.IsRemoved

@@ -348,6 +348,32 @@ public sealed class DeployStackOperationTests
         );
     }
 
+    [Fact]
+    public async Task A_stored_deploy_with_a_taken_service_name_fails_without_stopping_other_stacks()
+    {
+        await using var rig = await ChangeRig.OpenAsync();
+        await rig.DeployAsync(Shop(Web()) with { Name = "shop_eu" });
+
+        // Earlier versions accepted such a revision.
+        await rig.ApplyAsync(context =>
+        {
+            var outcome = ChangeRig
+                .Deployer()
+                .Apply(context, new(Shop(Web()), [], [], Prune: true, StackEtagPrecondition.None));
+            var revision = context.Tx.State.FindStackRevision("shop", 1)!;
+            context.Tx.Put(revision with { Services = [Web() with { Name = "eu_web" }] });
+            return outcome;
+        });
+        await rig.DeployAsync(Shop(Web("web:2")) with { Name = "shop_eu" });
+
+        Assert.Equal("web:2", Assert.Single(rig.State.Services).Container.Image);
+        Assert.Contains(
+            "shop_eu_web",
+            Assert.Single(rig.State.GetDeployments("shop")).Reason,
+            StringComparison.Ordinal
+        );
+    }
+
     private static StackSpec Shop(params ServiceSpec[] services) => new("shop", services, [], []);
 
     private static ServiceSpec Web(string image = "web:1", int port = 0, string? hostIp = null) =>
