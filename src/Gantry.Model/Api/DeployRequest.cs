@@ -24,8 +24,8 @@ public sealed record DeployRequest(
     public bool KeepsFiles { get; init; }
 
     /// <summary>
-    /// Lets a service start with an empty volume at a path where it now has data in a volume without a name. That
-    /// volume is kept.
+    /// Lets a service start with an empty volume at a path where it now has data in a volume without a name, or
+    /// only in a standby copy. That volume is kept.
     /// </summary>
     public bool AllowEmptyVolumes { get; init; }
 

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.Volumes;
 
 /// <summary>
@@ -12,6 +14,13 @@ public sealed record VolumeCopy(string Name, long Generation, VolumeCopyState St
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>
+    /// Identifies this data to its standby copies; null until one asks. Unlike a generation, it is never used again for
+    /// other data. It lasts as long as the copy stays the current one.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Lineage { get; init; }
 
     /// <summary>The copy was restored from a backup, and no task has used it since.</summary>
     public bool IsUnusedRestore { get; init; }

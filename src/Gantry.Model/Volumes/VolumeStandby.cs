@@ -19,10 +19,12 @@ public sealed record VolumeStandby(NodeId Node, DateTimeOffset SyncedAt)
 /// <param name="IsCommitted">That sync must be applied before the files are used.</param>
 /// <param name="InstalledInode">The folder of the files, once they are being moved into the real volume.</param>
 /// <param name="Digest">A checksum of the names, sizes and metadata of the files, as the sync has left them.</param>
+/// <param name="Lineage">The <see cref="VolumeCopy.Lineage"/> of the data that it copies; null if that is unknown.</param>
 public sealed record StandbyState(
     DateTimeOffset? SyncedAt = null,
     DateTimeOffset? Received = null,
     bool IsCommitted = false,
     ulong? InstalledInode = null,
-    string? Digest = null
+    string? Digest = null,
+    string? Lineage = null
 );

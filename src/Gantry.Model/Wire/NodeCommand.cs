@@ -34,6 +34,8 @@ namespace Gantry.Model.Wire;
 [JsonDerivedType(typeof(ReceiveVolume), "receiveVolume")]
 [JsonDerivedType(typeof(SendVolumeCopy), "sendVolumeCopy")]
 [JsonDerivedType(typeof(ReceiveVolumeCopy), "receiveVolumeCopy")]
+[JsonDerivedType(typeof(EnsureLineages), "ensureLineages")]
+[JsonDerivedType(typeof(AssignStandby), "assignStandby")]
 [JsonDerivedType(typeof(ReceiveStandby), "receiveStandby")]
 [JsonDerivedType(typeof(SettleStandby), "settleStandby")]
 [JsonDerivedType(typeof(InstallStandby), "installStandby")]
@@ -182,6 +184,16 @@ public abstract record NodeCommand
 
     /// <summary>The target of a move, see <see cref="VolumeCopyPass"/>.</summary>
     public sealed record ReceiveVolumeCopy(VolumeSpec Spec, long RequiredBytes) : StreamCommand;
+
+    /// <summary>Returns the <see cref="VolumeCopy.Lineage"/> of each volume. The node must have their current data.</summary>
+    public sealed record EnsureLineages(IReadOnlyList<string> Names) : NodeCommand<IReadOnlyList<string>>;
+
+    /// <summary>
+    /// Makes standby copies follow these lineages, one for each volume. Files of another lineage move to a new volume.
+    /// Safe to repeat. Returns a note for the user about each of those.
+    /// </summary>
+    public sealed record AssignStandby(IReadOnlyList<VolumeSpec> Specs, IReadOnlyList<string> Lineages)
+        : VolumeCommand<IReadOnlyList<string>>;
 
     /// <summary>The target of a sync. It stores the passes, and changes no copy before <see cref="SettleStandby"/>.</summary>
     public sealed record ReceiveStandby(IReadOnlyList<VolumeSpec> Specs, DateTimeOffset SyncedAt, bool IsIncremental)

@@ -38,14 +38,17 @@ internal sealed class VolumeCommands(TaskRunnerContext context, RepositoryConnec
             (receive, stream, ct) =>
                 archiver.ReceiveAsync(receive.Spec, receive.IsForced, receive.MustBePlain, stream, ct)
         );
-        table.AddStream<SendVolumeCopy>(
-            new VolumeCopySource(volumes, archiver.Pauser, repositories.WorkFolder, time).RunAsync
-        );
+        var source = new VolumeCopySource(volumes, archiver.Pauser, repositories.WorkFolder, time);
+        table.AddStream<SendVolumeCopy>(source.RunAsync);
         table.AddStream<ReceiveVolumeCopy>(
             (receive, stream, ct) =>
                 new VolumeMoveTarget(engine, volumes, time).RunAsync(receive.Spec, receive.RequiredBytes, stream, ct)
         );
         var standbys = new StandbyTarget(volumes, time);
+        table.Add<EnsureLineages, IReadOnlyList<string>>(
+            (ensure, call) => source.EnsureLineagesAsync(ensure.Names, call.Aborted)
+        );
+        table.Add<AssignStandby, IReadOnlyList<string>>((assign, call) => standbys.AssignAsync(assign, call.Aborted));
         table.AddStream<ReceiveStandby>(standbys.ReceiveAsync);
         table.Add<SettleStandby, DateTimeOffset?>((settle, call) => standbys.SettleAsync(settle, call.Aborted));
         table.Add<InstallStandby, IReadOnlyList<string>>(

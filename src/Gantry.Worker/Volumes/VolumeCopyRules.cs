@@ -10,7 +10,12 @@ internal static class VolumeCopyRules
     public static VolumeCopy? GetNextMarker(VolumeSpec assigned, VolumeCopy? marker)
     {
         if (assigned.Home is { } home)
-            return IsAccepted(home, marker) ? CreateCurrent(assigned.Name, home) : marker;
+            return IsAccepted(home, marker)
+                ? CreateCurrent(assigned.Name, home) with
+                {
+                    Lineage = marker?.Lineage,
+                }
+                : marker;
 
         // A manager that was restored from a backup does not know the later generations.
         var copy = marker ?? new VolumeCopy(assigned.Name, 0, VolumeCopyState.Current);
@@ -18,6 +23,7 @@ internal static class VolumeCopyRules
             ? copy with
             {
                 State = VolumeCopyState.Stale,
+                Lineage = null,
             }
             : marker;
     }

@@ -19,6 +19,12 @@ internal sealed class VolumeCopySource(
     /// <summary>What the standby copies have: the last sync that a target has confirmed, and the one after it.</summary>
     private readonly ConcurrentDictionary<(string Volume, DateTimeOffset? SyncedAt), FolderSyncSender> _synced = new();
 
+    /// <inheritdoc cref="NodeCommand.EnsureLineages"/>
+    public async Task<IReadOnlyList<string>> EnsureLineagesAsync(IReadOnlyList<string> names, CancellationToken ct) =>
+        await Task.WhenAll(
+            names.Select(async name => volumes.Markers.EnsureLineage(await volumes.GetCurrentAsync(name, ct)))
+        );
+
     public async Task RunAsync(NodeCommand.SendVolumeCopy command, Stream stream, CancellationToken ct)
     {
         // A sync runs every minute, and must not get in the way of a backup or a restore.

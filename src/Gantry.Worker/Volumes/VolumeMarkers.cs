@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 using Gantry.Worker.Docker.Mapping;
@@ -8,6 +9,8 @@ namespace Gantry.Worker.Volumes;
 /// <summary>Keeps the generation and state that are stored with each of this node's volumes. Thread-safe.</summary>
 internal sealed class VolumeMarkers
 {
+    private const int LineageLength = 16;
+
     private readonly Lock _lock = new();
 
     /// <summary>Updates the marker of a volume to what the manager has assigned.</summary>
@@ -37,6 +40,26 @@ internal sealed class VolumeMarkers
         {
             if (VolumeFolder.Find(volume) is { } folder)
                 folder.WriteMarker(change(folder.ReadMarker()));
+        }
+    }
+
+    /// <summary>Returns the <see cref="VolumeCopy.Lineage"/> of the current copy, and begins one if it has none.</summary>
+    /// <exception cref="InvalidDataException">It is not the current copy.</exception>
+    public string EnsureLineage(VolumeDetails volume)
+    {
+        lock (_lock)
+        {
+            var folder = VolumeFolder.GetPlain(volume);
+            if (folder.ReadMarker() is not { State: VolumeCopyState.Current } marker)
+                throw new InvalidDataException(
+                    $"The copy of volume {volume.Name} on this node is not the current one."
+                );
+            if (marker.Lineage is not null)
+                return marker.Lineage;
+
+            var lineage = RandomNumberGenerator.GetHexString(LineageLength, lowercase: true);
+            folder.WriteMarker(marker with { Lineage = lineage });
+            return lineage;
         }
     }
 

@@ -117,7 +117,10 @@ internal static class VolumeHomeCommands
     )
     {
         // Run a dry run first, so that errors appear before the confirmation prompt.
-        await context.Api.SendAsync(change.AsDryRun(), ct);
+        if (await context.Api.CallAsync(change.AsDryRun(), ct) is { StandbyNode: { } node } volume)
+            context.Printer.WriteWarning(
+                $"Node {node} has a standby copy from {volume.StandbySyncedAt:u}, which will be kept under another name. To use it instead: gantry volume failover {volume.Name}"
+            );
         if (!context.IsDryRun)
         {
             if (

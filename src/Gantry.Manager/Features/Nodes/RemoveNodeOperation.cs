@@ -1,4 +1,5 @@
 using Gantry.Manager.Changes;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;
@@ -104,11 +105,14 @@ internal sealed class RemoveNodeOperation(StateStore store, TimeProvider time)
             .ToList();
         if (volumes.Count == 0)
             return null;
+        var copied = volumes.Find(name => state.FindStandbyTime(state.FindVolume(name)!) is not null);
         var (noun, pronoun) = volumes.Count == 1 ? ("volume", "it") : ("volumes", "them");
         var more = volumes.Count > MaxVolumesShown ? $" and {volumes.Count - MaxVolumesShown} more" : "";
         return (
             $"Node {node.Name} has the only copy of the data of {noun} {string.Join(", ", volumes.Take(MaxVolumesShown))}{more}: after the removal, services that use {pronoun} wait until you restore a backup or reset {pronoun}.",
-            "Move the data first with 'gantry volume move'"
+            copied is not null && node.State == NodeState.Down
+                ? $"Volume {copied} has an older standby copy: use it first with 'gantry volume failover {copied}'"
+                : "Move the data first with 'gantry volume move'"
         );
     }
 }

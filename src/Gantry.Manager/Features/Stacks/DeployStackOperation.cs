@@ -169,7 +169,11 @@ internal sealed class DeployStackOperation(
     {
         var choices = await volumes.FindChoicesAsync(prepared.Stack, ct);
         if (!prepared.AllowsEmptyVolumes)
+        {
             choices.AddRange(await volumes.FindAbandonedDataAsync(prepared.Stack, prepared.Prune, ct));
+            choices.AddRange(volumes.FindAbandonedStandbys(prepared.Stack));
+        }
+
         if (choices.Count > 0 && !call.IsDryRun)
             return CreateRejectionReport(StackChangeOutcome.Rejected.FromProblems(choices), call.IsDryRun);
         var report = await executor.RunAsync(context => wrapper(context, () => Apply(context, prepared)), call, ct);

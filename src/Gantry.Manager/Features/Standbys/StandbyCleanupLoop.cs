@@ -1,4 +1,5 @@
 using Gantry.Manager.Features.Backups.Restores;
+using Gantry.Manager.Features.VolumeMoves;
 using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.NodeCalls;
@@ -42,7 +43,15 @@ internal sealed partial class StandbyCleanupLoop(
                 continue;
             try
             {
-                await Store.UpdateAsync(tx => Forget(tx, original, node), ct);
+                await StandbyCalls.KeepOtherDataAsync(
+                    nodeClient,
+                    (volume.Homes[0].Node, node.Id),
+                    [volume],
+                    async write => await Store.UpdateAsync(write, ct),
+                    Time.GetUtcNow(),
+                    ct
+                );
+                await Store.UpdateAsync(tx => StandbyCalls.Forget(tx, original, node.Id), ct);
                 await nodeClient.CallAsync(node.Id, new NodeCommand.RemoveVolume(name, AllowsForeign: false), ct);
             }
             catch (NodeOperationException ex)
@@ -77,12 +86,6 @@ internal sealed partial class StandbyCleanupLoop(
             : volume.Standby is { } standby
                 && standby.Node != node.Id
                 && syncs.TrueForAll(sync => sync is { IsRunning: false, Problem: null });
-    }
-
-    private static void Forget(Transaction tx, string name, Node node)
-    {
-        if (tx.State.FindVolume(name) is { } volume && volume.Standby?.Node == node.Id)
-            tx.Put(volume with { Standby = null });
     }
 
     [LoggerMessage(LogLevel.Warning, "Could not remove the standby copy {Volume}: {Reason}")]

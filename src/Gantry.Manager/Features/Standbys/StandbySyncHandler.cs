@@ -163,6 +163,14 @@ internal sealed class StandbySyncHandler(
     {
         var (service, syncedAt) = (plan.Service!, _clock.GetUtcNow());
         var maxPause = service.FileSpec.Standby!.MaxPause ?? StandbyPolicy.DefaultMaxPause;
+        await StandbyCalls.KeepOtherDataAsync(
+            nodeClient,
+            nodes,
+            volumes,
+            write => attempt.UpdateAsync(change => write(change.Tx), ct),
+            syncedAt,
+            ct
+        );
         await using var relay = new VolumeCopyRelay();
         if (await StandbyCalls.ConnectAsync(relay, nodeClient, nodes, volumes, syncedAt, maxPause, ct) is null)
             await RecordAsync(volume => volume.Standby?.Node == nodes.To ? null : volume.Standby);

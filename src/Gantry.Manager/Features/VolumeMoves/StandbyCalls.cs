@@ -1,5 +1,7 @@
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Volumes;
@@ -13,6 +15,46 @@ internal static class StandbyCalls
 {
     public static List<VolumeSpec> GetSpecs(List<Volume> volumes) =>
         volumes.ConvertAll(v => v.Spec with { Stack = v.Stack });
+
+    /// <summary>
+    /// Makes the target keep, under another name, each standby copy that does not come from the home's data. It must
+    /// precede whatever overwrites or removes a copy.
+    /// </summary>
+    /// <param name="update">Commits a change to the store.</param>
+    public static async Task KeepOtherDataAsync(
+        NodeClient nodeClient,
+        (NodeId From, NodeId To) nodes,
+        List<Volume> volumes,
+        Func<Action<Transaction>, Task> update,
+        DateTimeOffset now,
+        CancellationToken ct
+    )
+    {
+        var names = volumes.ConvertAll(volume => volume.Name);
+        var lineages = await nodeClient.CallAsync(nodes.From, new NodeCommand.EnsureLineages(names), ct);
+        var notes = await nodeClient.CallAsync(
+            nodes.To,
+            new NodeCommand.AssignStandby(GetSpecs(volumes), lineages),
+            ct
+        );
+        if (notes.Count == 0)
+            return;
+        await update(tx =>
+        {
+            names.ForEach(name => Forget(tx, name, nodes.To));
+            foreach (var note in notes)
+                tx.AddEvent(
+                    new ClusterEvent(now, EventType.VolumeStale, note) { Stack = volumes[0].Stack, NodeId = nodes.To }
+                );
+        });
+    }
+
+    /// <summary>Records that the node has no standby copy of the volume.</summary>
+    public static void Forget(Transaction tx, string name, NodeId node)
+    {
+        if (tx.State.FindVolume(name) is { } volume && volume.Standby?.Node == node)
+            tx.Put(volume with { Standby = null });
+    }
 
     /// <param name="maxPause">Null for a move, whose tasks stop instead.</param>
     /// <returns>The sync that the target has; null if it has no whole copy.</returns>

@@ -115,6 +115,14 @@ internal sealed class VolumeMoveRun(
         {
             _relays.Add(new VolumeCopyRelay());
             _syncedAt = time.GetUtcNow();
+            await StandbyCalls.KeepOtherDataAsync(
+                nodeClient,
+                (move.From, move.To),
+                volumes,
+                write => attempt.UpdateAsync(change => write(change.Tx), ct),
+                _syncedAt.Value,
+                ct
+            );
             await StandbyCalls.ConnectAsync(
                 _relays[0],
                 nodeClient,

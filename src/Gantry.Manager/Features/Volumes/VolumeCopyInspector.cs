@@ -121,6 +121,22 @@ internal sealed class VolumeCopyInspector(StateStore store, NodeClient nodeClien
                 );
     }
 
+    /// <summary>Returns one text for each volume that a deploy would create empty, although its standby copy is left.</summary>
+    public IEnumerable<string> FindAbandonedStandbys(StackSpec stack)
+    {
+        var state = store.Current;
+        foreach (var name in FindHomeless(stack).Select(volume => volume.Name).Distinct())
+        {
+            // A volume that was reset keeps its record, and the user has already agreed to start empty.
+            var isNew = state.FindVolume(name) is null && state.FindCopies(name).Count == 0;
+            var standby = VolumeStandby.GetName(name);
+            if (isNew && state.FindCopies(standby) is [{ Node.Name: var node }, ..])
+                yield return $"Volume {name} would start empty, but node {node} has a standby copy of its earlier data. "
+                    + $"To use that, run 'gantry volume backup {standby} FILE --node {node}' and 'gantry volume restore {name} FILE --node {node}'. "
+                    + $"To go on without it, deploy with --allow-empty-volumes, or delete it with 'gantry volume rm {standby}'.";
+        }
+    }
+
     /// <summary>Asks the nodes whether containers have changed the volumes of a stack's relative mounts.</summary>
     /// <returns>All such volumes that exist. The status is null if a node with a current copy has not answered.</returns>
     public async Task<Dictionary<ProjectVolumeName, ProjectVolumeStatus?>> InspectProjectVolumesAsync(

@@ -57,7 +57,9 @@ internal sealed class StandbyCopy(VolumeFolder folder)
             if (state.IsCommitted || received == committed)
             {
                 State = state with { IsCommitted = true };
-                State = TryApply(ct) ? new(received, Digest: ComputeDigest(ct)) : new();
+                State = TryApply(ct)
+                    ? new(received, Digest: ComputeDigest(ct), Lineage: state.Lineage)
+                    : new(Lineage: state.Lineage);
             }
             else
             {
@@ -66,6 +68,27 @@ internal sealed class StandbyCopy(VolumeFolder folder)
         }
 
         ScratchFolder.Delete(_incoming);
+    }
+
+    /// <summary>Makes it the copy of this lineage. Call <see cref="Settle"/> first.</summary>
+    /// <param name="createAside">Creates the empty volume that keeps the files of another lineage.</param>
+    public async Task AssignAsync(string lineage, Func<Task<VolumeFolder>> createAside)
+    {
+        if (State.Lineage == lineage)
+            return;
+
+        var hasFiles = Directory.Exists(folder.DataPath) && Directory.EnumerateFileSystemEntries(folder.DataPath).Any();
+        if (hasFiles)
+        {
+            var aside = await createAside();
+
+            // After a crash, the empty folder must not count as a whole copy.
+            State = new();
+            LibC.Check(LibC.Rename(folder.DataPath, aside.DataPath), "rename", folder.DataPath);
+        }
+
+        Directory.CreateDirectory(folder.DataPath);
+        State = new(Lineage: lineage);
     }
 
     /// <summary>Whether somebody has changed the files since the last sync. It reads no content.</summary>

@@ -9,6 +9,31 @@ namespace Gantry.Worker.Volumes.Standbys;
 /// <summary>Keeps the standby copies that this node has of other nodes' volumes. See decision 0062.</summary>
 internal sealed class StandbyTarget(NodeVolumeProvisioner volumes, TimeProvider time)
 {
+    /// <inheritdoc cref="NodeCommand.AssignStandby"/>
+    public async Task<IReadOnlyList<string>> AssignAsync(NodeCommand.AssignStandby command, CancellationToken ct)
+    {
+        List<string> names = [.. command.Specs.Select(spec => spec.Name)];
+        await SettleAsync(new(names), ct);
+        return await volumes.Transfers.RunAsync(GetLocks(names), async () =>
+        {
+            List<string> notes = [];
+            foreach (var (spec, lineage) in command.Specs.Zip(command.Lineages))
+            {
+                var copy = await FindAsync(spec.Name, ct) ?? await CreateAsync(spec, isIncremental: false, ct);
+                await copy.AssignAsync(lineage, async () =>
+                {
+                    var aside = await new StaleCopyPreserver(volumes, time).CreateAsideAsync(spec.Name, spec.Stack, ct);
+                    notes.Add(
+                        $"The standby copy of {spec.Name} may have data that its home lacks, so it is kept as volume {aside.Name}. Export it with 'gantry volume backup', or remove it with 'gantry volume rm'."
+                    );
+                    return VolumeFolder.GetPlain(aside);
+                });
+            }
+
+            return notes;
+        });
+    }
+
     /// <inheritdoc cref="NodeCommand.ReceiveStandby"/>
     public async Task ReceiveAsync(NodeCommand.ReceiveStandby command, Stream stream, CancellationToken ct)
     {

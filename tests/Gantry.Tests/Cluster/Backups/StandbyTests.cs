@@ -172,6 +172,96 @@ public sealed class StandbyTests
         await shop.RunAsync("exec shop_db true");
     }
 
+    [Theory]
+    [InlineData("one")]
+    [InlineData("two")]
+    public async Task After_a_reset_the_last_copy_is_kept_on_whichever_node_the_service_starts(string cordoned)
+    {
+        await using var shop = await StartWithLostHomeAsync();
+        await shop.RunAsync($"node cordon {cordoned}");
+
+        var reset = await shop.Cluster.RunAsync("volume reset shop_data --yes");
+        await shop.RunAsync("volume reset shop_log --yes");
+        await shop.Cluster.AdvanceUntilAsync(() => shop.Cluster.RunningContainers("shop_db").Count == 1);
+        await shop.RunAsync($"node uncordon {cordoned}");
+        await shop.Cluster.AdvanceAsync(3 * Interval);
+
+        Assert.Equal(["first", "first"], ReadKept(shop));
+        Assert.Contains("gantry volume failover shop_data", reset.Error, StringComparison.Ordinal);
+        Assert.Contains("shop_data.stale-", await shop.RunAsync("events"), StringComparison.Ordinal);
+        Assert.NotNull((await shop.Cluster.GetAsync<VolumeItem>("volume inspect shop_data")).StandbyNode);
+    }
+
+    [Fact]
+    public async Task A_deploy_that_would_start_empty_beside_the_last_copy_needs_consent_and_keeps_it()
+    {
+        await using var shop = await StartWithLostHomeAsync();
+        var removal = await shop.RunAsync("node rm three", ExitCode.Error);
+        await shop.RunAsync("node rm three --force");
+        await shop.RunAsync("stack rm shop --yes");
+
+        var refusal = await shop.RunAsync("deploy shop --yes", ExitCode.Error);
+        await shop.RunAsync("deploy shop --yes --allow-empty-volumes");
+        await shop.Cluster.AdvanceAsync(3 * Interval);
+
+        Assert.Equal(["first", "first"], ReadKept(shop));
+        Assert.Contains("gantry volume backup shop_data.standby", refusal, StringComparison.Ordinal);
+        Assert.Contains("gantry volume failover shop_data", removal, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_removed_stack_gets_its_data_back_from_an_export_of_the_last_copy()
+    {
+        await using var shop = await StartWithLostHomeAsync();
+        await shop.RunAsync("node rm three --force");
+        await shop.RunAsync("stack rm shop --yes");
+
+        foreach (var volume in (string[])["shop_data", "shop_log"])
+        {
+            var file = shop.Cluster.GetClientPath($"{volume}.tar");
+            await shop.RunAsync($"volume backup {volume}.standby {file}");
+            await shop.RunAsync($"volume restore {volume} {file} --node one --yes");
+        }
+
+        await shop.DeployAsync(Policy);
+        Assert.Equal("first", Assert.Single(shop.Cluster.RunningContainers()).ReadFile("/data/order"));
+    }
+
+    [Fact]
+    public async Task A_copy_goes_on_following_the_same_data_after_a_restart_or_a_new_deploy()
+    {
+        await using var shop = await Shop.StartAsync(Policy);
+        await shop.Cluster.AdvanceAsync(Interval);
+        await shop.RunAsync("stack rm shop --yes");
+        await shop.DeployAsync(Policy);
+        shop.Home.Kill();
+        await shop.Home.StartAsync();
+
+        shop.Write("second");
+        await shop.Cluster.AdvanceAsync(2 * Interval);
+
+        Assert.Equal(["second", "second"], ReadStandby(shop.Cluster["one"]));
+        Assert.Empty(ReadKept(shop));
+    }
+
+    private static async Task<Shop> StartWithLostHomeAsync()
+    {
+        var shop = await Shop.StartAsync(Policy, nodes: 3);
+        await shop.Cluster.AdvanceAsync(Interval);
+        shop.Home.PowerOff();
+        await shop.Cluster.AdvanceAsync(Interval);
+        return shop;
+    }
+
+    private static IEnumerable<string> ReadKept(Shop shop) =>
+        shop
+            .Cluster.Nodes.Where(node => Directory.Exists(node.Engine.VolumesFolder))
+            .SelectMany(node =>
+                Shop.ListVolumes(node)
+                    .Where(volume => SetAsideVolumeName.FindOriginal(volume) is not null)
+                    .Select(volume => File.ReadAllText(node.GetVolumePath(volume, "order")))
+            );
+
     private static string[] ReadStandby(TestNode node) =>
         [
             .. ((string[])["shop_data.standby", "shop_log.standby"]).Select(volume =>
