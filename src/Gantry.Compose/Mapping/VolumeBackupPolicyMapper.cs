@@ -27,13 +27,15 @@ internal static class VolumeBackupPolicyMapper
             ["command"] = static (d, v) => d.Value = d.Value with { Command = GantryExtensionMapper.ReadCommand(v) },
             ["dump"] = static (d, v) => d.Value = d.Value with { Dump = GantryExtensionMapper.ReadCommand(v) },
             ["keep"] = static (d, v) => d.Value = d.Value with { Keep = v.ReadInt(min: 1) ?? d.Value.Keep },
-            ["keep_daily"] = static (d, v) => d.Value = d.Value with { KeepDaily = v.ReadInt(min: 0) ?? 0 },
+            ["keep_daily"] = static (d, v) =>
+                d.Value = d.Value with { KeepDaily = v.ReadInt(min: 0) ?? d.Value.KeepDaily },
             ["keep_hourly"] = static (d, v) => d.Value = d.Value with { KeepHourly = v.ReadInt(min: 0) ?? 0 },
             ["keep_monthly"] = static (d, v) => d.Value = d.Value with { KeepMonthly = v.ReadInt(min: 0) ?? 0 },
-            ["keep_weekly"] = static (d, v) => d.Value = d.Value with { KeepWeekly = v.ReadInt(min: 0) ?? 0 },
+            ["keep_weekly"] = static (d, v) =>
+                d.Value = d.Value with { KeepWeekly = v.ReadInt(min: 0) ?? d.Value.KeepWeekly },
             ["max_pause"] = static (d, v) =>
                 d.Value = d.Value with { MaxPause = GantryExtensionMapper.ReadPositiveDuration(v) },
-            ["pause"] = static (d, v) => d.Value = d.Value with { Pause = v.ReadBool() == true },
+            ["pause"] = static (d, v) => d.Value = d.Value with { Pause = v.ReadBool() },
             ["schedule"] = static (d, v) => d.Value = d.Value with { Schedule = ReadSchedule(v) },
             ["timeout"] = static (d, v) =>
                 d.Value = d.Value with { Timeout = GantryExtensionMapper.ReadPositiveDuration(v) },
@@ -46,7 +48,7 @@ internal static class VolumeBackupPolicyMapper
     /// <returns>The policy, with the file's keys in place of volume names.</returns>
     public static ValueWithPosition<VolumeBackupPolicy> Read(YamlValue value)
     {
-        var builder = new ImmutableRecordBuilder<VolumeBackupPolicy>(new VolumeBackupPolicy("@daily"));
+        var builder = new ImmutableRecordBuilder<VolumeBackupPolicy>(VolumeBackupPolicy.Default);
         Table.Read(value, builder);
         return new ValueWithPosition<VolumeBackupPolicy>(builder.Value, value.Position);
     }
@@ -64,7 +66,7 @@ internal static class VolumeBackupPolicyMapper
                 $"{path} needs a service that keeps running, but this one is a job.",
                 "Move it to a service that mounts the same volume."
             );
-        if (policy is { MaxPause: not null, Pause: false })
+        if (policy.MaxPause is not null && !policy.NeedsPause())
             service.Scope.Log.AddError(
                 position,
                 "conflict",

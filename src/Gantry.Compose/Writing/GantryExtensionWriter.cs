@@ -87,15 +87,16 @@ internal static class GantryExtensionWriter
             .Add("wait_healthy", drill.SkipsHealthCheck, () => false);
 
     private static JsonObject ToJson(VolumeBackupPolicy backup, StackSpec stack) =>
-        new JsonObject { ["keep"] = backup.Keep, ["schedule"] = WriteText(backup.Schedule) }
+        new JsonObject { ["keep"] = backup.Keep }
             .Add("command", backup.Command is not null, () => WriteTexts(backup.Command!))
             .Add("dump", backup.Dump is not null, () => WriteTexts(backup.Dump!))
-            .Add("keep_daily", backup.KeepDaily > 0, () => backup.KeepDaily)
+            .Add("keep_daily", backup.KeepDaily != VolumeBackupPolicy.Default.KeepDaily, () => backup.KeepDaily)
             .Add("keep_hourly", backup.KeepHourly > 0, () => backup.KeepHourly)
             .Add("keep_monthly", backup.KeepMonthly > 0, () => backup.KeepMonthly)
-            .Add("keep_weekly", backup.KeepWeekly > 0, () => backup.KeepWeekly)
+            .Add("keep_weekly", backup.KeepWeekly != VolumeBackupPolicy.Default.KeepWeekly, () => backup.KeepWeekly)
             .Add("max_pause", backup.MaxPause is not null, () => WriteDuration(backup.MaxPause!.Value))
-            .Add("pause", backup.Pause, () => true)
+            .Add("pause", backup.Pause is not null, () => backup.Pause)
+            .Add("schedule", backup.Schedule is not null, () => WriteText(backup.Schedule!))
             .Add("timeout", backup.Timeout is not null, () => WriteDuration(backup.Timeout!.Value))
             .Add("timezone", backup.TimeZone is not null, () => WriteText(backup.TimeZone!))
             .Add("verify", backup.Verify is not null, () => ToJson(backup.Verify!))

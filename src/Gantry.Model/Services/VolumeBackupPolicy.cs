@@ -1,20 +1,24 @@
 namespace Gantry.Model.Services;
 
 /// <summary>When and how the volumes of a service are backed up: <c>x-gantry.backup</c>.</summary>
-/// <param name="Schedule">Five fields as in crontab, a macro such as <c>@daily</c>, or <c>off</c>.</param>
+/// <param name="Schedule">Five fields as in crontab, a macro such as <c>@daily</c>, or <c>off</c>. Null: that of the default policy, or else daily.</param>
 /// <param name="TimeZone">IANA name; null for UTC.</param>
 /// <param name="Keep">How many of the newest backups of each volume are kept.</param>
 public sealed record VolumeBackupPolicy(
-    string Schedule,
+    string? Schedule = null,
     string? TimeZone = null,
     int Keep = VolumeBackupPolicy.DefaultKeep
 )
 {
     public const int DefaultKeep = 7;
+    public const string DefaultSchedule = "@daily";
 
     public static readonly TimeSpan DefaultTimeout = TimeSpan.FromHours(4);
     public static readonly TimeSpan DefaultMaxPause = TimeSpan.FromMinutes(5);
     public static readonly TimeSpan LongestMaxPause = TimeSpan.FromDays(1);
+
+    /// <summary>The policy of a service that has none. A service's own policy changes only what it names.</summary>
+    public static readonly VolumeBackupPolicy Default = new() { KeepDaily = 7, KeepWeekly = 4 };
 
     /// <summary>Also keeps the last backup of each of this many hours that have one.</summary>
     public int KeepHourly { get; init; }
@@ -37,12 +41,14 @@ public sealed record VolumeBackupPolicy(
     /// <summary>The full names or name templates of the volumes. Null: all of the service, or none if it has a dump.</summary>
     public IReadOnlyList<string>? Volumes { get; init; }
 
-    /// <summary>Pauses the containers that use the volumes, so that the backup shows one moment.</summary>
-    public bool Pause { get; init; }
+    /// <summary>Pauses the containers that use the volumes, so that the backup shows one moment. Null: true, unless only a dump is saved.</summary>
+    public bool? Pause { get; init; }
 
     /// <summary>A longer pause is ended, and fails the backup. Null: <see cref="DefaultMaxPause"/>.</summary>
     public TimeSpan? MaxPause { get; init; }
 
     /// <summary>The limit for one backup, including the command. Null: <see cref="DefaultTimeout"/>.</summary>
     public TimeSpan? Timeout { get; init; }
+
+    public bool NeedsPause() => Pause ?? (Dump is null || Volumes is not null);
 }

@@ -202,7 +202,7 @@ internal static class ComposeKeyRows
             "x-gantry: {autoscale: {max: 3, cpu: 1, warm_up: 1m}}",
             "\"warmUp\":\"00:01:00\""
         ),
-        ("services.*.x-gantry.backup", "x-gantry: {backup: {}}", "\"backup\":{\"schedule\":\"@daily\"}"),
+        ("services.*.x-gantry.backup", "x-gantry: {backup: {}}", "\"backup\":{\"keepDaily\":7,\"keepWeekly\":4}"),
         (
             "services.*.x-gantry.backup.command",
             "x-gantry: {backup: {command: pg_dump shop}}",
@@ -266,7 +266,7 @@ internal static class ComposeKeyRows
         (
             "services.*.x-gantry.backup.schedule",
             "x-gantry: {backup: {schedule: '0 3 * * *'}}",
-            "\"backup\":{\"schedule\":\"0 3 * * *\"}"
+            "\"backup\":{\"schedule\":\"0 3 * * *\",\"keepDaily\":7,\"keepWeekly\":4}"
         ),
         ("services.*.x-gantry.backup.timeout", "x-gantry: {backup: {timeout: 5m}}", "\"timeout\":\"00:05:00\""),
         (

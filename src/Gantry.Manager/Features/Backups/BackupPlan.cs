@@ -74,7 +74,10 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
     public static IEnumerable<BackupPlan> FindForServices(Snapshot state) =>
         from pair in FindPolicies(state)
         let service = pair.Service
-        select new BackupPlan(state.GetBackupStatus(service.FullName), pair.Policy.Schedule, service.UpdatedAt)
+        let schedule = pair.Policy.Schedule
+            ?? state.GetBackupSettings().VolumeSchedule
+            ?? VolumeBackupPolicy.DefaultSchedule
+        select new BackupPlan(state.GetBackupStatus(service.FullName), schedule, service.UpdatedAt)
         {
             Service = service,
             Policy = pair.Policy,
@@ -139,16 +142,7 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
             if (service.FileSpec.Backup is { } own)
                 yield return (service, own);
             else if (GetVolumes(service).Where(taken.Add).ToList() is [_, ..] volumes)
-                yield return (
-                    service,
-                    new(schedule!)
-                    {
-                        Volumes = volumes,
-                        Pause = true,
-                        KeepDaily = 7,
-                        KeepWeekly = 4,
-                    }
-                );
+                yield return (service, VolumeBackupPolicy.Default with { Volumes = volumes });
         }
 
         IEnumerable<string> GetVolumes(Service service) =>

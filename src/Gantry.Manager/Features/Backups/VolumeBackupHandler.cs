@@ -120,7 +120,7 @@ internal sealed class VolumeBackupHandler(
                 [.. sources.Where(source => !source.IsDump).Select(source => source.Volume)],
                 (parent?.Snapshots ?? []).ToDictionary(snapshot => snapshot.Volume, snapshot => snapshot.Id),
                 BackupCatalog.GetOptions(backup),
-                policy.Pause ? policy.MaxPause ?? VolumeBackupPolicy.DefaultMaxPause : null,
+                policy.NeedsPause() ? policy.MaxPause ?? VolumeBackupPolicy.DefaultMaxPause : null,
                 sources.Find(source => source.IsDump) is { } dump
                     ? new DumpCommand(dump.Volume, task!.Observed.ContainerId!, policy.Dump!)
                     : null
