@@ -84,6 +84,7 @@ internal sealed class ProjectMountProvisioner(IEngine engine, NodeVolumeProvisio
                 volume.CreateFolder(subpath);
             else if (container.Mounts.Any(other => other.Destination == $"{HiddenFolder}/{mount.Source}"))
                 volume.LinkFile();
+            await RecordMountPointsAsync(volume, mount, task.Container, container, ct);
         }
 
         _starting[task.Id] = task.Container;
@@ -112,6 +113,27 @@ internal sealed class ProjectMountProvisioner(IEngine engine, NodeVolumeProvisio
         mount.Tree is not null
         && mount.Tree != volume.FindTree()
         && !(await BlockingStream.RunAsync(Stream.Null, _ => volume.GetStatus(ct), ct)).HasData;
+
+    private static async Task RecordMountPointsAsync(
+        ProjectVolume volume,
+        Mount mount,
+        ContainerSpec spec,
+        ContainerDetails container,
+        CancellationToken ct
+    )
+    {
+        // Only the engine lists the mounts of secrets and configs.
+        var targets = spec
+            .Mounts.Select(other => other.Target)
+            .Union(container.Mounts.Select(other => other.Destination).OfType<string>());
+        var paths = targets
+            .Select(target => Path.GetRelativePath(mount.Target, target))
+            .Where(path => path.Split('/')[0] is not ("." or ".."))
+            .Select(path => Path.Join(mount.Subpath, path))
+            .ToList();
+        if (paths.Count > 0)
+            await BlockingStream.RunAsync(Stream.Null, _ => volume.RecordMountPoints(paths, ct), ct);
+    }
 
     private ConcurrencyGate GetGate(string stack) => _changes.GetOrAdd(stack, _ => new ConcurrencyGate(1));
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Gantry.Model.Files;
+using Gantry.Model.Ids;
 using Gantry.Model.Volumes;
 using Gantry.Worker.Volumes.Files;
 
@@ -16,8 +17,13 @@ internal sealed class ProjectVolume(VolumeFolder folder)
     public const string FileName = "gantry-file";
 
     private const string Attribute = "trusted.gantry.delivered";
+    private const string MountPointsAttribute = "trusted.gantry.mount-points";
     private const string DraftName = "gantry-draft";
     private const int MountPointMode = 0b111_101_101;
+
+    /// <summary>On ext4, all attributes of a file share 4 kB. So mount points are stored as short hashes.</summary>
+    private const int MaxMountPoints = 200;
+    private const int HashLength = 12;
 
     private readonly string _parent = Path.GetDirectoryName(folder.DataPath)!;
 
@@ -38,12 +44,31 @@ internal sealed class ProjectVolume(VolumeFolder folder)
     public ProjectVolumeStatus GetStatus(CancellationToken ct)
     {
         using var root = folder.OpenData();
-        var delivery = ReadDelivery(root);
-        var found = Measure(root, delivery?.Size ?? 0, ct);
-        return new(
-            delivery?.Tree,
-            HasData: found is null || (delivery is not null && found.Value.Checksum != delivery.Value.Checksum)
-        );
+        return new(ReadDelivery(root)?.Tree, HasData(root, ReadMountPoints(root), ct));
+    }
+
+    /// <summary>
+    /// Records where the engine will create an empty file for another mount. Its mode does not tell such a file from one
+    /// that a container has made: runc 1.3 uses 0644.
+    /// </summary>
+    /// <param name="paths">Relative to the root of the volume.</param>
+    public void RecordMountPoints(IEnumerable<string> paths, CancellationToken ct)
+    {
+        using var root = folder.OpenData();
+        var recorded = ReadMountPoints(root);
+        var unrecorded = paths.Select(FileEntry.ToRawName).Where(path => !recorded.Contains(Hash(path))).ToList();
+        var added = unrecorded.FindAll(path => !Exists(root, path.Split('/')));
+
+        // One that exists is a file of the project, or was created under an earlier version. The checksum tells which.
+        if (added.Count < unrecorded.Count && !HasData(root, [.. recorded, .. unrecorded.Select(Hash)], ct))
+            added = unrecorded;
+        if (added.Count == 0)
+            return;
+
+        var others = root.ReadAttributes(FolderHandle.Self)
+            .FindAll(attribute => attribute.Name != MountPointsAttribute);
+        var hashes = recorded.Union(added.Select(Hash)).Take(MaxMountPoints);
+        root.WriteAttributes(FolderHandle.Self, [.. others, (MountPointsAttribute, string.Join(' ', hashes))]);
     }
 
     /// <summary>Makes the files data, even if they are as they were delivered.</summary>
@@ -70,7 +95,7 @@ internal sealed class ProjectVolume(VolumeFolder folder)
             _ =>
             {
                 using var root = FolderHandle.Open(draft);
-                var (checksum, size) = Measure(root, long.MaxValue, ct)!.Value;
+                var (checksum, size) = Measure(root, long.MaxValue, mountPoints: [], ct)!.Value;
                 root.WriteAttributes(FolderHandle.Self, [(Attribute, $"{tree} {checksum} {size}")]);
                 if (!GetStatus(ct).HasData)
                     LibC.Check(
@@ -139,6 +164,34 @@ internal sealed class ProjectVolume(VolumeFolder folder)
             CreateFolder(child, names[1..]);
     }
 
+    private static bool Exists(FolderHandle parent, string[] names)
+    {
+        if (names is [var name])
+            return parent.FindStatus(name) is not null;
+        using var child = parent.OpenFolder(names[0]);
+        return child is not null && Exists(child, names[1..]);
+    }
+
+    private static bool HasData(FolderHandle root, string[] mountPoints, CancellationToken ct)
+    {
+        var delivery = ReadDelivery(root);
+        var found = Measure(root, delivery?.Size ?? 0, mountPoints, ct);
+        return found is null || (delivery is not null && found.Value.Checksum != delivery.Value.Checksum);
+    }
+
+    // The engine creates such entries for the mounts below this one.
+    private static bool IsMountPoint(FileEntry entry, string[] recorded) =>
+        entry is { Type: FileEntryType.Directory or FileEntryType.File, Bytes: 0, User: 0 }
+        && (entry.Mode == MountPointMode || recorded.Contains(Hash(entry.Path)));
+
+    private static string Hash(string path) => StableHash.ComputeSha256Hex(path)[..HashLength];
+
+    private static string[] ReadMountPoints(FolderHandle root) =>
+        root.ReadAttributes(FolderHandle.Self)
+            .Find(attribute => attribute.Name == MountPointsAttribute)
+            .Value?.Split(' ')
+        ?? [];
+
     private static (string Tree, string Checksum, long Size)? ReadDelivery(FolderHandle root) =>
         root.ReadAttributes(FolderHandle.Self).Find(attribute => attribute.Name == Attribute).Value?.Split(' ')
             is [var tree, var checksum, var text]
@@ -147,7 +200,12 @@ internal sealed class ProjectVolume(VolumeFolder folder)
             : null;
 
     /// <returns>Null if the size, which is the bytes plus one for each entry, is above the limit.</returns>
-    private static (string Checksum, long Size)? Measure(FolderHandle root, long maxSize, CancellationToken ct)
+    private static (string Checksum, long Size)? Measure(
+        FolderHandle root,
+        long maxSize,
+        string[] mountPoints,
+        CancellationToken ct
+    )
     {
         var (digest, size, buffer) = (new FolderDigest(), 0L, new byte[1 << 16]);
         using var tooLarge = CancellationTokenSource.CreateLinkedTokenSource(ct);
@@ -164,11 +222,7 @@ internal sealed class ProjectVolume(VolumeFolder folder)
 
         void Visit(ScannedFile file)
         {
-            // The engine creates such entries for the mounts below this one.
-            if (
-                file.Entry is
-                { Type: FileEntryType.Directory or FileEntryType.File, Bytes: 0, User: 0, Mode: MountPointMode }
-            )
+            if (IsMountPoint(file.Entry, mountPoints))
                 return;
             size += file.Entry.Bytes + 1;
             if (size > maxSize)
@@ -181,7 +235,12 @@ internal sealed class ProjectVolume(VolumeFolder folder)
                 file.Entry with
                 {
                     ModifiedAt = default,
-                    Attributes = [.. file.Entry.Attributes.Where(attribute => attribute.Name != Attribute)],
+                    Attributes =
+                    [
+                        .. file.Entry.Attributes.Where(attribute =>
+                            attribute.Name is not (Attribute or MountPointsAttribute)
+                        ),
+                    ],
                 }
             );
             for (long offset = 0; offset < file.Entry.Bytes; offset += buffer.Length)

@@ -306,6 +306,33 @@ public sealed class ProjectVolumeTests
         Assert.Contains("write-ahead log", plan.Out, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(false, false)]
+    [InlineData(true, false)]
+    [InlineData(false, true)]
+    public async Task The_mount_point_of_a_file_in_the_folder_is_no_change(bool hasPlaceholder, bool isOfEarlierVersion)
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        cluster.WriteFile("data/rows", "v1");
+        cluster.WriteFile("data/.gitkeep", "");
+        cluster.WriteFile("c.json", "{}");
+        if (hasPlaceholder)
+            cluster.WriteFile("data/c.json", "");
+        var nested = Compose($"{Folder}', './c.json:/data/c.json:ro");
+
+        // An earlier version has recorded no mount point, and neither does a task without the inner mount.
+        await cluster.DeployAsync("shop", isOfEarlierVersion ? Compose(Folder) : nested);
+
+        // As runc 1.3 creates it: empty, with mode 0644.
+        await File.Create(GetDatabase(cluster).GetPath("c.json")).DisposeAsync();
+        if (isOfEarlierVersion)
+            await cluster.DeployAsync("shop", nested);
+        cluster.WriteFile("data/rows", "v2");
+        await cluster.DeployAsync("shop", nested);
+
+        Assert.Equal("v2", GetDatabase(cluster).ReadFile(Rows));
+    }
+
     private static string Compose(string mount, string image = "sim:runs", string more = "") =>
         $"services:\n  db: {{image: '{image}', volumes: ['{mount}'], {more}}}";
 
