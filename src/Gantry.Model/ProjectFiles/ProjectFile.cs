@@ -12,6 +12,10 @@ public sealed record ProjectFile(string Path = "")
 
     public bool IsFolder { get; init; }
 
+    /// <summary>Git tracks it, or a file in it. Other entries may be data. It does not count for the digest of the tree.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsTracked { get; init; }
+
     /// <summary>The text of a symbolic link; null for a file or a folder.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? LinkTarget { get; init; }
@@ -31,6 +35,13 @@ public sealed record ProjectFile(string Path = "")
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>Returns <c>a/b</c> and <c>a</c> for <c>a/b</c>.</summary>
+    public static IEnumerable<string> GetSelfAndFolders(string path)
+    {
+        for (var end = path.Length; end > 0; end = path.LastIndexOf('/', end - 1))
+            yield return path[..end];
+    }
 
     public static string ComputeDigest(ReadOnlySpan<byte> bytes) => $"sha256:{StableHash.ComputeSha256Hex(bytes)}";
 }

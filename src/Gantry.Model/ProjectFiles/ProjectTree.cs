@@ -20,9 +20,14 @@ public sealed record ProjectTree(IReadOnlyList<ProjectFile> Files)
         return tree.Validate() is { } problem ? throw new InvalidDataException(problem) : tree;
     }
 
-    public byte[] ToBytes() => JsonSerializer.SerializeToUtf8Bytes(this, ProjectTreeJsonContext.Default.ProjectTree);
+    public byte[] ToBytes() =>
+        JsonSerializer.SerializeToUtf8Bytes(MarkTracked(_ => false), ProjectTreeJsonContext.Default.ProjectTree);
 
     public string ComputeDigest() => ProjectFile.ComputeDigest(ToBytes());
+
+    /// <summary>Returns the tree with <see cref="ProjectFile.IsTracked"/> set for these paths only.</summary>
+    public ProjectTree MarkTracked(Func<string, bool> isTracked) =>
+        new([.. Files.Select(file => file with { IsTracked = isTracked(file.Path) })]);
 
     public IEnumerable<string> GetChunks() => Files.SelectMany(file => file.Chunks).Distinct();
 
@@ -59,7 +64,10 @@ public sealed record ProjectTree(IReadOnlyList<ProjectFile> Files)
         {
             if (!before.Remove(file.Path, out var old))
                 yield return Format('+', file.Path);
-            else if (!old.Chunks.SequenceEqual(file.Chunks) || old with { Chunks = file.Chunks } != file)
+            else if (
+                !old.Chunks.SequenceEqual(file.Chunks)
+                || old with { Chunks = file.Chunks, IsTracked = file.IsTracked } != file
+            )
                 yield return Format('~', file.Path);
         }
 

@@ -1,3 +1,5 @@
+using System.Collections;
+
 namespace Gantry.Model.ProjectFiles;
 
 /// <summary>Says which blobs hold a <see cref="ProjectTree"/>. It is kept while a revision of its stack mounts the tree.</summary>
@@ -5,7 +7,26 @@ namespace Gantry.Model.ProjectFiles;
 /// <param name="Packs">The digests of the blobs that have its chunks.</param>
 public sealed record StoredProjectTree(string Stack, string Digest, IReadOnlyList<string> Packs)
 {
+    /// <summary>The <see cref="ProjectFile.IsTracked"/> of each entry at its last deploy, as bits in Base64. Null: none is set.</summary>
+    public string? TrackedBits { get; init; }
+
+    public static string EncodeTracked(ProjectTree tree)
+    {
+        var bytes = new byte[(tree.Files.Count + 7) / 8];
+        new BitArray(tree.Files.Select(file => file.IsTracked).ToArray()).CopyTo(bytes, 0);
+        return Convert.ToBase64String(bytes);
+    }
+
     public static string FormatName(string stack, string digest) => $"{stack}@{digest}";
 
     public IEnumerable<string> GetBlobs() => Packs.Prepend(Digest);
+
+    /// <summary>Adds <see cref="TrackedBits"/> to the tree that was read from the blob.</summary>
+    public ProjectTree MarkTracked(ProjectTree tree)
+    {
+        if (TrackedBits is null)
+            return tree;
+        var bits = new BitArray(Convert.FromBase64String(TrackedBits));
+        return new([.. tree.Files.Select((file, index) => file with { IsTracked = bits[index] })]);
+    }
 }

@@ -55,7 +55,8 @@ internal sealed class BundleCreateCommand(CommandContext context, DeployRequestB
 
     private async Task RunAsync(string file, StackSpec stack, GatheredComposeBundle gathered, CancellationToken ct)
     {
-        var (files, sources) = (gathered.Bundle with { RegistryLogins = [] }, builder.ScanSources(gathered, ct) ?? []);
+        var files = gathered.Bundle with { RegistryLogins = [] };
+        var sources = await builder.ScanSourcesAsync(gathered, ct) ?? [];
         if (sources.Find(source => source.Problem is not null) is { } unusable)
             throw new CliException(ExitCode.Validation, $"Cannot add {unusable.Path}: {unusable.Problem}");
         foreach (var missing in sources.Where(source => source.Tree is null))

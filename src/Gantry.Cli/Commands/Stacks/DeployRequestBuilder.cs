@@ -64,7 +64,7 @@ internal sealed class DeployRequestBuilder(
             new DeployRequest(gathered.Bundle, prune, strict, message, resolveImage)
             {
                 Labels = Labels,
-                Sources = ScanSources(gathered, ct),
+                Sources = await ScanSourcesAsync(gathered, ct),
                 ReplaceFiles = context.GetAll(options.ReplaceFiles) is [_, ..] replaced ? replaced : null,
                 InPlace = context.Get(options.InPlace),
             }
@@ -72,7 +72,7 @@ internal sealed class DeployRequestBuilder(
     }
 
     /// <returns>The sources of the relative bind mounts; null if there are none.</returns>
-    public List<ProjectSource>? ScanSources(GatheredComposeBundle gathered, CancellationToken ct)
+    public async Task<List<ProjectSource>?> ScanSourcesAsync(GatheredComposeBundle gathered, CancellationToken ct)
     {
         if (gathered is not { Reading: ComposeReadResult.ValidStack(var read, _), Bundle.ProjectDirectory: { } folder })
             return null;
@@ -91,7 +91,18 @@ internal sealed class DeployRequestBuilder(
                 )
             : ProjectSourceScanner.DefaultMaxBytes;
         _scanner = new ProjectSourceScanner(folder, Source.AllowsOutside ? null : boundary, maxBytes);
-        return _scanner.Scan(read, ct) is [_, ..] sources ? sources : null;
+        var sources = _scanner.Scan(read, ct);
+        var mounts = read.Services.SelectMany(service => service.Container.Mounts);
+        if (mounts.Any(mount => mount is { ProjectPath: not null, ReadOnly: false }))
+            return
+            [
+                .. await Task.WhenAll(
+                    sources.Select(source =>
+                        GitIndexReader.MarkTrackedAsync(source, folder, context.Environment.Time, ct)
+                    )
+                ),
+            ];
+        return sources.Count > 0 ? sources : null;
     }
 
     /// <inheritdoc cref="ProjectSourceScanner.ReadChunk"/>

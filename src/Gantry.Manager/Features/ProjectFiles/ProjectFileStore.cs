@@ -5,6 +5,7 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.ProjectFiles;
+using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.ProjectFiles;
 
@@ -44,6 +45,26 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
         }
     }
 
+    /// <summary>Reads the trees that a deploy may replace in these volumes, by digest. It omits those that are lost.</summary>
+    public async Task<Dictionary<string, ProjectTree>> ReadDeliveredAsync(
+        string stack,
+        IEnumerable<ProjectVolumeStatus?> volumes,
+        CancellationToken ct
+    )
+    {
+        var state = store.Current;
+        var digests = volumes.Where(status => status is not { HasData: true }).Select(status => status?.Tree).ToList();
+        Dictionary<string, ProjectTree> trees = [];
+        foreach (var stored in state.GetAll<StoredProjectTree>().Where(tree => tree.Stack == stack))
+        {
+            var mayBeDelivered = digests.Contains(stored.Digest) || (digests.Contains(null) && state.IsCurrent(stored));
+            if (mayBeDelivered && await blobs.ReadTreeAsync(stored.Digest, ct) is { } tree)
+                trees[stored.Digest] = stored.MarkTracked(tree);
+        }
+
+        return trees;
+    }
+
     /// <summary>Stores trees on a majority of the managers.</summary>
     /// <returns>The records that the deploy must commit.</returns>
     /// <exception cref="ApiProblemException">Chunks are missing, or the managers cannot store them.</exception>
@@ -63,7 +84,12 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
                         "Files of the project have not reached this manager. Deploy again. With the API, first upload the missingChunks of a dry run."
                     )
                 );
-            records.Add(new StoredProjectTree(stack, digest, [.. used.Distinct()]));
+            records.Add(
+                new StoredProjectTree(stack, digest, [.. used.Distinct()])
+                {
+                    TrackedBits = StoredProjectTree.EncodeTracked(tree),
+                }
+            );
             leases.Hold(GetTreeLease(stack), [digest]);
             if (!await blobs.VerifyAsync(digest, ct))
                 await TranslateErrorsAsync(WriteAsync(GetTreeLease(stack), tree.ToBytes(), ct));

@@ -9,12 +9,22 @@ using Gantry.Model.Volumes;
 namespace Gantry.Manager.Features.ProjectFiles;
 
 /// <summary>Decides what each relative bind mount of a deploy becomes, by decision 0054. Pure; for one use.</summary>
+/// <remarks>
+/// <list type="number">
+/// <item>A volume that a container has changed gets no new files.</item>
+/// <item>A volume whose node does not answer is not given up.</item>
+/// <item>No volume loses a file that git did not track. <c>--replace-files</c> takes a new volume instead.</item>
+/// <item>No service is separated from its data without an option.</item>
+/// </list>
+/// </remarks>
 /// <param name="volumes">The stack's existing volumes of such mounts. A status is null if it is unknown.</param>
+/// <param name="deliveredTrees">The trees that those volumes were filled with, by digest.</param>
 internal sealed class ProjectMountResolver(
     Snapshot state,
     StackSpec stack,
     DeployRequest request,
-    IReadOnlyDictionary<ProjectVolumeName, ProjectVolumeStatus?> volumes
+    IReadOnlyDictionary<ProjectVolumeName, ProjectVolumeStatus?> volumes,
+    IReadOnlyDictionary<string, ProjectTree> deliveredTrees
 )
 {
     // The services come first: after a failed release, they do not run the stack's newest revision.
@@ -104,7 +114,11 @@ internal sealed class ProjectMountResolver(
 
         if (!group.IsWritable)
             MountFiles(group);
-        else if (current is not null && currentRoot == group.Root && !(isReplaced && MayHaveData(current)))
+        else if (
+            current is not null
+            && currentRoot == group.Root
+            && !(isReplaced && WouldLoseFiles(current, group.Root))
+        )
             FillVolume(group, current);
         else
             FillVolume(group, CreateVolumeName(group.Root));
@@ -190,18 +204,80 @@ internal sealed class ProjectMountResolver(
         );
     }
 
-    // A volume whose state is unknown may be offered new files, because its node checks again. It must not be given up.
-    private bool MustKeep(ProjectMountGroup group, ProjectVolumeName volume, string root) =>
-        MayHaveData(volume)
-        && (volumes[volume] is not null || root != group.Root || !group.IsWritable || FindSource(root)?.Tree is null);
+    private bool MustKeep(ProjectMountGroup group, ProjectVolumeName volume, string root)
+    {
+        if (!MayHaveData(volume))
+            return false;
+        if (volumes[volume] is { HasData: true })
+            return true;
+
+        // A volume whose state is unknown may be offered new files, because its node checks again.
+        var isOfferedFiles = root == group.Root && group.IsWritable && FindSource(root)?.Tree is not null;
+        return !isOfferedFiles;
+    }
+
+    /// <summary>Whether filling the volume with only the sent files may remove data.</summary>
+    private bool WouldLoseFiles(ProjectVolumeName volume, string path)
+    {
+        if (MayHaveData(volume))
+            return true;
+        if (FindSource(path)?.Tree is not { } sent || sent.Validate() is not null)
+            return false;
+        if (FindReplacedTree(volume, sent) is not { } digest)
+            return false;
+        return !deliveredTrees.TryGetValue(digest, out var delivered)
+            || new UntrackedFileMerge(delivered, sent).Missing.Count > 0;
+    }
+
+    /// <returns>The digest of the files in the volume; null if it has none, or the sent ones.</returns>
+    private string? FindReplacedTree(ProjectVolumeName volume, ProjectTree sent)
+    {
+        if (!volumes.TryGetValue(volume, out var status))
+            return null;
+        var digest = status?.Tree ?? FindDeployedTree(volume);
+        return digest == sent.ComputeDigest() ? null : digest;
+    }
+
+    /// <summary>Returns the sent files together with the volume's untracked ones, or adds a problem.</summary>
+    private ProjectTree KeepUntrackedFiles(ProjectVolumeName volume, string path, ProjectTree sent)
+    {
+        if (FindReplacedTree(volume, sent) is not { } digest)
+            return sent;
+
+        var startOver =
+            $"To start over with only the project's files, deploy from a checkout with --replace-files {path}. The volume is kept.";
+        if (!deliveredTrees.TryGetValue(digest, out var delivered))
+        {
+            _problems.Add(
+                $"Cannot update {path}: volume {volume} has other files, from a deploy that is no longer stored. They may be data. To keep them, deploy once from the folder that they came from. {startOver}"
+            );
+            return sent;
+        }
+
+        var merge = new UntrackedFileMerge(delivered, sent);
+        if (merge.Missing is not [var example, ..])
+            return sent;
+
+        var missing = $"files that git does not track and this deploy lacks, such as {path}/{example}";
+        if (merge.FindConflict() is { } conflict)
+        {
+            _problems.Add(
+                $"Cannot update {path}: volume {volume} has {missing}, and another version of {path}/{conflict}. Two copies of data must not be mixed. To keep the missing files, copy them into the project with 'gantry cp'. {startOver}"
+            );
+            return sent;
+        }
+
+        _warnings.Add($"Volume {volume} keeps {missing}. {startOver}");
+        return merge.Merge();
+    }
 
     private void KeepVolume(ProjectMountGroup group, ProjectVolumeName volume, string root)
     {
         MountVolume(group, volume, root, FindDeployedTree(volume));
-        if (
-            FindSource(group.Root) is not { } source
-            || (source.Problem is null && (source.Tree is null || source.Tree.ComputeDigest() == volumes[volume]?.Tree))
-        )
+        var source = FindSource(group.Root);
+        var hasOtherFiles =
+            source?.Tree is { } tree && (tree.Validate() is not null || tree.ComputeDigest() != volumes[volume]?.Tree);
+        if (source?.Problem is null && !hasOtherFiles)
             return;
 
         var reason = volumes[volume] is null
@@ -217,7 +293,8 @@ internal sealed class ProjectMountResolver(
         var previous = FindDeployedTree(volume);
         var tree = TakeTree(
             group.Root,
-            mayBeMissing: previous is not null || group.Uses.All(use => use.Mount.CreateHostPath)
+            mayBeMissing: previous is not null || group.Uses.All(use => use.Mount.CreateHostPath),
+            volume
         );
         MountVolume(group, volume, group.Root, tree ?? previous);
 
@@ -283,7 +360,7 @@ internal sealed class ProjectMountResolver(
             _resolved[mount] = new Mount(MountType.Project, mount.ProjectPath, mount.Target, ReadOnly: true)
             {
                 ProjectPath = mount.ProjectPath,
-                Tree = TakeTree(mount.ProjectPath!, mayBeMissing: false),
+                Tree = TakeTree(mount.ProjectPath!, mayBeMissing: false, volume: null),
 
                 // Tasks share the files, so none can have a private label.
                 SeLinux = mount.SeLinux?.ToLowerInvariant(),
@@ -291,8 +368,9 @@ internal sealed class ProjectMountResolver(
     }
 
     /// <summary>Adds the files of a path to the result, or a problem.</summary>
+    /// <param name="volume">The volume that gets them, if any.</param>
     /// <returns>The digest of their tree; null if there are none.</returns>
-    private string? TakeTree(string path, bool mayBeMissing)
+    private string? TakeTree(string path, bool mayBeMissing, ProjectVolumeName? volume)
     {
         var source = FindSource(path);
         if (
@@ -309,6 +387,8 @@ internal sealed class ProjectMountResolver(
         if (problem is not null || source?.Tree is not { } tree)
             return null;
 
+        if (volume is not null)
+            tree = KeepUntrackedFiles(volume, path, tree);
         var digest = tree.ComputeDigest();
         _trees[digest] = tree;
         return digest;

@@ -1,5 +1,6 @@
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Leadership;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.ProjectFiles;
 using Microsoft.Extensions.Logging;
@@ -42,8 +43,16 @@ internal sealed class ProjectTreeExpiryLoop(
             .. state
                 .GetAll<StoredProjectTree>()
                 .GroupBy(tree => tree.Stack)
+                .Where(trees => !HasLeftVolumes(state, trees.Key))
                 .SelectMany(trees => trees.ExceptBy(GetMountedTrees(state, trees.Key), tree => tree.Digest)),
         ];
+
+    // The next deploy of a removed stack must know which files its volumes have.
+    private static bool HasLeftVolumes(Snapshot state, string stack) =>
+        state.FindStack(stack) is null
+        && state
+            .Nodes.SelectMany(node => node.GetVolumeNames())
+            .Any(name => ProjectVolumeName.Parse(name)?.Stack == stack);
 
     private static IEnumerable<string?> GetMountedTrees(Snapshot state, string stack) =>
         state

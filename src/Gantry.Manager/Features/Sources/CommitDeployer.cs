@@ -157,6 +157,7 @@ internal sealed class CommitDeployer(
             .ConvertAll(found =>
                 found with
                 {
+                    Tree = found.Tree?.MarkTracked(_ => true),
                     Problem = found.Problem?.Replace(root, ShownRoot, StringComparison.Ordinal),
                 }
             );

@@ -155,7 +155,8 @@ internal sealed class DeployStackOperation(
     )
     {
         var existing = await volumes.InspectProjectVolumesAsync(stack.Name, ct);
-        return new ProjectMountResolver(executor.State, stack, request, existing).Resolve();
+        var delivered = await files.ReadDeliveredAsync(stack.Name, existing.Values, ct);
+        return new ProjectMountResolver(executor.State, stack, request, existing, delivered).Resolve();
     }
 
     // A dry run shows the choice of a volume's copy with its plan, so that a client can ask the user.
@@ -352,12 +353,13 @@ internal sealed class DeployStackOperation(
     private void StoreDependencies(ChangeContext context, StackSpec spec, PreparedStackDeployment request)
     {
         logins.Store(context, spec.Name, request.Logins);
-        foreach (
-            var tree in request.Trees.Where(tree =>
-                context.Tx.State.FindTree(tree.Stack, tree.Digest)?.Packs.SequenceEqual(tree.Packs) != true
-            )
-        )
-            context.Tx.Put(tree);
+        foreach (var tree in request.Trees)
+        {
+            var stored = context.Tx.State.FindTree(tree.Stack, tree.Digest);
+            if (stored is null || !stored.Packs.SequenceEqual(tree.Packs) || stored.TrackedBits != tree.TrackedBits)
+                context.Tx.Put(tree);
+        }
+
         foreach (var hook in hooks)
             hook.Apply(context, spec, request.Access);
     }
