@@ -1,4 +1,3 @@
-using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
@@ -55,12 +54,33 @@ public sealed record NodeOperation(int Id, NodeOperationType Type, string Subjec
     /// <summary>Null unless it is copying data.</summary>
     public TransferProgress? Progress { get; init; }
 
-    /// <summary>Input and saved progress. The type defines the keys.</summary>
-    public IReadOnlyDictionary<string, string> Values
-    {
-        get;
-        init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
-    } = ReadOnlyDictionary<string, string>.Empty;
+    /// <summary>The stack whose backup repository it uses; null if it uses none.</summary>
+    public string? RepositoryStack { get; init; }
+
+    /// <summary>The member of a resource that it is about, if it runs on another node.</summary>
+    public NodeId? Member { get; init; }
+
+    /// <summary>The name of the Swarm, for <see cref="NodeOperationType.DeploySwarmStack"/>.</summary>
+    public string? Swarm { get; init; }
+
+    /// <summary>Set for <see cref="NodeOperationType.RestoreVolumes"/>.</summary>
+    public RestoreInput? Restore { get; init; }
+
+    /// <summary>Set for <see cref="NodeOperationType.FailOverVolume"/>.</summary>
+    public FailoverInput? Failover { get; init; }
+
+    /// <summary>Set for <see cref="NodeOperationType.Import"/>.</summary>
+    public ImportInput? Import { get; init; }
+
+    /// <summary>Set once a <see cref="NodeOperationType.DrillBackup"/> has chosen a backup.</summary>
+    public DrillProgress? Drill { get; init; }
+
+    /// <summary>Set once a <see cref="NodeOperationType.Reboot"/> has begun.</summary>
+    public RebootProgress? Reboot { get; init; }
+
+    /// <summary>Input and progress as earlier versions stored them. The store converts them when it reads the operation.</summary>
+    [JsonPropertyName("values")]
+    public IReadOnlyDictionary<string, string>? LegacyValues { get; init; }
 
     /// <summary>Input that may contain secrets, encrypted with the data key. Deleted when the operation succeeds.</summary>
     public byte[]? SealedInput { get; init; }

@@ -87,13 +87,7 @@ internal sealed partial class BackupLoop(
             plan.Subject,
             node: null,
             plan.Timeout,
-            operation =>
-                plan.Stack is { } stack
-                    ? operation with
-                    {
-                        Values = new Dictionary<string, string> { [BackupQueries.RepositoryKey] = stack },
-                    }
-                    : operation
+            operation => operation with { RepositoryStack = plan.Stack }
         );
         // Hourly backups would push all other operations out of the history.
         foreach (var operation in previous)

@@ -8,9 +8,6 @@ namespace Gantry.Manager.Features.Backups;
 /// <summary>Reads the records of backups. Settings and statuses exist only once they differ from their defaults.</summary>
 internal static class BackupQueries
 {
-    /// <summary>The key in <see cref="NodeOperation.Values"/> of the stack whose repository an operation uses.</summary>
-    public const string RepositoryKey = "repository";
-
     extension(Snapshot state)
     {
         public BackupSettings GetBackupSettings() =>
@@ -48,11 +45,7 @@ internal static class BackupQueries
         public IEnumerable<NodeOperation> FindRepositoryUsers(string? stack) =>
             state
                 .GetAll<NodeOperation>()
-                .Where(operation =>
-                    operation.IsActive
-                    && stack is not null
-                    && operation.Values.GetValueOrDefault(RepositoryKey) == stack
-                );
+                .Where(operation => operation.IsActive && stack is not null && operation.RepositoryStack == stack);
     }
 
     /// <summary>Makes the plan with this <see cref="BackupStatus.Name"/> due now.</summary>

@@ -22,10 +22,6 @@ internal sealed class ImportHandler(
     TimeProvider time
 ) : INodeOperationHandler
 {
-    public const string SourceKey = "source";
-    public const string StacksKey = "stacks";
-    public const string FingerprintKey = "fingerprint";
-
     /// <summary>Swarm forgets <c>depends_on</c>, so a service may fail until another one has started.</summary>
     private const int MaxDeploys = 3;
 
@@ -84,16 +80,11 @@ internal sealed class ImportHandler(
     // Plans again, because a task that has restarted since has other unnamed volumes.
     private async Task PrepareAsync(NodeOperationAttempt attempt, CancellationToken ct)
     {
-        var values = attempt.Operation.Values;
+        var input = attempt.Operation.Import!;
         var node = attempt.State.Find(attempt.NodeId)
             ?? throw new NodeOperationException("Its node was removed from the cluster.");
-        var current = await plans.ReadAsync(
-            Enum.Parse<ImportSource>(values[SourceKey]),
-            node,
-            values[StacksKey].Split(' '),
-            ct
-        );
-        if (current is not [var plan] || plan.ComputeFingerprint() != values[FingerprintKey])
+        var current = await plans.ReadAsync(input.Source, node, input.Stacks, ct);
+        if (current is not [var plan] || plan.ComputeFingerprint() != input.Fingerprint)
             throw new NodeOperationException(
                 $"The services have changed since the plan was made. Import again. {string.Join(' ', current.SelectMany(group => group.Summary.Problems))}".Trim()
             );

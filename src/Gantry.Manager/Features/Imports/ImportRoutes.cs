@@ -69,12 +69,7 @@ internal sealed class ImportRoutes(StateStore store, ImportPlanReader plans, IdG
                     operation with
                     {
                         DependsOn = previous is null ? [] : [previous.Id],
-                        Values = new Dictionary<string, string>
-                        {
-                            [ImportHandler.SourceKey] = $"{record.Source}",
-                            [ImportHandler.StacksKey] = string.Join(' ', record.Stacks),
-                            [ImportHandler.FingerprintKey] = group.ComputeFingerprint(),
-                        },
+                        Import = new(record.Source, record.Stacks, group.ComputeFingerprint()),
                     }
             );
             batch.Add(

@@ -45,10 +45,7 @@ internal sealed class NodeOperationAttempt(
 
     /// <param name="progress">Null when nothing is being copied any more.</param>
     public Task ReportAsync(TransferProgress? progress, CancellationToken ct) =>
-        UpdateAsync(
-            change => change.Tx.Put(change.Tx.State.FindOperation(operation.Id)! with { Progress = progress }),
-            ct
-        );
+        SaveAsync(current => current with { Progress = progress }, ct);
 
     /// <summary>Adds a line to the operation's output. Lines beyond the limit are dropped.</summary>
     public Task LogAsync(string line, CancellationToken ct) =>
@@ -66,21 +63,9 @@ internal sealed class NodeOperationAttempt(
             ct
         );
 
-    /// <summary>Saves progress in <see cref="NodeOperation.Values"/>.</summary>
-    public Task SetValueAsync(string key, string value, CancellationToken ct) =>
-        UpdateAsync(
-            change =>
-            {
-                var current = change.Tx.State.FindOperation(operation.Id)!;
-                change.Tx.Put(
-                    current with
-                    {
-                        Values = new Dictionary<string, string>(current.Values) { [key] = value },
-                    }
-                );
-            },
-            ct
-        );
+    /// <summary>Saves progress in the stored operation.</summary>
+    public Task SaveAsync(Func<NodeOperation, NodeOperation> update, CancellationToken ct) =>
+        UpdateAsync(change => change.Tx.Put(update(change.Tx.State.FindOperation(operation.Id)!)), ct);
 
     /// <summary>Commits a change, unless the operation has been cancelled or has timed out.</summary>
     public async Task UpdateAsync(Action<ChangeContext> change, CancellationToken ct) =>

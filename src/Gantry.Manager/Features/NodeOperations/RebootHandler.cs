@@ -13,9 +13,6 @@ namespace Gantry.Manager.Features.NodeOperations;
 /// <summary>Drains a node, reboots it, and gives it its earlier availability back.</summary>
 internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
 {
-    private const string BootIdKey = "bootId";
-    private const string AvailabilityKey = "availability";
-
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(30);
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
 
@@ -67,7 +64,7 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
     public async Task RunAsync(NodeOperationAttempt attempt, CancellationToken ct)
     {
         var id = attempt.NodeId;
-        if (!attempt.Operation.Values.ContainsKey(BootIdKey))
+        if (attempt.Operation.Reboot is null)
         {
             var bootId = await attempt.SendAsync(new NodeCommand.PrepareReboot(), ct);
             await attempt.UpdateAsync(change => SaveStart(change, attempt.Operation.Id, bootId), ct);
@@ -82,7 +79,7 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
             await Task.Delay(ReconnectDelay, time, ct);
         await attempt.WaitUntilAsync(state => state.Find(id) is null or { State: NodeState.Ready }, ct);
 
-        var availability = Enum.Parse<NodeAvailability>(attempt.Operation.Values[AvailabilityKey]);
+        var availability = attempt.Operation.Reboot!.Availability;
         await attempt.UpdateAsync(change => SetAvailability(change, id, availability), ct);
     }
 
@@ -90,12 +87,7 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
     {
         var operation = change.Tx.State.FindOperation(id)!;
         var availability = change.Tx.State.Find(operation.NodeId!.Value)?.Availability ?? NodeAvailability.Active;
-        change.Tx.Put(
-            operation with
-            {
-                Values = new Dictionary<string, string> { [BootIdKey] = bootId, [AvailabilityKey] = $"{availability}" },
-            }
-        );
+        change.Tx.Put(operation with { Reboot = new(bootId, availability) });
     }
 
     private static void SetAvailability(ChangeContext change, NodeId node, NodeAvailability availability) =>
@@ -113,7 +105,7 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
     {
         try
         {
-            await attempt.SendAsync(new NodeCommand.Reboot(attempt.Operation.Values[BootIdKey]), ct);
+            await attempt.SendAsync(new NodeCommand.Reboot(attempt.Operation.Reboot!.BootId), ct);
             return true;
         }
         catch (NodeOperationException ex) when (ex.IsTransient)

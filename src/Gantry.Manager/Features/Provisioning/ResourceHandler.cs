@@ -1,6 +1,5 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.NodeOperations;
-using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
 using Gantry.Model.Wire;
@@ -18,9 +17,7 @@ internal abstract class ResourceHandler : INodeOperationHandler
     {
         // A member is deleted by its last operation, which may then be repeated.
         var operation = attempt.Operation;
-        var node = operation.Values.TryGetValue(ResourceOperationPlanner.MemberKey, out var id)
-            ? NodeId.Parse(id)
-            : attempt.NodeId;
+        var node = operation.Member ?? attempt.NodeId;
         return
             attempt.State.FindByName<ProvisionedResource>(operation.Subject) is { } resource
             && resource.Members.FirstOrDefault(member => member.NodeId == node) is { } member

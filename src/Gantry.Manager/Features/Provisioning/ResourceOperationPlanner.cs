@@ -8,9 +8,6 @@ namespace Gantry.Manager.Features.Provisioning;
 /// <summary>Queues the operations that let the members of a resource join and leave, with their dependencies. Pure.</summary>
 internal static class ResourceOperationPlanner
 {
-    /// <summary>The value with the node ID of the member that an operation is about, if it runs on another node.</summary>
-    public const string MemberKey = "member";
-
     /// <summary>Long enough for a download, or for a node that reboots.</summary>
     public static readonly TimeSpan Timeout = TimeSpan.FromMinutes(15);
 
@@ -61,9 +58,7 @@ internal static class ResourceOperationPlanner
                 operation with
                 {
                     DependsOn = after is null ? [] : [after.Id],
-                    Values = on is null
-                        ? operation.Values
-                        : new Dictionary<string, string> { [MemberKey] = $"{member.NodeId}" },
+                    Member = on is null ? null : member.NodeId,
                 }
             );
     }

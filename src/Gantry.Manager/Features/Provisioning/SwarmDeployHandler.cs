@@ -14,7 +14,6 @@ namespace Gantry.Manager.Features.Provisioning;
 /// <summary>Deploys a stack to a provisioned Swarm. A failure does not change the state of the Swarm's resource.</summary>
 internal sealed class SwarmDeployHandler(DataKeyCipher cipher) : INodeOperationHandler
 {
-    private const string SwarmKey = "swarm";
     private const int MaxInputBytes = 512 << 10;
 
     /// <exception cref="ApiProblemException">The files are invalid, or the Swarm has no manager.</exception>
@@ -49,12 +48,7 @@ internal sealed class SwarmDeployHandler(DataKeyCipher cipher) : INodeOperationH
             subject,
             manager.NodeId,
             ResourceOperationPlanner.Timeout,
-            operation =>
-                operation with
-                {
-                    SealedInput = cipher.Seal(input),
-                    Values = new Dictionary<string, string> { [SwarmKey] = swarm.Name },
-                }
+            operation => operation with { SealedInput = cipher.Seal(input), Swarm = swarm.Name }
         );
     }
 
@@ -62,7 +56,7 @@ internal sealed class SwarmDeployHandler(DataKeyCipher cipher) : INodeOperationH
 
     public Task RunAsync(NodeOperationAttempt attempt, CancellationToken ct)
     {
-        var swarm = attempt.State.GetResource(ResourceKind.Swarm, attempt.Operation.Values[SwarmKey]);
+        var swarm = attempt.State.GetResource(ResourceKind.Swarm, attempt.Operation.Swarm!);
         var request = JsonSerializer.Deserialize(
             cipher.Open(attempt.Operation.SealedInput),
             ApiJsonContext.Default.SwarmDeployRequest

@@ -1,6 +1,4 @@
-using System.Globalization;
 using Gantry.Manager.Changes;
-using Gantry.Manager.Features.Backups.Restores;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Features.VolumeMoves;
 using Gantry.Manager.Features.Volumes;
@@ -14,8 +12,6 @@ namespace Gantry.Manager.Features.Standbys;
 /// <summary>The operation that makes the standby copies of a task's volumes their current data.</summary>
 internal sealed class FailoverHandler(VolumeCopyInspector volumeCopies) : INodeOperationHandler
 {
-    private const string SyncKey = "sync";
-
     /// <summary>It must not happen long after the user has agreed to it.</summary>
     private static readonly TimeSpan Timeout = TimeSpan.FromMinutes(10);
 
@@ -26,17 +22,13 @@ internal sealed class FailoverHandler(VolumeCopyInspector volumeCopies) : INodeO
         DateTimeOffset syncedAt
     )
     {
-        var values = new Dictionary<string, string>
-        {
-            [RestoreHandler.VolumesKey] = string.Join(' ', volumes.Select(volume => volume.Name)),
-            [SyncKey] = $"{syncedAt:O}",
-        };
+        var input = new FailoverInput(volumes.ConvertAll(volume => volume.Name), syncedAt);
         return new NodeOperationBatch(change).Add(
             NodeOperationType.FailOverVolume,
             $"failover/{volumes[0].Name}",
             node,
             Timeout,
-            o => o with { Values = values }
+            o => o with { Failover = input }
         );
     }
 
@@ -44,21 +36,13 @@ internal sealed class FailoverHandler(VolumeCopyInspector volumeCopies) : INodeO
 
     public async Task RunAsync(NodeOperationAttempt attempt, CancellationToken ct)
     {
-        var (values, node) = (attempt.Operation.Values, attempt.NodeId);
-        var volumes = values[RestoreHandler.VolumesKey]
-            .Split(' ')
-            .Select(attempt.State.FindVolume)
-            .OfType<Volume>()
-            .ToList();
+        var input = attempt.Operation.Failover!;
+        var node = attempt.NodeId;
+        var volumes = input.Volumes.Select(attempt.State.FindVolume).OfType<Volume>().ToList();
         if (volumes.TrueForAll(volume => volume.FindHome(node) is not null))
             return;
-        var syncedAt = DateTimeOffset.Parse(values[SyncKey], CultureInfo.InvariantCulture);
-        foreach (
-            var note in await attempt.SendAsync(
-                new NodeCommand.InstallStandby(StandbyCalls.GetSpecs(volumes), syncedAt),
-                ct
-            )
-        )
+        var install = new NodeCommand.InstallStandby(StandbyCalls.GetSpecs(volumes), input.SyncedAt);
+        foreach (var note in await attempt.SendAsync(install, ct))
             await attempt.LogAsync(note, ct);
         foreach (var volume in volumes)
             await volumeCopies.WaitForRestoreAsync(volume.Name, node, ct);

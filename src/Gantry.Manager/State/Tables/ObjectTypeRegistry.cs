@@ -212,7 +212,13 @@ internal static class ObjectTypeRegistry
         DescribeNamed<Silence>(29, "silence", ApiJsonContext.Default, silence => silence.Subject),
         DescribeNamed<AuditArchive>(30, "audit archive", ApiJsonContext.Default, archive => $"{archive.After:D19}"),
         DescribeNamed<AuditForwarding>(31, "audit forwarding", ApiJsonContext.Default, _ => AuditForwarding.Name),
-        DescribeNamed<NodeOperation>(32, "operation", ApiJsonContext.Default, o => NodeOperation.GetKey(o.Id)),
+        DescribeNamed<NodeOperation>(
+            32,
+            "operation",
+            ApiJsonContext.Default,
+            o => NodeOperation.GetKey(o.Id),
+            LegacyOperationConverter.Convert
+        ),
         DescribeNamed<ProvisionedResource>(33, "resource", ApiJsonContext.Default, r => r.Subject),
         DescribeNamed<StackImport>(34, "import", ApiJsonContext.Default, import => import.Subject),
         DescribeNamed<StoredProjectTree>(35, "project tree", ApiJsonContext.Default, tree =>
@@ -261,7 +267,8 @@ internal static class ObjectTypeRegistry
         int number,
         string displayName,
         JsonSerializerContext json,
-        Func<T, string> getName
+        Func<T, string> getName,
+        Func<T, T>? upgrade = null
     )
         where T : class =>
         new(
@@ -273,5 +280,6 @@ internal static class ObjectTypeRegistry
         )
         {
             JsonOptions = JsonWithoutDefaults.GetOptions(json),
+            Upgrade = upgrade,
         };
 }

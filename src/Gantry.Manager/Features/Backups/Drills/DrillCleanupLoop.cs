@@ -26,7 +26,7 @@ internal sealed partial class DrillCleanupLoop(
         var running = state
             .GetAll<NodeOperation>()
             .FirstOrDefault(operation => operation is { IsActive: true, Type: NodeOperationType.DrillBackup })
-            ?.Values.GetValueOrDefault(DrillRun.NameKey);
+            ?.Drill?.Name;
         var services = state
             .Services.Where(s =>
                 s.OneOffOf is not null && s.Name.StartsWith(DrillSpecBuilder.Mark, StringComparison.Ordinal)

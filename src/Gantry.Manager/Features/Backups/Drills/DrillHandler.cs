@@ -54,10 +54,7 @@ internal sealed class DrillHandler(
     public override void RecordFailure(Transaction tx, BackupPlan plan, string problem)
     {
         base.RecordFailure(tx, plan, problem);
-        if (
-            tx.State.GetLatestBatch(plan.Subject).LastOrDefault()?.Values.GetValueOrDefault(DrillRun.BackupKey) is
-            { } id
-        )
+        if (tx.State.GetLatestBatch(plan.Subject).LastOrDefault()?.Drill?.Backup is { } id)
             SetResult(tx, id, new(Wall.GetUtcNow(), TimeSpan.Zero, problem));
     }
 

@@ -26,10 +26,6 @@ internal sealed class DrillRun(
     NodeClient nodeClient
 )
 {
-    /// <summary>The keys in <see cref="NodeOperation.Values"/> of the backup and the name of the current run.</summary>
-    public const string BackupKey = "backup",
-        NameKey = "name";
-
     /// <param name="policy">Null only restores the files.</param>
     /// <exception cref="NodeOperationException">The backup cannot be restored, or has failed its check.</exception>
     public async Task RunAsync(DrillPolicy? policy, CancellationToken ct)
@@ -39,8 +35,7 @@ internal sealed class DrillRun(
         var scratch = backup
             .Snapshots.Index()
             .ToDictionary(pair => pair.Item, pair => $"{service.Stack}_{name}.{pair.Index}");
-        await attempt.SetValueAsync(BackupKey, backup.Id, ct);
-        await attempt.SetValueAsync(NameKey, name, ct);
+        await attempt.SaveAsync(operation => operation with { Drill = new(backup.Id, name) }, ct);
         await attempt.LogAsync($"Restoring backup {backup.Id} on node {node.Name}.", ct);
         await gateway.CallAsync(
             attempt,

@@ -14,31 +14,21 @@ namespace Gantry.Manager.Features.Backups.Restores;
 internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspector volumeCopies)
     : INodeOperationHandler
 {
-    /// <summary>The key in <see cref="NodeOperation.Values"/> of the volumes that an operation replaces, separated by spaces.</summary>
-    public const string VolumesKey = "volumes";
-
-    private const string BackupKey = "backup";
-    private const string SnapshotsKey = "snapshots";
-    private const string PathKey = "path";
-    private const string InstalledKey = "installed";
-
     private static readonly TimeSpan Timeout = TimeSpan.FromDays(7);
 
     public static void Enqueue(NodeOperationBatch batch, BackupSelection selection, NodeId node, string? path)
     {
-        var values = new Dictionary<string, string>
-        {
-            [BackupQueries.RepositoryKey] = selection.Backup.Stack,
-            [BackupKey] = selection.Backup.Id,
-            [SnapshotsKey] = string.Join(' ', selection.Snapshots.Select(snapshot => snapshot.Id)),
-            [VolumesKey] = string.Join(' ', selection.Targets),
-        };
-        if (path is not null)
-            values[PathKey] = path;
+        var input = new RestoreInput(
+            selection.Backup.Id,
+            [.. selection.Snapshots.Select(snapshot => snapshot.Id)],
+            selection.Targets,
+            path
+        );
         batch.Add(NodeOperationType.RestoreVolumes, $"restore/{selection.Targets[0]}", node, Timeout, o =>
             o with
             {
-                Values = values,
+                RepositoryStack = selection.Backup.Stack,
+                Restore = input,
             }
         );
     }
@@ -47,10 +37,9 @@ internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspec
     public static bool IsRestoring(Snapshot state, string volume) =>
         state
             .GetAll<NodeOperation>()
-            .Any(o =>
-                o is { IsActive: true, CopiesData: true }
-                && o.Values.GetValueOrDefault(VolumesKey, "").Split(' ').Contains(volume)
-            );
+            .Where(operation => operation.IsActive)
+            .SelectMany(operation => operation.Restore?.Volumes ?? operation.Failover?.Volumes ?? [])
+            .Contains(volume);
 
     /// <returns>Why a restore or a failover of the volume must wait; null if it can start.</returns>
     public static string? FindConflict(Snapshot state, string volume) =>
@@ -62,19 +51,20 @@ internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspec
 
     public async Task RunAsync(NodeOperationAttempt attempt, CancellationToken ct)
     {
-        var (values, node) = (attempt.Operation.Values, attempt.NodeId);
-        var names = values[VolumesKey].Split(' ');
+        var input = attempt.Operation.Restore!;
+        var node = attempt.NodeId;
+        var names = input.Volumes;
 
         // The services may have written to the restored data since an earlier attempt.
         try
         {
-            if (!values.ContainsKey(InstalledKey))
-                await InstallAsync(attempt, names, ct);
+            if (!input.IsInstalled)
+                await InstallAsync(attempt, input, ct);
         }
-        catch (NodeOperationException ex) when (!ex.IsTransient && !values.ContainsKey(PathKey))
+        catch (NodeOperationException ex) when (!ex.IsTransient && input.Path is null)
         {
             // If the repository is damaged, new backups may be too. Its check makes that a condition.
-            if (attempt.State.FindBackup(values[BackupKey]) is { Repository: var repository })
+            if (attempt.State.FindBackup(input.Backup) is { Repository: var repository })
                 await attempt.UpdateAsync(
                     change => change.Tx.RequestRun(BackupStatus.MaintenancePrefix + repository),
                     ct
@@ -88,7 +78,7 @@ internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspec
             change =>
             {
                 var state = change.Tx.State;
-                var origin = state.FindBackup(values[BackupKey]) is { IsPerNode: true } backup
+                var origin = state.FindBackup(input.Backup) is { IsPerNode: true } backup
                     ? state.FindNode(backup.Node)
                     : null;
                 foreach (
@@ -101,13 +91,11 @@ internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspec
                         throw new NodeOperationException(problem) { IsTransient = true };
                 }
 
-                var restored = values.TryGetValue(PathKey, out var path)
-                    ? $"/{path} in {names[0]}"
-                    : string.Join(", ", names);
+                var restored = input.Path is { } path ? $"/{path} in {names[0]}" : string.Join(", ", names);
                 change.RecordEvent(
                     EventType.VolumeRestored,
-                    $"{change.Actor} restored {restored} on node {state.GetNodeName(node)} from backup {values[BackupKey]}.",
-                    values[BackupQueries.RepositoryKey]
+                    $"{change.Actor} restored {restored} on node {state.GetNodeName(node)} from backup {input.Backup}.",
+                    attempt.Operation.RepositoryStack
                 );
             },
             ct
@@ -116,11 +104,10 @@ internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspec
             await volumeCopies.WaitForStopRequestsAsync(name, ct);
     }
 
-    private async Task InstallAsync(NodeOperationAttempt attempt, string[] names, CancellationToken ct)
+    private async Task InstallAsync(NodeOperationAttempt attempt, RestoreInput input, CancellationToken ct)
     {
-        var values = attempt.Operation.Values;
-        var backup = attempt.State.FindBackup(values[BackupKey])
-            ?? throw new NodeOperationException($"Backup {values[BackupKey]} has expired, or was removed.");
+        var backup = attempt.State.FindBackup(input.Backup)
+            ?? throw new NodeOperationException($"Backup {input.Backup} has expired, or was removed.");
         if (FindObstacle(attempt.State) is { } other)
             await attempt.LogAsync($"Waiting for operation {other.Id} ({other.Type} of {other.Subject}).", ct);
         await attempt.WaitUntilAsync(state => FindObstacle(state) is null, ct);
@@ -134,13 +121,13 @@ internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspec
             isWritable: false,
             access => new NodeCommand.RestoreVolumes(
                 access,
-                [.. names.Select(name => VolumeLocator.GetSpecToRestore(attempt.State, name, node))],
-                values[SnapshotsKey].Split(' '),
-                values.GetValueOrDefault(PathKey)
+                [.. input.Volumes.Select(name => VolumeLocator.GetSpecToRestore(attempt.State, name, node))],
+                input.Snapshots,
+                input.Path
             ),
             ct
         );
-        await attempt.SetValueAsync(InstalledKey, "", ct);
+        await attempt.SaveAsync(operation => operation with { Restore = input with { IsInstalled = true } }, ct);
         foreach (var note in notes)
             await attempt.LogAsync(note, ct);
 
