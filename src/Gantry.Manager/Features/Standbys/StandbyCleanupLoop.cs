@@ -1,13 +1,8 @@
-using Gantry.Manager.Features.Backups.Restores;
 using Gantry.Manager.Features.VolumeMoves;
-using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.NodeCalls;
-using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.State;
-using Gantry.Model.Backups;
 using Gantry.Model.NodeOperations;
-using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
 using Gantry.Model.Wire;
 using Microsoft.Extensions.Logging;
@@ -38,7 +33,7 @@ internal sealed partial class StandbyCleanupLoop(
             if (
                 Store.Current.FindVolume(original) is not { } volume
                 || name != VolumeStandby.GetName(original)
-                || !IsObsolete(Store.Current, volume, node)
+                || !StandbyRules.IsObsolete(Store.Current, volume, node.Id)
             )
                 continue;
             try
@@ -61,31 +56,6 @@ internal sealed partial class StandbyCleanupLoop(
         }
 
         return null;
-    }
-
-    private static bool IsObsolete(Snapshot state, Volume volume, Node node)
-    {
-        var isSafe =
-            volume is { Homes: [{ State: not VolumeHomeState.New } home], Move: not { IsActive: true } }
-            && state.Find(home.Node)?.State == NodeState.Ready
-            && !VolumeHomeOperations.IsLost(state, volume, home)
-            && !RestoreHandler.IsRestoring(state, volume.Name);
-        if (!isSafe || volume.FindHome(node.Id) is not null)
-            return isSafe;
-
-        // The volumes of a task are synced together, whichever of its services asks for it.
-        var services = new VolumeMovePlan(state, volume, volume.Homes[0].Node, now: default)
-            .Uses.Select(use => use.Service)
-            .ToList();
-        var syncs = services
-            .Where(s => s.FileSpec.Standby is not null)
-            .Select(s => state.FindByName<BackupStatus>(BackupStatus.StandbyPrefix + s.FullName))
-            .ToList();
-        return syncs is []
-            ? services.Count > 0
-            : volume.Standby is { } standby
-                && standby.Node != node.Id
-                && syncs.TrueForAll(sync => sync is { IsRunning: false, Problem: null });
     }
 
     [LoggerMessage(LogLevel.Warning, "Could not remove the standby copy {Volume}: {Reason}")]

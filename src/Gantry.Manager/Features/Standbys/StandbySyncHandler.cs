@@ -1,5 +1,4 @@
 using Gantry.Manager.Features.Backups;
-using Gantry.Manager.Features.Backups.Restores;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Features.VolumeMoves;
 using Gantry.Manager.Features.Volumes;
@@ -39,7 +38,11 @@ internal sealed class StandbySyncHandler(
         from service in state.Services
         where service is { IsRemoved: false, FileSpec.Standby: not null }
         let status = state.GetBackupStatus(BackupStatus.StandbyPrefix + service.FullName)
-        let volumes = state.GetUses(service).Select(use => use.Volume).Where(volume => CanSync(state, volume)).ToList()
+        let volumes = state
+            .GetUses(service)
+            .Select(use => use.Volume)
+            .Where(volume => StandbyRules.CanSync(state, volume))
+            .ToList()
         let isMissing = volumes.Exists(volume => state.FindStandbyTime(volume) is null)
         let interval = service.FileSpec.Standby!.Interval
         select new BackupPlan(status, Schedule: "", Since: default)
@@ -69,7 +72,7 @@ internal sealed class StandbySyncHandler(
             if (
                 done.Contains(name)
                 || attempt.State.FindVolume(name) is not { } volume
-                || !CanSync(attempt.State, volume)
+                || !StandbyRules.CanSync(attempt.State, volume)
             )
                 continue;
             var group = new VolumeMovePlan(attempt.State, volume, volume.Homes[0].Node, _clock.GetUtcNow());
@@ -95,13 +98,6 @@ internal sealed class StandbySyncHandler(
             isNews ? (StandbyEventType.Ready, $"The standby copy of {service.FullName} is up to date.") : null
         );
     }
-
-    // While the home is lost, the standby copy is what is left, and must stay as it is.
-    private static bool CanSync(Snapshot state, Volume volume) =>
-        volume is { Homes: [{ State: not VolumeHomeState.New } home, ..], Move: not { IsActive: true } }
-        && state.Find(home.Node)?.State == NodeState.Ready
-        && VolumeProblem.Find(state, volume) is null
-        && !RestoreHandler.IsRestoring(state, volume.Name);
 
     private static NodeId SelectTarget(Snapshot state, VolumeMovePlan group)
     {

@@ -6,11 +6,16 @@ using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.Volumes.Standbys;
 
-/// <summary>
-/// The standby copy of one volume on this node's disk. A sync is stored beside it, and applied only when it is
-/// complete. Applying it can be repeated from any point, so a crash never leaves a mix of two syncs.
-/// </summary>
-/// <remarks>Methods block, and throw <see cref="IOException"/>.</remarks>
+/// <summary>The standby copy of one volume on this node's disk. Methods block, and throw <see cref="IOException"/>.</summary>
+/// <remarks>
+/// <list type="number">
+/// <item>A sync is stored beside the copy, and changes no file before it is committed.</item>
+/// <item>A committed sync is applied to its end, also after a crash. So the files are never used as a mix of two syncs.</item>
+/// <item>Files that somebody else has changed are no whole copy.</item>
+/// <item>Files of another or an unknown lineage are kept, not overwritten.</item>
+/// <item>A failover takes only the sync that the user has agreed to.</item>
+/// </list>
+/// </remarks>
 internal sealed class StandbyCopy(VolumeFolder folder)
 {
     private readonly string _statePath = Path.Combine(folder.ParentPath, "gantry-standby.json");
@@ -52,19 +57,14 @@ internal sealed class StandbyCopy(VolumeFolder folder)
     /// <summary>Applies the sync that was received, if it is this one. Deletes any other.</summary>
     public void Settle(DateTimeOffset? committed, CancellationToken ct)
     {
-        if (State is { Received: { } received } state)
+        var state = State;
+        if (state.Received is { } received)
         {
-            if (state.IsCommitted || received == committed)
-            {
-                State = state with { IsCommitted = true };
-                State = TryApply(ct)
-                    ? new(received, Digest: ComputeDigest(ct), Lineage: state.Lineage)
-                    : new(Lineage: state.Lineage);
-            }
+            var mustApply = state.IsCommitted || received == committed;
+            if (mustApply)
+                Apply(state, ct);
             else
-            {
                 State = state with { Received = null };
-            }
         }
 
         ScratchFolder.Delete(_incoming);
@@ -92,8 +92,32 @@ internal sealed class StandbyCopy(VolumeFolder folder)
     }
 
     /// <summary>Whether somebody has changed the files since the last sync. It reads no content.</summary>
-    public bool HasChanged(CancellationToken ct) =>
-        State is { InstalledInode: null, Digest: { } digest } && digest != ComputeDigest(ct);
+    public bool HasChanged(CancellationToken ct)
+    {
+        var state = State;
+        var isBeingInstalled = state.InstalledInode is not null;
+        if (isBeingInstalled || state.Digest is null)
+            return false;
+        return state.Digest != ComputeDigest(ct);
+    }
+
+    /// <summary>Whether the files are those of exactly this sync.</summary>
+    /// <param name="isForInstall">Also counts files that are being moved into the real volume.</param>
+    public bool HasSync(DateTimeOffset? syncedAt, bool isForInstall)
+    {
+        var state = State;
+        var isHalfApplied = state.IsCommitted;
+        var isGivenAway = state.InstalledInode is not null && !isForInstall;
+        return state.SyncedAt == syncedAt && !isHalfApplied && !isGivenAway;
+    }
+
+    private void Apply(StandbyState state, CancellationToken ct)
+    {
+        State = state with { IsCommitted = true };
+        var isWhole = TryApply(ct);
+        var next = new StandbyState(Lineage: state.Lineage);
+        State = isWhole ? next with { SyncedAt = state.Received, Digest = ComputeDigest(ct) } : next;
+    }
 
     private string ComputeDigest(CancellationToken ct)
     {

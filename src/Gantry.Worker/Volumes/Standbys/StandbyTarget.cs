@@ -80,13 +80,7 @@ internal sealed class StandbyTarget(NodeVolumeProvisioner volumes, TimeProvider 
                     );
             }
 
-            return found.All(copy =>
-                copy?.State is { } state
-                && state.SyncedAt == committed
-                && (state.InstalledInode is null || command.IsForInstall)
-            )
-                ? committed
-                : null;
+            return found.All(copy => copy?.HasSync(committed, command.IsForInstall) is true) ? committed : null;
         });
 
     /// <inheritdoc cref="NodeCommand.InstallStandby"/>
@@ -100,14 +94,10 @@ internal sealed class StandbyTarget(NodeVolumeProvisioner volumes, TimeProvider 
             foreach (var name in names)
             {
                 await installer.FindReplaceableAsync(name, ct);
-                copies.Add(
-                    await FindAsync(name, ct) is { State.IsCommitted: false } copy
-                    && copy.State.SyncedAt == command.SyncedAt
-                        ? copy
-                        : throw new InvalidDataException(
-                            $"Its standby copy of volume {name} has changed, or was removed."
-                        )
-                );
+                var copy = await FindAsync(name, ct);
+                if (copy is null || !copy.HasSync(command.SyncedAt, isForInstall: true))
+                    throw new InvalidDataException($"Its standby copy of volume {name} has changed, or was removed.");
+                copies.Add(copy);
             }
 
             var notes = new List<string?>();
