@@ -3,13 +3,13 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.Features.Backups.Repositories;
 using Gantry.Manager.Features.Backups.Restores;
-using Gantry.Manager.Features.Volumes;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Backups;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
@@ -45,20 +45,10 @@ internal sealed class FailoverRoutes(
     {
         ApiProblemFactory.ThrowIfRestoring(state);
         var volume = state.FindVolume(name) ?? throw ApiProblemFactory.CreateFullNameNotFound("volume", name);
-        if (volume.Homes is not [var home])
-            throw ApiProblemFactory.CreateRefused(
-                $"Volume {name} does not have its data on one node. Use 'gantry backup restore'."
-            );
-        if (
-            !VolumeHomeOperations.IsLost(state, volume, home)
-            && state.Find(home.Node) is not { State: NodeState.EngineDown } and not { IsHeldBack: true }
-        )
-            throw ApiProblemFactory.CreateRefused(
-                $"Node {state.GetNodeName(home.Node)}, which has volume {name}, is not known to be down. To change the node without losing writes: gantry volume move {name} --to NODE"
-            );
-        return RestoreHandler.FindConflict(state, name) is { } conflict
-            ? throw ApiProblemFactory.CreateRefused(conflict)
-            : (new VolumeMovePlan(state, volume, home.Node, now), home.Node);
+        if (FailoverRules.FindRefusal(state, volume) is { } refusal)
+            throw ApiProblemFactory.CreateRefused(refusal);
+        var home = volume.Homes[0].Node;
+        return (new VolumeMovePlan(state, volume, home, now), home);
     }
 
     private static IEnumerable<string> DescribeLoss(
@@ -79,10 +69,11 @@ internal sealed class FailoverRoutes(
     private async Task<RestorePlan> FailOverAsync(MutatingApiRequest<VolumeFailoverRequest> request)
     {
         request.RejectPrecondition("A volume");
-        var (name, (requested, agreed)) = (request.Http.GetRouteText("volume"), request.ReadBody());
+        var name = request.Http.GetRouteText("volume");
+        var (requested, agreed) = request.ReadBody();
         var (group, _) = FindLost(store.Current, name, time.GetUtcNow());
-        var (standby, notes) = await FindStandbyAsync(group, requested, request.Aborted);
-        if (standby is null)
+        var (standbys, notes) = await FindStandbysAsync(group, requested, request.Aborted);
+        if (standbys.Count == 0)
             await catalog.SyncAsync(
                 store.Current.GetBackedUpStacks().Where(stack => group.Uses.Exists(use => use.Service.Stack == stack)),
                 request.Aborted
@@ -92,12 +83,13 @@ internal sealed class FailoverRoutes(
             {
                 var change = new ChangeContext(tx, request.Actor, time.GetUtcNow(), ids);
                 var (lost, home) = FindLost(tx.State, name, change.Now);
-                var plan = Enqueue(change, name, lost.Volumes, standby, requested, notes);
-                var dataFrom = plan.Volumes.Min(volume => volume.DataFrom);
-                if (dataFrom < agreed)
-                    throw ApiProblemFactory.CreateRefused(
-                        $"The data of {agreed:u} can no longer be used, only that of {dataFrom:u}. Run the command again."
+                var (dataFrom, standby, backup) = FailoverRules.SelectSource(tx.State, name, standbys, agreed)
+                    ?? throw ApiProblemFactory.CreateRefused(
+                        $"Volume {name} has neither a standby copy that can be used nor a backup of its files. {string.Join(' ', notes.Append(tx.State.FormatOtherRecovery(name, "NODE --use")))}."
                     );
+                var plan = standby is null
+                    ? EnqueueRestore(change, lost.Volumes, backup!, requested)
+                    : EnqueueInstall(change, lost.Volumes, standby, backup);
                 change.RecordEvent(
                     StandbyEventType.FailoverStarted,
                     $"{change.Actor} started a failover of {VolumeMoveTransitions.FormatNames(lost.Volumes)} to node {plan.Volumes[0].Node}, with the data of {dataFrom:u}.",
@@ -113,38 +105,28 @@ internal sealed class FailoverRoutes(
         );
     }
 
-    private RestorePlan Enqueue(
+    private static RestorePlan EnqueueInstall(
         ChangeContext change,
-        string name,
         List<Volume> volumes,
-        VolumeStandby? standby,
-        string? node,
-        List<string> notes
+        VolumeStandby standby,
+        VolumeBackup? newer
     )
     {
-        var (state, backup) = (change.Tx.State, change.Tx.State.FindBackupWithFiles(name));
+        var node = change.Tx.State.GetNodeName(standby.Node);
+        return new RestorePlan(
+            FailoverHandler.Enqueue(change, volumes, standby.Node, standby.SyncedAt).Batch,
+            volumes.ConvertAll(volume => new RestoredVolume(volume.Name, node, Backup: null, standby.SyncedAt)),
+            newer is null
+                ? []
+                :
+                [
+                    $"Backup {newer.Id} is newer, from {newer.CreatedAt:u}. To use it instead: gantry backup restore {newer.Id}",
+                ]
+        );
+    }
 
-        // Also if a backup is newer: its storage may be down, or damaged.
-        if (standby is not null)
-            return new RestorePlan(
-                FailoverHandler.Enqueue(change, volumes, standby.Node, standby.SyncedAt).Batch,
-                volumes.ConvertAll(volume => new RestoredVolume(
-                    volume.Name,
-                    state.GetNodeName(standby.Node),
-                    Backup: null,
-                    standby.SyncedAt
-                )),
-                backup?.CreatedAt > standby.SyncedAt && backup.Drill?.Problem is null
-                    ?
-                    [
-                        $"Backup {backup.Id} is newer, from {backup.CreatedAt:u}. To use it instead: gantry backup restore {backup.Id}",
-                    ]
-                    : []
-            );
-        if (backup is null)
-            throw ApiProblemFactory.CreateRefused(
-                $"Volume {name} has neither a standby copy that can be used nor a backup of its files. {string.Join(' ', notes.Append(state.FormatOtherRecovery(name, "NODE --use")))}."
-            );
+    private RestorePlan EnqueueRestore(ChangeContext change, List<Volume> volumes, VolumeBackup backup, string? node)
+    {
         var saved = backup.Snapshots.Where(snapshot => !snapshot.IsDump).ToList();
         var omitted = volumes.Select(volume => volume.Name).Except(saved.Select(snapshot => snapshot.Volume));
         var selection = new BackupSelection(backup, saved, saved.ConvertAll(snapshot => snapshot.Volume));
@@ -162,20 +144,14 @@ internal sealed class FailoverRoutes(
     }
 
     // The nodes are asked, because a restored store does not know the last syncs.
-    private async Task<(VolumeStandby? Newest, List<string> Notes)> FindStandbyAsync(
+    private async Task<(List<VolumeStandby> Standbys, List<string> Notes)> FindStandbysAsync(
         VolumeMovePlan group,
         string? requested,
         CancellationToken ct
     )
     {
-        var (state, names) = (store.Current, group.Volumes.ConvertAll(volume => volume.Name));
-        var holders = VolumeLocator
-            .FindHolders(state, VolumeStandby.GetName(names[0]))
-            .Where(node =>
-                group.Volumes[0].FindHome(node.Id) is null
-                && (requested is null || node == state.ResolveNode(requested))
-            )
-            .ToLookup(group.FindProblem);
+        var names = group.Volumes.ConvertAll(volume => volume.Name);
+        var holders = FailoverRules.FindHolders(store.Current, group.Volumes[0], requested).ToLookup(group.FindProblem);
         var results = await nodeClient.CallAsync(
             holders[null],
             new NodeCommand.SettleStandby(names, IsForInstall: true),
@@ -185,12 +161,12 @@ internal sealed class FailoverRoutes(
             throw ApiProblemFactory.CreateRefused(
                 $"The standby copy cannot be read. {failure.Message} To use a backup instead: gantry backup restore {names[0]}"
             );
-        var newest = results
+        var standbys = results
             .Answers.Where(answer => answer.Item2 is not null)
             .Select(answer => new VolumeStandby(answer.Item1.Id, answer.Item2!.Value))
-            .MaxBy(copy => copy.SyncedAt);
+            .ToList();
         return (
-            newest,
+            standbys,
             [
                 .. holders
                     .Where(nodes => nodes.Key is not null)
