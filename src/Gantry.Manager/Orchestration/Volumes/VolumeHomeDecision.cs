@@ -6,9 +6,18 @@ using Gantry.Model.Volumes;
 namespace Gantry.Manager.Orchestration.Volumes;
 
 /// <summary>
-/// Brings the record of a local volume up to date with the copies that nodes report and the tasks that were placed. It
-/// gives a volume its first home, but never replaces one: only commands do that. Pure.
+/// Brings the record of a local volume up to date with the copies that nodes report and the tasks that were placed. Pure.
 /// </summary>
+/// <remarks>
+/// <list type="number">
+/// <item>It adds homes, but never replaces one: only commands do that.</item>
+/// <item>A copy that is stale, incomplete or the target of a running move never becomes a home.</item>
+/// <item>If several copies may have the current data, a user chooses.</item>
+/// <item>A slot gets no empty volume while a copy may have its data.</item>
+/// <item>A home is remembered as long as a slot needs its data, also after its node was removed.</item>
+/// <item>A copy that may have the newest data is never marked as stale.</item>
+/// </list>
+/// </remarks>
 internal static class VolumeHomeDecision
 {
     /// <param name="uses">The slots that mount the volume.</param>
@@ -21,29 +30,37 @@ internal static class VolumeHomeDecision
         IReadOnlyList<(VolumeUse Use, NodeId Node)> holders
     )
     {
-        var (copies, isPerNode) = (state.FindCopies(volume.Name), uses.Any(use => use.IsPerNode));
-        volume = RemoveGoneCopies(state, volume, copies, isPerNode);
+        var copies = state.FindCopies(volume.Name);
+        var isPerNode = uses.Any(use => use.IsPerNode);
+        foreach (var node in volume.Nodes)
+        {
+            if (CanForget(state, volume, node, copies, isPerNode))
+                volume = volume.RemoveNode(node);
+        }
 
-        // Bind services to the only home before another service adds more, because a stopped service has its data
-        // there.
-        if (volume.Homes is [var only])
-            volume = uses.Where(use => !use.IsPerNode)
-                .Aggregate(volume, (next, use) => Bind(use with { Volume = next }, only.Node));
-        volume = Adopt(volume, copies, isPerNode, [.. holders.Select(h => h.Node)]);
-        volume = uses.Where(use => use.IsPerSlot)
-            .DistinctBy(use => use.Service.Id)
-            .Aggregate(volume, (next, use) => LimitSlots(use with { Volume = next }));
-        volume = holders.Aggregate(volume, (next, holder) =>
-            Place(holder.Use with { Volume = next }, holder.Node, copies)
-        );
-        return MarkStale(state, Confirm(volume, copies), copies);
+        volume = BindToOnlyHome(volume, uses);
+        volume = Adopt(volume, copies, isPerNode, [.. holders.Select(holder => holder.Node)]);
+        foreach (var use in uses.Where(use => use.IsPerSlot).DistinctBy(use => use.Service.Id))
+            volume = LimitSlots(use with { Volume = volume });
+        foreach (var (use, node) in holders)
+            volume = Place(use with { Volume = volume }, node, copies);
+        volume = Confirm(volume, copies);
+        foreach (var copy in copies)
+        {
+            if (HasBecomeStale(state, volume, copy))
+                volume = volume.MarkStale(copy.Node.Id);
+        }
+
+        return volume;
     }
 
     /// <summary>Returns the copies between which a user must choose; empty if there is no doubt.</summary>
-    public static List<NodeVolumeCopy> FindUndecided(Volume volume, List<NodeVolumeCopy> copies, bool isPerNode) =>
-        Adopt(volume, copies, isPerNode, []).Homes.Count > 0
-            ? []
-            : copies.FindAll(copy => !volume.StaleNodes.Contains(copy.Node.Id));
+    public static List<NodeVolumeCopy> FindUndecided(Volume volume, List<NodeVolumeCopy> copies, bool isPerNode)
+    {
+        if (Adopt(volume, copies, isPerNode, inUseOn: []).Homes.Count > 0)
+            return [];
+        return copies.FindAll(copy => !volume.StaleNodes.Contains(copy.Node.Id));
+    }
 
     /// <summary>
     /// Whether a task must stop, because its volume is being moved or restored, or its node has a stale copy.
@@ -51,46 +68,18 @@ internal static class VolumeHomeDecision
     public static bool MustStop(Snapshot state, VolumeUse use, ServiceTask task, NodeId node)
     {
         var volume = use.Volume;
-        if (volume.Move is { StopsTasks: true } move && move.From == node)
+        var hasContainer = task.State >= TaskState.Ready;
+        if (volume.Move is { } move && move.StopsTasks && move.From == node)
             return true;
-        if (task.State >= TaskState.Ready && state.IsBeingRestored(volume.Name, node))
+        if (hasContainer && state.IsBeingRestored(volume.Name, node))
             return true;
 
         // A global service would get a new task on the same node at once; that one waits there.
-        if (volume.StaleNodes.Contains(node))
-            return !use.IsGlobal || task.State >= TaskState.Ready;
-        return !use.IsGlobal && volume.Homes.Count > 0 && use.FindHome(node)?.Node != node;
-    }
-
-    // The home on a removed node stays as long as a slot needs its data: that slot waits for a user.
-    private static Volume RemoveGoneCopies(
-        Snapshot state,
-        Volume volume,
-        List<NodeVolumeCopy> copies,
-        bool isPerNode
-    ) =>
-        volume
-            .Nodes.Where(node =>
-                volume.FindHome(node) is { } home
-                    ? state.Find(node) is null
-                        && (home.State == VolumeHomeState.New || (isPerNode && home.Slots.Count == 0))
-                    : state.Find(node) is null
-                        || (volume.StaleNodes.Contains(node) && !copies.Exists(c => c.Node.Id == node))
-            )
-            .Aggregate(volume, (next, node) => next.RemoveNode(node));
-
-    private static Volume Adopt(Volume volume, List<NodeVolumeCopy> copies, bool isPerNode, List<NodeId> inUseOn)
-    {
-        var candidates = copies.FindAll(copy => IsCandidate(volume, copy));
-        if (!isPerNode)
-            candidates = volume.Homes.Count > 0 ? [] : SelectOnly(candidates, copies, inUseOn);
-        foreach (var copy in candidates.OrderByDescending(c => c.Generation))
-        {
-            if (!volume.Homes.Any(home => home.Slots.Intersect(copy.Slots).Any()))
-                volume = Choose(volume, copy, copies, copy.Slots);
-        }
-
-        return volume;
+        var isStale = volume.StaleNodes.Contains(node);
+        if (use.IsGlobal)
+            return isStale && hasContainer;
+        var isHomeElsewhere = volume.Homes.Count > 0 && use.FindHome(node)?.Node != node;
+        return isStale || isHomeElsewhere;
     }
 
     /// <summary>Returns the volume with this copy as a home, at a generation above that of every copy.</summary>
@@ -99,86 +88,158 @@ internal static class VolumeHomeDecision
         NodeVolumeCopy copy,
         List<NodeVolumeCopy> copies,
         IReadOnlyList<string> slots
-    ) =>
-        (volume with { Generation = Math.Max(volume.Generation, copies.Max(c => c.Generation)) }).AddHome(
-            copy.Node.Id,
-            VolumeHomeState.Chosen,
-            slots
-        );
+    )
+    {
+        var highest = Math.Max(volume.Generation, copies.Max(other => other.Generation));
+        return (volume with { Generation = highest }).AddHome(copy.Node.Id, VolumeHomeState.Chosen, slots);
+    }
 
-    private static bool IsCandidate(Volume volume, NodeVolumeCopy copy) =>
-        copy.IsUsable
-        && volume.FindHome(copy.Node.Id) is null
-        && !volume.StaleNodes.Contains(copy.Node.Id)
-        && !(volume.Move is { IsActive: true } move && move.To == copy.Node.Id);
+    private static bool CanForget(
+        Snapshot state,
+        Volume volume,
+        NodeId node,
+        List<NodeVolumeCopy> copies,
+        bool isPerNode
+    )
+    {
+        var nodeWasRemoved = state.Find(node) is null;
+        if (volume.FindHome(node) is { } home)
+            return nodeWasRemoved && !HasNeededData(home, isPerNode);
+        var staleCopyWasDeleted = volume.StaleNodes.Contains(node) && !HasCopy(copies, node);
+        return nodeWasRemoved || staleCopyWasDeleted;
+    }
 
-    // Tasks run before there is a home only in a cluster that was upgraded: their copy has the newest data.
-    private static List<NodeVolumeCopy> SelectOnly(
+    private static bool HasNeededData(VolumeHome home, bool isPerNode)
+    {
+        if (home.State == VolumeHomeState.New)
+            return false;
+        return !isPerNode || home.Slots.Count > 0;
+    }
+
+    // A stopped service has its data in the only home. That must be recorded before another service adds more homes.
+    private static Volume BindToOnlyHome(Volume volume, IReadOnlyList<VolumeUse> uses)
+    {
+        if (volume.Homes.Count != 1)
+            return volume;
+        foreach (var use in uses.Where(use => !use.IsPerNode))
+            volume = Bind(use with { Volume = volume }, volume.Homes[0].Node);
+        return volume;
+    }
+
+    private static Volume Adopt(Volume volume, List<NodeVolumeCopy> copies, bool isPerNode, List<NodeId> inUseOn)
+    {
+        var candidates = copies.FindAll(copy => CanBecomeHome(volume, copy));
+        if (isPerNode)
+            return AdoptEach(volume, candidates, copies);
+        if (volume.Homes.Count > 0)
+            return volume;
+        return FindCurrent(candidates, copies, inUseOn) is { } current
+            ? Choose(volume, current, copies, current.Slots)
+            : volume;
+    }
+
+    private static Volume AdoptEach(Volume volume, List<NodeVolumeCopy> candidates, List<NodeVolumeCopy> copies)
+    {
+        foreach (var copy in candidates.OrderByDescending(copy => copy.Generation))
+        {
+            var slotHasHome = volume.Homes.Any(home => home.Slots.Intersect(copy.Slots).Any());
+            if (!slotHasHome)
+                volume = Choose(volume, copy, copies, copy.Slots);
+        }
+
+        return volume;
+    }
+
+    private static bool CanBecomeHome(Volume volume, NodeVolumeCopy copy)
+    {
+        var node = copy.Node.Id;
+        var isHome = volume.FindHome(node) is not null;
+        var isStale = volume.StaleNodes.Contains(node);
+        var isMoveTarget = volume.Move is { } move && move.IsActive && move.To == node;
+        return copy.IsUsable && !isHome && !isStale && !isMoveTarget;
+    }
+
+    /// <returns>Null if it is unknown which copy has the current data.</returns>
+    private static NodeVolumeCopy? FindCurrent(
         List<NodeVolumeCopy> candidates,
         List<NodeVolumeCopy> copies,
         List<NodeId> inUseOn
-    ) =>
-        candidates.FindAll(c => inUseOn.Contains(c.Node.Id)) is [var used] ? [used]
-        : candidates is [var only] && copies.TrueForAll(c => c.Generation <= only.Generation) ? [only]
-        : [];
-
-    // After max_replicas_per_node was lowered, the lowest slots keep the copy that they shared.
-    private static Volume LimitSlots(VolumeUse use) =>
-        use.Volume.Homes.Aggregate(use.Volume, (volume, home) =>
-            use.GetSiblings(home)
-                .OrderBy(key => key.Length)
-                .ThenBy(key => key, StringComparer.Ordinal)
-                .Skip(use.Capacity)
-                .ToList()
-                is { Count: > 0 } surplus
-                ? volume.UpdateHome(home with { Slots = [.. home.Slots.Except(surplus)] })
-                : volume
-        );
-
-    private static Volume Place(VolumeUse use, NodeId node, List<NodeVolumeCopy> copies) =>
-        Bind(
-            use.Volume.FindHome(node) is null && CanCreate(use, node, copies)
-                ? use with
-                {
-                    Volume = use.Volume.AddHome(node, VolumeHomeState.New, []),
-                }
-                : use,
-            node
-        );
-
-    private static bool CanCreate(VolumeUse use, NodeId node, List<NodeVolumeCopy> copies)
+    )
     {
-        var volume = use.Volume;
-        if (volume.Spec.External || volume.StaleNodes.Contains(node) || copies.Exists(c => c.Node.Id == node))
-            return false;
-        return volume.Homes.Count == 0
-            ? copies.TrueForAll(c => volume.StaleNodes.Contains(c.Node.Id))
-            : use is { IsPerNode: true, BoundHome: null };
+        // Tasks run before there is a home only in a cluster that was upgraded: their copy has the newest data.
+        var used = candidates.FindAll(copy => inUseOn.Contains(copy.Node.Id));
+        if (used.Count == 1)
+            return used[0];
+        if (candidates.Count != 1)
+            return null;
+        var isNewest = copies.TrueForAll(copy => copy.Generation <= candidates[0].Generation);
+        return isNewest ? candidates[0] : null;
     }
 
-    private static Volume Bind(VolumeUse use, NodeId node) =>
-        use is { IsGlobal: false, Service.OneOffOf: null, BoundHome: null }
-        && use.Volume.FindHome(node) is { } home
-        && use.GetSiblings(home).Count() < use.Capacity
-            ? use.Volume.UpdateHome(home with { Slots = [.. home.Slots, use.Key] })
-            : use.Volume;
+    // After max_replicas_per_node was lowered, the lowest slots keep the copy that they shared.
+    private static Volume LimitSlots(VolumeUse use)
+    {
+        var volume = use.Volume;
+        foreach (var home in volume.Homes)
+        {
+            var byNumber = use.GetSiblings(home).OrderBy(key => key.Length).ThenBy(key => key, StringComparer.Ordinal);
+            var surplus = byNumber.Skip(use.Capacity).ToList();
+            if (surplus.Count > 0)
+                volume = volume.UpdateHome(home with { Slots = [.. home.Slots.Except(surplus)] });
+        }
 
-    private static Volume Confirm(Volume volume, List<NodeVolumeCopy> copies) =>
-        volume
-            .Homes.Where(home =>
-                home.State != VolumeHomeState.Confirmed
-                && copies.Exists(c => c.Node.Id == home.Node && c.IsUsable && c.Generation == home.Generation)
-            )
-            .Aggregate(volume, (next, home) => next.UpdateHome(home with { State = VolumeHomeState.Confirmed }));
+        return volume;
+    }
 
-    private static Volume MarkStale(Snapshot state, Volume volume, List<NodeVolumeCopy> copies) =>
-        copies
-            .Where(c =>
-                volume.Homes.Count > 0
-                && volume.FindHome(c.Node.Id) is null
-                && !volume.StaleNodes.Contains(c.Node.Id)
-                && !c.IsNewerThan(volume)
-                && !c.IsFormerHome(state, volume)
-            )
-            .Aggregate(volume, (next, copy) => next.MarkStale(copy.Node.Id));
+    private static Volume Place(VolumeUse use, NodeId node, List<NodeVolumeCopy> copies)
+    {
+        if (use.Volume.FindHome(node) is null && CanCreateEmpty(use, node, copies))
+            use = use with { Volume = use.Volume.AddHome(node, VolumeHomeState.New, []) };
+        return Bind(use, node);
+    }
+
+    private static bool CanCreateEmpty(VolumeUse use, NodeId node, List<NodeVolumeCopy> copies)
+    {
+        var volume = use.Volume;
+        if (volume.Spec.External || HasCopy(copies, node))
+            return false;
+        if (volume.Homes.Count == 0)
+            return copies.TrueForAll(copy => volume.StaleNodes.Contains(copy.Node.Id));
+        return use.IsPerNode && use.BoundHome is null;
+    }
+
+    private static Volume Bind(VolumeUse use, NodeId node)
+    {
+        var volume = use.Volume;
+        var hasOwnSlot = !use.IsGlobal && use.Service.OneOffOf is null;
+        if (!hasOwnSlot || use.BoundHome is not null)
+            return volume;
+        if (volume.FindHome(node) is not { } home)
+            return volume;
+        var hasRoom = use.GetSiblings(home).Count() < use.Capacity;
+        return hasRoom ? volume.UpdateHome(home with { Slots = [.. home.Slots, use.Key] }) : volume;
+    }
+
+    private static Volume Confirm(Volume volume, List<NodeVolumeCopy> copies)
+    {
+        foreach (var home in volume.Homes.Where(home => home.State != VolumeHomeState.Confirmed))
+        {
+            if (copies.Exists(copy => copy.Node.Id == home.Node && copy.Matches(home)))
+                volume = volume.UpdateHome(home with { State = VolumeHomeState.Confirmed });
+        }
+
+        return volume;
+    }
+
+    private static bool HasBecomeStale(Snapshot state, Volume volume, NodeVolumeCopy copy)
+    {
+        var isHomeElsewhere = volume.Homes.Count > 0 && volume.FindHome(copy.Node.Id) is null;
+        if (!isHomeElsewhere || volume.StaleNodes.Contains(copy.Node.Id))
+            return false;
+        var mayHaveNewestData = copy.IsNewerThan(volume) || copy.IsFormerHome(state, volume);
+        return !mayHaveNewestData;
+    }
+
+    private static bool HasCopy(List<NodeVolumeCopy> copies, NodeId node) =>
+        copies.Exists(copy => copy.Node.Id == node);
 }
