@@ -1,4 +1,5 @@
 using Gantry.Manager.State;
+using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
@@ -12,6 +13,14 @@ namespace Gantry.Manager.Orchestration.Volumes;
 /// How many slots of a service may be out of service while its tasks are moved or updated: as many as an update may replace at a
 /// time, by default one. Valid for one round; tasks that it allows to stop count at once.
 /// </summary>
+/// <remarks>
+/// <list type="number">
+/// <item>A task that is not in service may always be stopped.</item>
+/// <item>A slot that is out of service uses the budget, whatever the cause.</item>
+/// <item>The services of a <see cref="QuorumGroup"/> have one budget together.</item>
+/// <item>A member of such a group is in service only if its node confirms that, and its volume stays.</item>
+/// </list>
+/// </remarks>
 internal sealed class DisruptionBudget(Snapshot state, Service service)
 {
     private readonly Dictionary<int, int> _inService = state
@@ -19,30 +28,45 @@ internal sealed class DisruptionBudget(Snapshot state, Service service)
         .Where(t => t.IsInService)
         .CountBy(t => t.Slot)
         .ToDictionary();
-    private readonly bool _isBoundless = GetMaxUnavailable(service) == int.MaxValue || HasNowhereToGo(state);
+    private readonly bool _hasNowhereToGo = HasNowhereToGo(state);
     private int _slotsOut = GetUnavailableSlots(state, service).Count();
 
     public static int GetMaxUnavailable(Service service) =>
-        service.UpdatePolicy.Parallelism is > 0 and var max ? max : int.MaxValue;
+        service.UpdatePolicy.Parallelism > 0 ? service.UpdatePolicy.Parallelism : int.MaxValue;
 
     /// <returns>Why this member must not be stopped now, for display; null if it may.</returns>
-    public static string? FindWaitReason(Snapshot state, ServiceTask task) =>
-        task.IsInService
-        && state.Find(task.ServiceId) is { } service
-        && QuorumGroup.Find(state, service).Count > 0
-        && GetUnavailableSlots(state, service).Where(slot => slot != task.Name).ToList() is var down
-        && down.Count >= GetMaxUnavailable(service)
-            ? $"{task.Name} is not stopped while {string.Join(", ", down)} {(down.Count == 1 ? "is" : "are")} out of service"
-            : null;
+    public static string? FindWaitReason(Snapshot state, ServiceTask task)
+    {
+        if (!task.IsInService || state.Find(task.ServiceId) is not { } service)
+            return null;
+        var isMember = QuorumGroup.Find(state, service).Count > 0;
+        if (!isMember)
+            return null;
+        var down = GetUnavailableSlots(state, service).Where(slot => slot != task.Name).ToList();
+        if (down.Count < GetMaxUnavailable(service))
+            return null;
+        return $"{task.Name} is not stopped while {string.Join(", ", down)} {(down.Count == 1 ? "is" : "are")} out of service";
+    }
 
     /// <summary>Whether stopping these tasks together would exceed the budget of a clustered store.</summary>
-    public static bool IsExceededBy(Snapshot state, IEnumerable<ServiceTask> tasks) =>
-        (
-            from task in tasks
-            where task.IsInService
-            from first in state.Find(task.ServiceId) is { } service ? QuorumGroup.Find(state, service).Take(1) : []
-            group first by first.Id
-        ).Any(members => members.Count() > GetMaxUnavailable(members.First()));
+    public static bool IsExceededBy(Snapshot state, IEnumerable<ServiceTask> tasks)
+    {
+        Dictionary<ServiceId, int> stopsByGroup = [];
+        foreach (var task in tasks.Where(task => task.IsInService))
+        {
+            if (state.Find(task.ServiceId) is not { } service)
+                continue;
+
+            // The first service stands for its group.
+            if (QuorumGroup.Find(state, service) is not [var first, ..])
+                continue;
+            stopsByGroup[first.Id] = stopsByGroup.GetValueOrDefault(first.Id) + 1;
+            if (stopsByGroup[first.Id] > GetMaxUnavailable(first))
+                return true;
+        }
+
+        return false;
+    }
 
     /// <returns>Why the update of a service cannot stop its next member, for display; null if it can.</returns>
     public static string? FindWaitReason(Snapshot state, Service service) =>
@@ -51,16 +75,21 @@ internal sealed class DisruptionBudget(Snapshot state, Service service)
             : null;
 
     /// <summary>Returns a warning for each service whose members a deploy of this stack could not stop now.</summary>
-    public static IEnumerable<string> FindWarnings(Snapshot state, StackSpec stack) =>
-        from spec in stack.Services
-        let service = state.FindService(stack.Name, spec.Name)
-        where service is not null
-        from task in state.GetTasks(service.Id).Where(t => t.IsInService).Take(1)
-        let reason = FindWaitReason(state, task)
-        where
-            reason is not null
-            && CanonicalJson.ComputeHash(spec.Container) != CanonicalJson.ComputeHash(service.FileSpec.Container)
-        select $"The update has to wait: {reason}. To allow more at a time, raise update_config.parallelism.";
+    public static IEnumerable<string> FindWarnings(Snapshot state, StackSpec stack)
+    {
+        foreach (var spec in stack.Services)
+        {
+            if (state.FindService(stack.Name, spec.Name) is not { } service)
+                continue;
+            var serving = state.GetTasks(service.Id).FirstOrDefault(task => task.IsInService);
+            if (serving is null || FindWaitReason(state, serving) is not { } reason)
+                continue;
+            var replacesTasks =
+                CanonicalJson.ComputeHash(spec.Container) != CanonicalJson.ComputeHash(service.FileSpec.Container);
+            if (replacesTasks)
+                yield return $"The update has to wait: {reason}. To allow more at a time, raise update_config.parallelism.";
+        }
+    }
 
     /// <returns>Why the tasks on the volumes of a move must not be stopped now, for display; null if they may.</returns>
     public static string? FindWaitReason(Snapshot state, VolumeMove move) =>
@@ -76,12 +105,15 @@ internal sealed class DisruptionBudget(Snapshot state, Service service)
     public static IEnumerable<string> GetUnavailableSlots(Snapshot state, Service service)
     {
         var members = QuorumGroup.Find(state, service);
-        return from member in members.DefaultIfEmpty(service)
-            let serving = state
-                .GetTasks(member.Id)
-                .Where(t => t.IsInService && (members.Count == 0 || IsStaying(state, t)))
-            from slot in Enumerable.Range(1, member.WantedReplicas).Except(serving.Select(t => t.Slot))
-            select $"{member.FullName}.{slot}";
+        var isGroup = members.Count > 0;
+        foreach (var member in members.DefaultIfEmpty(service))
+        {
+            var serving = state.GetTasks(member.Id).Where(task => task.IsInService);
+            if (isGroup)
+                serving = serving.Where(task => IsStaying(state, task));
+            foreach (var slot in Enumerable.Range(1, member.WantedReplicas).Except(serving.Select(task => task.Slot)))
+                yield return $"{member.FullName}.{slot}";
+        }
     }
 
     /// <summary>
@@ -94,16 +126,21 @@ internal sealed class DisruptionBudget(Snapshot state, Service service)
     {
         if (!task.IsInService)
             return true;
-        var others = _inService.GetValueOrDefault(task.Slot) - 1;
-        if (others <= 0 && !_isBoundless && _slotsOut >= GetMaxUnavailable(service))
+        var servingInSlot = _inService.GetValueOrDefault(task.Slot);
+        var isLastOfSlot = servingInSlot <= 1;
+        var isUsedUp = _slotsOut >= GetMaxUnavailable(service);
+        if (isLastOfSlot && isUsedUp && !_hasNowhereToGo)
             return false;
-        _inService[task.Slot] = others;
-        _slotsOut += others <= 0 ? 1 : 0;
+        _inService[task.Slot] = servingInSlot - 1;
+        if (isLastOfSlot)
+            _slotsOut++;
         return true;
     }
 
-    private static bool IsStaying(Snapshot state, ServiceTask task) =>
-        task.NodeId is { } node
-        && state.Find(node)?.HasConfirmed(task) == true
-        && !state.GetUses(task).Any(use => VolumeHomeDecision.MustStop(state, use, task, node));
+    private static bool IsStaying(Snapshot state, ServiceTask task)
+    {
+        if (task.NodeId is not { } node || state.Find(node)?.HasConfirmed(task) is not true)
+            return false;
+        return !state.GetUses(task).Any(use => VolumeHomeDecision.MustStop(state, use, task, node));
+    }
 }
