@@ -26,38 +26,96 @@ public sealed class BackupRetentionTests
         );
     }
 
-    [Fact]
-    public void A_backup_displaces_only_older_ones_of_the_same_data()
+    [Theory]
+    [InlineData("nothing", true)]
+    [InlineData("another node", true)]
+    [InlineData("the node's own copy", false)]
+    [InlineData("another repository", false)]
+    [InlineData("another service", false)]
+    [InlineData("another volume", false)]
+    [InlineData("a further empty volume", false)]
+    [InlineData("no files", false)]
+    public void A_backup_displaces_only_those_of_the_same_data(string difference, bool expires)
     {
-        var (added, expired) = (Create(0), Create(9));
-        VolumeBackup[] others =
-        [
-            Create(1) with
+        var added = Create(0);
+        var same = Create(1);
+        var older = difference switch
+        {
+            "another node" => same with { Node = "two" },
+            "the node's own copy" => same with { IsPerNode = true },
+            "another repository" => same with { Repository = "shop.earlier" },
+            "another service" => same with { Service = "shop_cache" },
+            "another volume" => same with { Snapshots = [new("shop_logs", "b", 1, 1, 1)] },
+            "a further empty volume" => same with
             {
-                Snapshots = [new("shop_data_2", "b", 1, 1, 1)],
+                Snapshots = [.. same.Snapshots, new("shop_logs", "b", Files: 0, 0, 0)],
             },
-            Create(2) with
-            {
-                Snapshots = [new("shop_data", "c", Files: 0, 0, 0)],
-            },
-            Create(3) with
-            {
-                IsPerNode = true,
-            },
-            Create(4) with
-            {
-                Repository = "shop.earlier",
-            },
-            Create(5) with
-            {
-                Drill = new(Now, TimeSpan.Zero),
-            },
-            Create(-1),
-            Create(7),
-        ];
+            "no files" => same with { Snapshots = [new("shop_data", "b", Files: 0, 0, 0)] },
+            _ => same,
+        };
+
+        var expired = BackupRetention.FindExpired([older, added], added, KeepOne, lastRestore: null);
+
+        Assert.Equal(expires ? [older] : [], expired);
+    }
+
+    [Theory]
+    // A clock was wrong.
+    [InlineData(-1, false)]
+    [InlineData(0, true)]
+    // A restore of the cluster has undone the time from 8 to 6 hours ago.
+    [InlineData(5, true)]
+    [InlineData(7, false)]
+    [InlineData(9, true)]
+    public void A_backup_displaces_only_those_of_its_own_past(int hoursAgo, bool expires)
+    {
+        var added = Create(0);
+        var other = Create(hoursAgo) with { Id = "other" };
         var restore = new ClusterRestore("", Now.AddHours(-8)) { ConfirmedAt = Now.AddHours(-6) };
 
-        Assert.Equal([expired], BackupRetention.FindExpired([.. others, added, expired], added, KeepOne, restore));
+        Assert.Equal(expires ? [other] : [], BackupRetention.FindExpired([other, added], added, KeepOne, restore));
+    }
+
+    /// <param name="drills">The result for each backup, oldest first.</param>
+    [Theory]
+    [InlineData(2, "none none none", "expired kept kept")]
+    [InlineData(1, "passed none none", "kept expired kept")]
+    [InlineData(1, "passed failed none", "kept expired kept")]
+    [InlineData(1, "passed passed none", "expired kept kept")]
+    [InlineData(2, "passed passed none", "expired kept kept")]
+    [InlineData(1, "failed failed none", "expired expired kept")]
+    public void The_last_backup_that_passed_a_drill_is_kept_beside_the_newest(int keep, string drills, string expected)
+    {
+        var results = new Dictionary<string, DrillResult?>
+        {
+            ["none"] = null,
+            ["passed"] = new(Now, TimeSpan.Zero),
+            ["failed"] = new(Now, TimeSpan.Zero, "No tables."),
+        };
+        var backups = drills.Split(' ').Select((drill, i) => Create(2 - i) with { Drill = results[drill] }).ToList();
+
+        var expired = BackupRetention.FindExpired(
+            backups,
+            backups[^1],
+            KeepOne with
+            {
+                Keep = keep,
+            },
+            lastRestore: null
+        );
+
+        Assert.Equal(expected.Split(' '), backups.Select(backup => expired.Contains(backup) ? "expired" : "kept"));
+    }
+
+    [Theory]
+    [InlineData(2, 0)]
+    [InlineData(0, 2)]
+    public void The_same_week_or_month_of_another_year_is_another_period(int weekly, int monthly)
+    {
+        var added = Create(0);
+        var policy = KeepOne with { KeepWeekly = weekly, KeepMonthly = monthly };
+
+        Assert.Empty(BackupRetention.FindExpired([Create(52 * 7 * 24), added], added, policy, lastRestore: null));
     }
 
     private static VolumeBackup Create(double hoursAgo) =>
