@@ -8,6 +8,12 @@ using Gantry.Model.Volumes;
 namespace Gantry.Manager.Orchestration.Volumes;
 
 /// <summary>Why tasks must wait for a volume. Pure.</summary>
+/// <remarks>
+/// <list type="number">
+/// <item>Data is lost only if its node was removed, or has reported the loss for the current generation.</item>
+/// <item>Data is in doubt if no copy is known to be the current one, or a copy is newer than the store knows.</item>
+/// </list>
+/// </remarks>
 /// <param name="Reason">The problem, in one sentence.</param>
 /// <param name="Fix">The action that fixes the problem; null if it resolves itself.</param>
 internal sealed record VolumeProblem(string Reason, string? Fix)
@@ -20,21 +26,26 @@ internal sealed record VolumeProblem(string Reason, string? Fix)
         state.GetUses(task).Select(use => Find(state, use, task.NodeId)).FirstOrDefault(problem => problem is not null);
 
     /// <returns>The first problem that needs a user; null if there is none.</returns>
-    public static VolumeProblem? Find(Snapshot state, Volume volume) =>
-        !state.IsLocal(volume) || volume.IsRemoved
-            ? null
-            : FindDoubt(state, volume)
-                ?? volume
-                    .Homes.Select(home => FindLoss(state, volume, home))
-                    .FirstOrDefault(problem => problem is not null)
-                ?? (
-                    volume.Homes.Count > 1
-                        ? state
-                            .FindUses(volume.Name)
-                            .Select(use => FindChoice(state, use))
-                            .FirstOrDefault(problem => problem is not null)
-                        : null
-                );
+    public static VolumeProblem? Find(Snapshot state, Volume volume)
+    {
+        if (!state.IsLocal(volume) || volume.IsRemoved)
+            return null;
+        if (FindDoubt(state, volume) is { } doubt)
+            return doubt;
+        foreach (var home in volume.Homes)
+        {
+            if (FindLoss(state, volume, home) is { } loss)
+                return loss;
+        }
+
+        // Finding the uses reads all services.
+        if (volume.Homes.Count <= 1)
+            return null;
+        return state
+            .FindUses(volume.Name)
+            .Select(use => FindChoice(state, use))
+            .FirstOrDefault(choice => choice is not null);
+    }
 
     /// <returns>Null unless the data of this home is known to be gone.</returns>
     public static VolumeProblem? FindLoss(Snapshot state, Volume volume, VolumeHome home)
@@ -53,14 +64,16 @@ internal sealed record VolumeProblem(string Reason, string? Fix)
 
     private static VolumeProblem? Find(Snapshot state, VolumeUse use, NodeId? node)
     {
-        var (volume, home) = (use.Volume, use.FindHome(node));
+        var volume = use.Volume;
+        var home = use.FindHome(node);
         if (volume.Move is { StopsTasks: true } move && move.From == home?.Node)
             return new VolumeProblem(
                 $"Volume {volume.Name} is moving from {state.GetNodeName(move.From)} to {state.GetNodeName(move.To)}.",
                 null
             );
-        if (node is { } id && volume.StaleNodes.Contains(id) && state.GetNodeName(id) is var name)
+        if (node is { } id && volume.StaleNodes.Contains(id))
         {
+            var name = state.GetNodeName(id);
             return new VolumeProblem(
                 $"The copy of volume {volume.Name} on {name} is stale.",
                 $"Use its data: gantry volume use {volume.Name} --node {name}. Or remove it: gantry volume rm {volume.Name} --node {name}"
@@ -88,17 +101,14 @@ internal sealed record VolumeProblem(string Reason, string? Fix)
     }
 
     // Another service has made it a volume for each node, and this one needs a single copy. A job takes any.
-    private static VolumeProblem? FindChoice(Snapshot state, VolumeUse use) =>
-        use
-            is {
-                IsPerNode: false,
-                BoundHome: null,
-                Volume.Homes.Count: > 1,
-                Service.FileSpec.Mode.IsJob: false,
-                Service.FileSpec.Container.SidecarOf: null
-            }
-            ? CreateChoice(use.Volume.Name, state.FindCopies(use.Volume.Name))
-            : null;
+    private static VolumeProblem? FindChoice(Snapshot state, VolumeUse use)
+    {
+        var spec = use.Service.FileSpec;
+        var takesAnyCopy = use.IsPerNode || spec.Mode.IsJob || spec.Container.SidecarOf is not null;
+        if (takesAnyCopy || use.BoundHome is not null || use.Volume.Homes.Count <= 1)
+            return null;
+        return CreateChoice(use.Volume.Name, state.FindCopies(use.Volume.Name));
+    }
 
     private static VolumeProblem CreateChoice(string volume, List<NodeVolumeCopy> copies)
     {
@@ -115,13 +125,16 @@ internal sealed record VolumeProblem(string Reason, string? Fix)
         };
     }
 
-    private static string? DescribeLoss(VolumeCopy marker, string node) =>
-        marker.State == VolumeCopyState.Missing ? $"Volume {marker.Name} is missing on node {node}, where its data was."
-        : marker.State == VolumeCopyState.Replaced
-            ? $"Volume {marker.Name} on node {node} is not the copy that had the data: it was created again, or is from another time."
-        : marker.State == VolumeCopyState.Incomplete
-            ? $"A restore of volume {marker.Name} on node {node} has not finished."
-        : null;
+    private static string? DescribeLoss(VolumeCopy marker, string node)
+    {
+        if (marker.State == VolumeCopyState.Missing)
+            return $"Volume {marker.Name} is missing on node {node}, where its data was.";
+        if (marker.State == VolumeCopyState.Replaced)
+            return $"Volume {marker.Name} on node {node} is not the copy that had the data: it was created again, or is from another time.";
+        if (marker.State == VolumeCopyState.Incomplete)
+            return $"A restore of volume {marker.Name} on node {node} has not finished.";
+        return null;
+    }
 
     private static string FormatRecovery(Snapshot state, Volume volume, string restoreOn)
     {

@@ -8,6 +8,13 @@ using Gantry.Model.Services;
 namespace Gantry.Manager.Orchestration.Planning.Conditions;
 
 /// <summary>Derives what is wrong with backups, drills and standby copies. Pure.</summary>
+/// <remarks>
+/// <list type="number">
+/// <item>A backup, a drill or a check of a repository that has failed is reported until its problem is gone.</item>
+/// <item>A drill or a sync that does not happen is reported too, although nothing has failed.</item>
+/// <item>A standby copy is judged by the age of its data, and counts only while its node reports it.</item>
+/// </list>
+/// </remarks>
 internal static class BackupConditions
 {
     /// <summary>Drills run one at a time.</summary>
@@ -17,111 +24,129 @@ internal static class BackupConditions
 
     public static IEnumerable<Condition> Derive(Snapshot state, DateTimeOffset now)
     {
-        var services = state.Services.Where(service => !service.IsRemoved).ToList();
-        return new[]
+        List<Condition?> conditions =
+        [
+            FindFailedBackup(state, service: null),
+            FindFailedDrill(state, service: null),
+            .. state.GetAll<BackupRepository>().Select(repository => FindDamage(state, repository)),
+        ];
+        foreach (var service in state.Services.Where(service => !service.IsRemoved))
         {
-            DeriveForPlan(state, BackupStatus.Cluster, service: null),
-            state.GetAll<BackupRepository>().Select(repository => FindDamage(state, repository)),
-            services.SelectMany(service =>
-                DeriveForPlan(state, service.FullName, service)
-                    .Append(FindOverdueDrill(state, service, now))
-                    .Append(FindOldStandby(state, service, now))
-            ),
+            conditions.Add(FindFailedBackup(state, service));
+            conditions.Add(FindFailedDrill(state, service) ?? FindOverdueDrill(state, service, now));
+            conditions.Add(FindOldStandby(state, service, now));
         }
-            .SelectMany(conditions => conditions)
-            .OfType<Condition>();
+
+        return conditions.OfType<Condition>();
     }
 
-    private static IEnumerable<Condition?> DeriveForPlan(Snapshot state, string name, Service? service)
+    private static Condition? FindFailedBackup(Snapshot state, Service? service)
     {
-        if (state.FindByName<BackupStatus>(name) is { Problem: not null } backup)
-            yield return Create(
-                service,
-                ConditionType.BackupFailed,
-                ConditionReason.Failed,
-                backup.LastSuccessAt is { } at
-                    ? $"The last backup failed. The last good one was made at {at:u}."
-                    : "The last backup failed, and there is no good one.",
-                "See why: gantry events --filter type=backup.failed",
-                backup.BackupTime
-            );
-        if (state.FindByName<BackupStatus>(BackupStatus.DrillPrefix + name) is { Problem: not null } drill)
-            yield return Create(
-                service,
-                ConditionType.DrillFailed,
-                ConditionReason.Failed,
-                "The last test restore of its backup failed.",
-                $"See why with 'gantry events --filter type=backup.drill_failed'. Correct that, make a new backup, and run: gantry backup verify {name}",
-                drill.BackupTime
-            );
+        if (FindFailure(state, GetSubject(service)) is not { } backup)
+            return null;
+        return Create(
+            service,
+            ConditionType.BackupFailed,
+            ConditionReason.Failed,
+            backup.LastSuccessAt is { } at
+                ? $"The last backup failed. The last good one was made at {at:u}."
+                : "The last backup failed, and there is no good one.",
+            "See why: gantry events --filter type=backup.failed",
+            backup.BackupTime
+        );
     }
 
-    private static Condition? FindDamage(Snapshot state, BackupRepository repository) =>
-        state.FindByName<BackupStatus>(BackupStatus.MaintenancePrefix + repository.Name) is { Problem: not null } status
-            ? new Condition(
-                Condition.OfCluster,
-                repository.Stack,
-                ConditionType.BackupFailed,
-                ConditionReason.StoreProblem,
-                $"The check of the repository {repository.Location} failed, so its backups may be damaged.",
-                "See why: gantry events --filter type=backup.check_failed"
-            )
-            {
-                Since = status.BackupTime,
-            }
-            : null;
+    private static Condition? FindFailedDrill(Snapshot state, Service? service)
+    {
+        var name = GetSubject(service);
+        if (FindFailure(state, BackupStatus.DrillPrefix + name) is not { } drill)
+            return null;
+        return Create(
+            service,
+            ConditionType.DrillFailed,
+            ConditionReason.Failed,
+            "The last test restore of its backup failed.",
+            $"See why with 'gantry events --filter type=backup.drill_failed'. Correct that, make a new backup, and run: gantry backup verify {name}",
+            drill.BackupTime
+        );
+    }
+
+    private static Condition? FindDamage(Snapshot state, BackupRepository repository)
+    {
+        if (FindFailure(state, BackupStatus.MaintenancePrefix + repository.Name) is not { } check)
+            return null;
+        return new Condition(
+            Condition.OfCluster,
+            repository.Stack,
+            ConditionType.BackupFailed,
+            ConditionReason.StoreProblem,
+            $"The check of the repository {repository.Location} failed, so its backups may be damaged.",
+            "See why: gantry events --filter type=backup.check_failed"
+        )
+        {
+            Since = check.BackupTime,
+        };
+    }
 
     private static Condition? FindOverdueDrill(Snapshot state, Service service, DateTimeOffset now)
     {
-        if (service.FileSpec.Backup is not { Verify: { } drill } policy)
+        if (service.FileSpec.Backup is not { Verify: { } drill } policy || service.WantedReplicas == 0)
             return null;
         var status = state.FindByName<BackupStatus>(BackupStatus.DrillPrefix + service.FullName);
-        var since =
-            CronSchedule
-                .TryParse(drill.Schedule, policy.TimeZone)
-                ?.GetNextOccurrence(status?.LastSuccessAt ?? service.UpdatedAt) + MaxDrillDelay;
-        return since < now && status is not ({ Problem: not null } or { IsRunning: true }) && service.WantedReplicas > 0
-            ? Create(
-                service,
-                ConditionType.DrillFailed,
-                ConditionReason.Overdue,
-                "The test restore of its backup is overdue.",
-                $"Check with 'gantry backup ls' that it has a backup, and run: gantry backup verify {service.FullName}",
-                since
-            )
-            : null;
+        if (status is { IsRunning: true })
+            return null;
+        var schedule = CronSchedule.TryParse(drill.Schedule, policy.TimeZone);
+        var deadline = schedule?.GetNextOccurrence(status?.LastSuccessAt ?? service.UpdatedAt) + MaxDrillDelay;
+        var isOverdue = deadline < now;
+        if (!isOverdue)
+            return null;
+        return Create(
+            service,
+            ConditionType.DrillFailed,
+            ConditionReason.Overdue,
+            "The test restore of its backup is overdue.",
+            $"Check with 'gantry backup ls' that it has a backup, and run: gantry backup verify {service.FullName}",
+            deadline
+        );
     }
 
     private static Condition? FindOldStandby(Snapshot state, Service service, DateTimeOffset now)
     {
         if (service.FileSpec.Standby is not { } policy)
             return null;
-        var limit = 2 * policy.Interval + MaxSyncDuration;
-        var problem = state.FindByName<BackupStatus>(BackupStatus.StandbyPrefix + service.FullName)?.Problem;
-        var behind = state
-            .GetUses(service)
-            .Select(use => (use.Volume, SyncedAt: state.FindStandbyTime(use.Volume)))
-            .Where(copy => copy.Volume.Homes.Count > 0)
-            .FirstOrDefault(copy =>
-                copy.SyncedAt is { } at
-                    ? at + limit < now
-                    : problem is not null || service.UpdatedAt + MaxSyncDuration < now
-            );
-        return behind.Volume is null
-            ? null
-            : Create(
+        var maxAge = 2 * policy.Interval + MaxSyncDuration;
+        var hasFailed = FindFailure(state, BackupStatus.StandbyPrefix + service.FullName) is not null;
+        var isFirstSyncLate = hasFailed || service.UpdatedAt + MaxSyncDuration < now;
+        foreach (var volume in state.GetUses(service).Select(use => use.Volume).Where(volume => volume.Homes.Count > 0))
+        {
+            var syncedAt = state.FindStandbyTime(volume);
+            var isBehind = syncedAt is null ? isFirstSyncLate : syncedAt + maxAge < now;
+            if (!isBehind)
+                continue;
+            return Create(
                 service,
                 ConditionType.StandbyBehind,
-                problem is null ? ConditionReason.Overdue : ConditionReason.Failed,
-                behind.SyncedAt is { } syncedAt
-                    ? $"The standby copy of volume {behind.Volume.Name} is from {syncedAt:u}. A failover would lose all later writes."
-                    : $"Volume {behind.Volume.Name} has no standby copy.",
-                problem is null
-                    ? "See whether a sync is running: gantry operation ls"
-                    : "See why: gantry events --filter type=volume.standby_failed",
-                behind.SyncedAt + limit
+                hasFailed ? ConditionReason.Failed : ConditionReason.Overdue,
+                syncedAt is null
+                    ? $"Volume {volume.Name} has no standby copy."
+                    : $"The standby copy of volume {volume.Name} is from {syncedAt:u}. A failover would lose all later writes.",
+                hasFailed
+                    ? "See why: gantry events --filter type=volume.standby_failed"
+                    : "See whether a sync is running: gantry operation ls",
+                syncedAt + maxAge
             );
+        }
+
+        return null;
     }
+
+    private static BackupStatus? FindFailure(Snapshot state, string name)
+    {
+        var status = state.FindByName<BackupStatus>(name);
+        return status?.Problem is null ? null : status;
+    }
+
+    private static string GetSubject(Service? service) => service?.FullName ?? BackupStatus.Cluster;
 
     private static Condition Create(
         Service? service,
@@ -133,7 +158,7 @@ internal static class BackupConditions
     ) =>
         new(
             service is null ? Condition.OfCluster : Condition.OfService,
-            service?.FullName ?? BackupStatus.Cluster,
+            GetSubject(service),
             type,
             reason,
             message,

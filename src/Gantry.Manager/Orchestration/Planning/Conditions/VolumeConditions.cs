@@ -7,44 +7,58 @@ using Gantry.Model.Volumes;
 namespace Gantry.Manager.Orchestration.Planning.Conditions;
 
 /// <summary>Derives what is wrong with a volume. Pure.</summary>
+/// <remarks>
+/// <list type="number">
+/// <item>Data that is lost or in doubt is reported first, because it needs a user.</item>
+/// <item>Data on an unreachable node is not called lost: its status is unknown.</item>
+/// <item>A volume that is being removed has no condition.</item>
+/// </list>
+/// </remarks>
 internal static class VolumeConditions
 {
     public static List<Condition> Derive(Snapshot state, Volume volume)
     {
-        if (VolumeProblem.Find(state, volume) is { } problem)
-            return
-            [
-                Create(ConditionReason.DataInDoubt, problem.Reason, problem.Fix ?? "") with
-                {
-                    Since = volume.InDoubtSince ?? state.Settings.Restore?.StartedAt,
-                },
-            ];
-        var down = volume
-            .Homes.Select(home => state.Find(home.Node))
-            .FirstOrDefault(node => node is { State: NodeState.Down } or { IsHeldBack: true });
-        return down is null || volume.IsRemoved
-            ? []
-            :
-            [
-                Create(
-                    ConditionReason.NodeUnreachable,
-                    $"Its data is on node {down.Name}, which is unreachable.",
-                    state.FindFailoverCommand(volume) is { } failover
-                            ? $"Start the node. To go on without it, and without its last writes: {failover}"
-                        : state.FindDump(volume.Name) is not null
-                            ? $"Start the node, unless its disk is lost. {state.FormatOtherRecovery(volume.Name, "NODE --use")}."
-                        : $"Start the node. If its disk is lost, restore a backup: gantry volume restore {volume.Name} FILE --node NODE --use"
-                ) with
-                {
-                    Status = ConditionStatus.Unknown,
-                    Since = down.StateSince,
-                },
-            ];
-
-        Condition Create(string reason, string message, string fix) =>
-            new(Condition.OfVolume, volume.Name, ConditionType.VolumeUnavailable, reason, message, fix)
-            {
-                Stack = volume.Stack,
-            };
+        var condition = FindDoubt(state, volume) ?? FindUnreachableHome(state, volume);
+        return condition is null ? [] : [condition];
     }
+
+    private static Condition? FindDoubt(Snapshot state, Volume volume)
+    {
+        if (VolumeProblem.Find(state, volume) is not { } problem)
+            return null;
+        return Create(volume, ConditionReason.DataInDoubt, problem.Reason, problem.Fix ?? "") with
+        {
+            Since = volume.InDoubtSince ?? state.Settings.Restore?.StartedAt,
+        };
+    }
+
+    private static Condition? FindUnreachableHome(Snapshot state, Volume volume)
+    {
+        if (volume.IsRemoved)
+            return null;
+        var nodes = volume.Homes.Select(home => state.Find(home.Node)).OfType<Node>();
+        if (nodes.FirstOrDefault(node => node.State == NodeState.Down || node.IsHeldBack) is not { } down)
+            return null;
+        var message = $"Its data is on node {down.Name}, which is unreachable.";
+        return Create(volume, ConditionReason.NodeUnreachable, message, FormatRecovery(state, volume)) with
+        {
+            Status = ConditionStatus.Unknown,
+            Since = down.StateSince,
+        };
+    }
+
+    private static string FormatRecovery(Snapshot state, Volume volume)
+    {
+        if (state.FindFailoverCommand(volume) is { } failover)
+            return $"Start the node. To go on without it, and without its last writes: {failover}";
+        if (state.FindDump(volume.Name) is not null)
+            return $"Start the node, unless its disk is lost. {state.FormatOtherRecovery(volume.Name, "NODE --use")}.";
+        return $"Start the node. If its disk is lost, restore a backup: gantry volume restore {volume.Name} FILE --node NODE --use";
+    }
+
+    private static Condition Create(Volume volume, string reason, string message, string fix) =>
+        new(Condition.OfVolume, volume.Name, ConditionType.VolumeUnavailable, reason, message, fix)
+        {
+            Stack = volume.Stack,
+        };
 }
