@@ -7,6 +7,14 @@ using Gantry.Model.Sources;
 namespace Gantry.Manager.Features.Sources;
 
 /// <summary>Decides what a repository may deploy, and which hosts the manager may fetch from. Pure.</summary>
+/// <remarks>
+/// Everyone who can push decides what is deployed. Therefore:
+/// <list type="number">
+/// <item>A repository is at most a deployer of its one stack, whoever has set it up.</item>
+/// <item>It deploys only while that user, its owner, may deploy the stack.</item>
+/// <item>Its own allow rules count only while its owner is an operator of the stack.</item>
+/// </list>
+/// </remarks>
 internal static class SourceAccess
 {
     private static readonly string[] PublicHosts = ["github.com", "gitlab.com", "codeberg.org", "bitbucket.org"];
@@ -18,44 +26,47 @@ internal static class SourceAccess
             $"User {source.Owner}, who has set up the repository, may no longer deploy this stack. Run 'gantry deploy --git' as a user who may."
         );
 
-    /// <summary>
-    /// Everyone who can push decides what is deployed. So a repository is a deployer of its one stack, whoever has set it
-    /// up, and loses its rights when that user does.
-    /// </summary>
+    /// <returns>The rights with which the repository deploys; null if it may not.</returns>
     public static Caller? FindCaller(Snapshot state, GitSource source)
     {
-        var owner =
-            source.Owner is null ? new Caller("", AccessLevel.Admin)
-            : state.FindUser(source.Owner) is { } user ? UserAccessResolver.Resolve(state, user)
-            : new Caller(source.Owner, AccessLevel.Self);
+        if (FindOwner(state, source) is not { } owner)
+            return null;
         var access = owner.GetAccessLevel(source.Stack);
         if (access < AccessLevel.Write)
             return null;
+        var ownRules = access >= AccessLevel.Operate ? source.Settings.AllowRules : null;
         return new Caller("git", AccessLevel.Write)
         {
             Stack = source.Stack,
             IsRepository = true,
-            AllowRules =
-            [
-                .. owner.AllowRules,
-                .. access >= AccessLevel.Operate ? source.Settings.AllowRules ?? [] : [],
-            ],
+            AllowRules = [.. owner.AllowRules, .. ownRules ?? []],
         };
     }
 
     /// <summary>As with registries, a host needs a rule unless it is a public one, or a stack follows it already.</summary>
-    public static StackChangeOutcome.Forbidden? CheckHost(Snapshot state, Caller caller, GitUrl url) =>
-        PublicHosts.Contains(url.Authority)
-        || (
-            !url.IsLoopback
-            && state.GetAll<GitSource>().Any(source => GitUrl.TryParse(source.Settings.Url)?.Authority == url.Authority)
-        )
-            ? null
-            : caller.CheckHostAccess([
-                Privilege.Create(
-                    $"requests from the managers to {url.Authority}, a git server that no stack follows yet",
-                    PrivilegeField.GitHost,
-                    url.Authority
-                ),
-            ]);
+    public static StackChangeOutcome.Forbidden? CheckHost(Snapshot state, Caller caller, GitUrl url)
+    {
+        if (PublicHosts.Contains(url.Authority))
+            return null;
+        var isFollowed = state
+            .GetAll<GitSource>()
+            .Any(source => GitUrl.TryParse(source.Settings.Url)?.Authority == url.Authority);
+        if (isFollowed && !url.IsLoopback)
+            return null;
+        return caller.CheckHostAccess([
+            Privilege.Create(
+                $"requests from the managers to {url.Authority}, a git server that no stack follows yet",
+                PrivilegeField.GitHost,
+                url.Authority
+            ),
+        ]);
+    }
+
+    /// <returns>Null if the user was removed.</returns>
+    private static Caller? FindOwner(Snapshot state, GitSource source)
+    {
+        if (source.Owner is null)
+            return new Caller("", AccessLevel.Admin);
+        return state.FindUser(source.Owner) is { } user ? UserAccessResolver.Resolve(state, user) : null;
+    }
 }

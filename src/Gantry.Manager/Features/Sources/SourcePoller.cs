@@ -70,11 +70,18 @@ internal sealed class SourcePoller(StateStore store, CommitDeployer deployer, Ti
         return waiting;
     }
 
-    private Task RecordAsync(GitSource source, Exception failure, string? commit, CancellationToken ct) =>
-        failure is not GitException { IsPermanent: true } || commit is null
-            ? RecordFailureAsync(source, failure.Message, ct)
-        : commit == source.Commit?.Id ? Task.CompletedTask
-        : RecordRefusalAsync(source, new GitCommit(commit, ""), failure.Message, ct);
+    private Task RecordAsync(GitSource source, Exception failure, string? commit, CancellationToken ct)
+    {
+        // A refused commit is not tried again, so only a failure that would recur refuses it.
+        var wouldRecur = failure is GitException { IsPermanent: true };
+        if (!wouldRecur || commit is null)
+            return RecordFailureAsync(source, failure.Message, ct);
+
+        // The checkout was for another stack. This one has deployed or refused the commit already.
+        if (commit == source.Commit?.Id)
+            return Task.CompletedTask;
+        return RecordRefusalAsync(source, new GitCommit(commit, ""), failure.Message, ct);
+    }
 
     private async Task DeployAsync(
         GitSource source,
