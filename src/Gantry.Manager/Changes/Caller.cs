@@ -8,6 +8,13 @@ using Gantry.Model.Stacks;
 namespace Gantry.Manager.Changes;
 
 /// <summary>Who sent a request, and their access level.</summary>
+/// <remarks>
+/// <list type="number">
+/// <item>A role in a stack only adds to the role in the cluster.</item>
+/// <item>A caller who is limited to a <see cref="Stack"/> has no access outside it.</item>
+/// <item>Below the role operator, such a caller needs an allow rule for each resource of another stack.</item>
+/// </list>
+/// </remarks>
 /// <param name="Name">The name shown in events and deployments.</param>
 internal sealed record Caller(string Name, AccessLevel Access)
 {
@@ -52,10 +59,15 @@ internal sealed record Caller(string Name, AccessLevel Access)
     public bool IsRepository { get; init; }
 
     /// <param name="stack">The stack, or null for the whole cluster.</param>
-    public AccessLevel GetAccessLevel(string? stack) =>
-        Stack is not null && stack != Stack ? AccessLevel.Self
-        : stack is not null && Stacks.TryGetValue(stack, out var more) && more > Access ? more
-        : Access;
+    public AccessLevel GetAccessLevel(string? stack)
+    {
+        var isOutsideOwnStack = Stack is not null && stack != Stack;
+        if (isOutsideOwnStack)
+            return AccessLevel.Self;
+        if (stack is not null && Stacks.TryGetValue(stack, out var inStack) && inStack > Access)
+            return inStack;
+        return Access;
+    }
 
     /// <param name="stack">Null for objects that belong to no stack.</param>
     public bool CanSee(string? stack) => GetAccessLevel(stack) >= AccessLevel.Read;

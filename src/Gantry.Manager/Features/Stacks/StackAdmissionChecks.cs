@@ -254,29 +254,30 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
             )
             : null;
 
+    // A volume has one owner, who can remove it. So no role may declare the volume of another as its own.
     private static IEnumerable<string> ValidateVolumes(Snapshot state, StackSpec stack, bool hidesOwners)
     {
         foreach (var volume in stack.Volumes.Where(v => !v.External))
         {
+            var standalone = state.Volumes.Where(existing => existing.IsStandalone);
             if (
-                state.Volumes.FirstOrDefault(v => v.IsStandalone && VolumeNameTemplate.Matches(volume.Name, v.Name)) is
+                standalone.FirstOrDefault(existing => VolumeNameTemplate.Matches(volume.Name, existing.Name)) is
                 { } created
             )
                 yield return $"Volume '{created.Name}' was created with 'gantry volume create'. Mark it as external to use it.";
+            var ofOtherStacks = state.Volumes.Where(existing =>
+                existing.Stack is not null && existing.Stack != stack.Name
+            );
             if (
-                state.Volumes.FirstOrDefault(v =>
-                    v.Stack is not null
-                    && v.Stack != stack.Name
-                    && (
-                        VolumeNameTemplate.Matches(v.Name, volume.Name)
-                        || VolumeNameTemplate.Matches(volume.Name, v.Name)
-                    )
-                ) is
+                ofOtherStacks.FirstOrDefault(existing => CanNameSameVolume(volume.Name, existing.Name)) is
                 { Stack: var owner }
             )
                 yield return $"Volume '{volume.Name}' belongs to {DescribeStack(owner, hidesOwners)}. Rename it, or mark it as external to share it.";
         }
     }
+
+    private static bool CanNameSameVolume(string one, string other) =>
+        VolumeNameTemplate.Matches(one, other) || VolumeNameTemplate.Matches(other, one);
 
     [GeneratedRegex(@"\A[a-z0-9][a-z0-9_-]{0,62}\z")]
     private static partial Regex NameRegex();

@@ -72,7 +72,7 @@ internal sealed class BackupCatalog(
     }
 
     /// <summary>Marks a backup as good, after all its snapshots were made.</summary>
-    /// <param name="volumes">What it must have. A node must not be able to pass its data off as another stack's.</param>
+    /// <param name="volumes">What it must have.</param>
     public Task CommitAsync(
         OpenRepository repository,
         VolumeBackup backup,
@@ -87,15 +87,7 @@ internal sealed class BackupCatalog(
                 );
                 var areDrafts = made.ToLookup(snapshot => IsDraft(snapshot, made));
                 List<ResticSnapshot> parts = [.. areDrafts[false]];
-                var isAsRequested =
-                    parts
-                        .Select(part => part.Hostname ?? "")
-                        .Order(StringComparer.Ordinal)
-                        .SequenceEqual(volumes.Order(StringComparer.Ordinal))
-                    && parts.TrueForAll(part =>
-                        (part.Time, part.FindTag(SnapshotTag.Service)) == (backup.CreatedAt, backup.Service)
-                    );
-                if (!isAsRequested)
+                if (!AreAsRequested(parts, backup, volumes))
                     throw new BackupException(
                         $"The node has reported success, but {repository.Record.Location} lacks its snapshots. Check that the node and the manager reach the same storage."
                     );
@@ -107,6 +99,20 @@ internal sealed class BackupCatalog(
             },
             ct
         );
+
+    /// <summary>
+    /// Whether a node has made exactly the snapshots of this backup. It must not be able to pass its data off as another
+    /// stack's, or as that of another time.
+    /// </summary>
+    public static bool AreAsRequested(List<ResticSnapshot> parts, VolumeBackup backup, IEnumerable<string> volumes)
+    {
+        var madeVolumes = parts.Select(part => part.Hostname ?? "").Order(StringComparer.Ordinal);
+        if (!madeVolumes.SequenceEqual(volumes.Order(StringComparer.Ordinal)))
+            return false;
+        return parts.TrueForAll(part =>
+            part.Time == backup.CreatedAt && part.FindTag(SnapshotTag.Service) == backup.Service
+        );
+    }
 
     /// <summary>Reads the current repositories of some stacks, which after a restore have backups that the store lacks.</summary>
     public async Task SyncAsync(IEnumerable<string> stacks, CancellationToken ct)
