@@ -9,6 +9,12 @@ using Gantry.Worker.Docker.Wire;
 namespace Gantry.Worker.Volumes;
 
 /// <summary>Named volumes of this node. Data is removed only when the manager explicitly requests it.</summary>
+/// <remarks>
+/// <list type="number">
+/// <item>Only a volume with the label of this cluster is removed, or a stale copy that a user has named.</item>
+/// <item>No container is removed to free a volume, except those of this cluster that have exited.</item>
+/// </list>
+/// </remarks>
 internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
 {
     // Both lists are stored in the node's record; a thousand names add at most about 64 kB.
@@ -234,10 +240,8 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
         {
             if (await FindAsync(volume, ct) is not { } found)
                 return;
-            if (
-                !IsOurs(found)
-                && !(allowsForeign && VolumeFolder.Find(found)?.ReadMarker() is { State: VolumeCopyState.Stale })
-            )
+            var mayRemove = IsOurs(found) || (allowsForeign && IsStaleCopy(found));
+            if (!mayRemove)
                 throw new InvalidDataException(
                     $"The volume was not created by Gantry. If nothing else uses it, remove it on the node: docker volume rm {volume}"
                 );
@@ -337,6 +341,9 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
             Options = created.Options,
             Labels = GantryObjectLabels.FromFile(created.Labels, desired?.Labels ?? new Dictionary<string, string>()),
         };
+
+    private static bool IsStaleCopy(VolumeDetails volume) =>
+        VolumeFolder.Find(volume)?.ReadMarker() is { State: VolumeCopyState.Stale };
 
     private bool IsEndedTask(ContainerSummary container) =>
         container.State == "exited" && container.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) == clusterId;

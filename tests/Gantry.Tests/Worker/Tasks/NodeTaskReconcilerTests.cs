@@ -103,6 +103,19 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
         await ContainsAsync(known);
     }
 
+    [Fact]
+    public async Task The_container_of_another_cluster_is_no_orphan()
+    {
+        var foreign = _worker.NewTask();
+        await MakeAsync(foreign, cluster: "other");
+        await MakeAsync(_worker.NewTask());
+
+        await StartAsync(Full());
+        await _worker.AdvanceAsync(TimeSpan.FromSeconds(25));
+
+        await ContainsAsync(foreign);
+    }
+
     [Theory]
     [InlineData(30, "stops-after-25s", 25, 0)]
     [InlineData(2, "stops-after-25s", 2, 137)]
@@ -370,10 +383,10 @@ public sealed class NodeTaskReconcilerTests : IAsyncDisposable
     private Task PostAsync(Assignments assignments) =>
         _worker.Tasks.PostAsync(new NodeTaskReconcilerMessage.AssignmentsReceived(assignments), Ct).AsTask();
 
-    private async Task<string> MakeAsync(AssignedTask task)
+    private async Task<string> MakeAsync(AssignedTask task, string cluster = WorkerNode.Cluster)
     {
         _worker.Engine.AddLocalImage(task.Image);
-        var body = ContainerCreateRequestBuilder.Build(task, WorkerNode.Cluster, task.Image, []);
+        var body = ContainerCreateRequestBuilder.Build(task, cluster, task.Image, []);
         var created = await _worker.Engine.Containers.CreateAsync(task.ContainerName, body, platform: null, Ct);
         await _worker.Engine.Containers.StartAsync(created.Id, Ct);
         return created.Id;
