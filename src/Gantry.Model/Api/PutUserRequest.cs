@@ -24,6 +24,10 @@ public sealed record PutUserRequest(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public IReadOnlyList<TrustRule>? TrustRules { get; init; }
 
+    /// <summary>Trust rules to add to those that the user has.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<TrustRule>? TrustAdd { get; init; }
+
     /// <summary>Replace the labels. Null keeps them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Labels { get; init; }

@@ -226,21 +226,12 @@ internal static class UserCommands
             .With(name, issuer, audience, claims, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
-                var user = await context.Api.CallAsync(UserApi.Get.Bind(context.Get(name)), ct);
                 var rule = new TrustRule(
                     context.Get(issuer) ?? "",
                     context.Get(audience) ?? "",
                     LabelOption.Parse(context.GetAll(claims)) ?? []
                 );
-                return await UpdateAsync(
-                    context,
-                    user.Name,
-                    new PutUserRequest
-                    {
-                        TrustRules = [.. (user.TrustRules ?? []).Append(rule).DistinctBy(r => $"{r}")],
-                    },
-                    ct
-                );
+                return await UpdateAsync(context, context.Get(name), new PutUserRequest { TrustAdd = [rule] }, ct);
             });
     }
 

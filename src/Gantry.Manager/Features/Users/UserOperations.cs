@@ -201,7 +201,8 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
 
     private static string? FindProblem(Snapshot state, User before, User after, PutUserRequest request, Actor actor) =>
         ValidateRules(before, request)
-        ?? request.TrustRules?.Select(rule => rule.Validate()).FirstOrDefault(problem => problem is not null)
+        ?? ValidateTrustRules(request.TrustRules)
+        ?? ValidateTrustRules(request.TrustAdd)
         ?? LabelValidator.Validate("A user", request.Labels)
         ?? ValidateInvitation(after)
         ?? ValidateGrants(state, after)
@@ -261,10 +262,21 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
             AllowRules = [.. user.AllowRules.Except(request.AllowRemove ?? []).Union(request.AllowAdd ?? [])],
             Labels = request.Labels ?? user.Labels,
             PasswordHash = hash ?? user.PasswordHash,
-            TrustRules = request.TrustRules ?? user.TrustRules,
+            TrustRules = GetTrustRules(user, request),
             IsInvited = request.Invite || user.IsInvited,
             TotpSecret = request.RemoveTotp ? null : user.TotpSecret,
         };
+
+    private static IReadOnlyList<TrustRule>? GetTrustRules(User user, PutUserRequest request)
+    {
+        var rules = request.TrustRules ?? user.TrustRules;
+        if (request.TrustAdd is null)
+            return rules;
+        return [.. (rules ?? []).UnionBy(request.TrustAdd, rule => $"{rule}")];
+    }
+
+    private static string? ValidateTrustRules(IReadOnlyList<TrustRule>? rules) =>
+        rules?.Select(rule => rule.Validate()).FirstOrDefault(problem => problem is not null);
 
     // A rule that was misspelt when it was removed would stay in force unnoticed.
     private static string? ValidateRules(User user, PutUserRequest request) =>
