@@ -81,13 +81,17 @@ internal static class ApiClientConfigurationResolver
     private static void SaveManagers(CliContextFile file, CliContextFileEntry used, IReadOnlyList<ApiAddress> managers)
     {
         // The user may have changed the context while this command was running.
-        var contexts = file.Load();
-        if (contexts.Find(used.Name) is { } context && context.Addresses.SequenceEqual(used.Addresses))
-            file.Save(contexts.With(context with { Managers = [.. managers.Select(m => $"{m}")] }));
+        file.Update(contexts =>
+            contexts.Find(used.Name) is { } context && context.Addresses.SequenceEqual(used.Addresses)
+                ? contexts.With(context with { Managers = [.. managers.Select(m => $"{m}")] })
+                : contexts
+        );
     }
 
     private static Action<string>? CreateAuthoritySaver(CliContextFile file, CliContextFileEntry? context) =>
-        context?.CertificateAuthority is { } before ? next => file.Save(file.Load().WithAuthority(before, next)) : null;
+        context?.CertificateAuthority is { } before
+            ? next => file.Update(saved => saved.WithAuthority(before, next))
+            : null;
 
     private static bool IsSame(string text, ApiAddress address) =>
         text.Contains("://", StringComparison.Ordinal) && ApiAddress.Parse(text) == address;

@@ -45,22 +45,22 @@ internal sealed class CliContextFile(string path)
         }
     }
 
-    public void Save(CliContextFileContent contexts)
+    /// <summary>Changes the file as it is now. Other commands wait meanwhile, so that none undoes the change of another.</summary>
+    /// <returns>The new content.</returns>
+    /// <exception cref="CliException">The file cannot be read or written.</exception>
+    public CliContextFileContent Update(Func<CliContextFileContent, CliContextFileContent> change)
     {
         try
         {
-            if (System.IO.Path.GetDirectoryName(path) is { Length: > 0 } folder && !Directory.Exists(folder))
+            var folder = System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(path)) ?? "/";
+            if (!Directory.Exists(folder))
                 PrivateFolder.Create(folder);
-
-            var content = Encoding.UTF8.GetBytes(CliContextFileSerializer.Write(contexts));
-            if (OutputFile.FindReplaceable(path) is { } target)
-            {
-                DurableFile.Write(target, content);
-                return;
-            }
-
-            using var stream = OutputFile.Open(path, FileMode.Create, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-            stream.Write(content);
+            using var held = FolderLock.TryAcquire(folder);
+            var before = Load();
+            var after = change(before);
+            if (after != before)
+                Write(Encoding.UTF8.GetBytes(CliContextFileSerializer.Write(after)));
+            return after;
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
@@ -71,5 +71,17 @@ internal sealed class CliContextFile(string path)
                 ex
             );
         }
+    }
+
+    private void Write(byte[] content)
+    {
+        if (OutputFile.FindReplaceable(path) is { } target)
+        {
+            DurableFile.Write(target, content);
+            return;
+        }
+
+        using var stream = OutputFile.Open(path, FileMode.Create, UnixFileMode.UserRead | UnixFileMode.UserWrite);
+        stream.Write(content);
     }
 }

@@ -101,8 +101,8 @@ internal sealed partial class NodeProcess(ServerSettings settings, CliEnvironmen
     public void SaveAdminToken(string token, string authority)
     {
         var file = CliContextFile.FromEnvironment(environment.Variable);
-        file.Save(
-            file.Load().WithCluster(new CliContextFileEntry(settings.Name, [settings.ManagerAddress], token, authority))
+        file.Update(saved =>
+            saved.WithCluster(new CliContextFileEntry(settings.Name, [settings.ManagerAddress], token, authority))
         );
     }
 

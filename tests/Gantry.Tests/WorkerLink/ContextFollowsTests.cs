@@ -67,7 +67,7 @@ public sealed class ContextFollowsTests
     private static CliContextFile Written(LinkRig rig, TempFolder home)
     {
         var file = new CliContextFile(Path.Combine(home.Path, "config.yaml"));
-        file.Save(
+        file.Update(_ =>
             CliContextFileContent.Empty.With(
                 new CliContextFileEntry(
                     "far",

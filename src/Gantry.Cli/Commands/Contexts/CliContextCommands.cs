@@ -51,11 +51,8 @@ internal static class CliContextCommands
             .WithAction(shared, (context, _) =>
             {
                 var file = GetContextFile(context);
-                var contexts = file.Load();
                 var requested = context.Get(name);
-                if (contexts.Find(requested) is null)
-                    throw CreateNotFoundError(requested);
-                file.Save(contexts with { Current = requested });
+                file.Update(saved => RequireContext(saved, requested) with { Current = requested });
                 context.Printer.WriteLine($"Switched to context {requested}.");
                 return Task.FromResult(ExitCode.Ok);
             });
@@ -113,42 +110,38 @@ internal static class CliContextCommands
             .With(name, addresses, tokenFile, authority, use)
             .WithAction(shared, async (commandContext, ct) =>
             {
-                // Standard input comes first: another command may change the context file while this one waits.
+                // Standard input comes first: the context file must not be locked while this command waits.
                 var token = await ReadAsync(commandContext, commandContext.Get(tokenFile), ct);
                 var certificate = await ReadAsync(commandContext, commandContext.Get(authority), ct);
                 var file = GetContextFile(commandContext);
-                var saved = file.Load();
-                var before = getBase(saved, commandContext.Get(name));
-                List<string> all = [.. commandContext.GetAll(addresses)];
-                if (commandContext.Get(commandContext.Common.Host) is { } host)
-                    all.Insert(0, host);
-                if (all.Count == 0)
-                    all.AddRange(before.Addresses);
-                if (all.Count == 0)
-                    throw CliException.CreateUsageError(
-                        "No address given.",
-                        "Use --address unix:///PATH or --address https://HOST."
-                    );
-                var context = new CliContextFileEntry(
-                    commandContext.Get(name),
-                    [.. all.Select(a => ApiAddress.Parse(a).ToString()!)],
-                    token?.Trim() ?? before.Token,
-                    certificate ?? before.CertificateAuthority
-                )
+                file.Update(saved =>
                 {
-                    // Other addresses may be those of another cluster.
-                    Managers = all.SequenceEqual(before.Addresses) ? before.Managers : [],
-                };
-                var contexts = saved.With(context);
-                file.Save(
-                    commandContext.Get(use) || contexts.Contexts.Count == 1
-                        ? contexts with
-                        {
-                            Current = context.Name,
-                        }
-                        : contexts
-                );
-                commandContext.Printer.WriteLine($"Context {context.Name} saved in {file.Path}.");
+                    var before = getBase(saved, commandContext.Get(name));
+                    List<string> all = [.. commandContext.GetAll(addresses)];
+                    if (commandContext.Get(commandContext.Common.Host) is { } host)
+                        all.Insert(0, host);
+                    if (all.Count == 0)
+                        all.AddRange(before.Addresses);
+                    if (all.Count == 0)
+                        throw CliException.CreateUsageError(
+                            "No address given.",
+                            "Use --address unix:///PATH or --address https://HOST."
+                        );
+                    var context = new CliContextFileEntry(
+                        commandContext.Get(name),
+                        [.. all.Select(a => ApiAddress.Parse(a).ToString()!)],
+                        token?.Trim() ?? before.Token,
+                        certificate ?? before.CertificateAuthority
+                    )
+                    {
+                        // Other addresses may be those of another cluster.
+                        Managers = all.SequenceEqual(before.Addresses) ? before.Managers : [],
+                    };
+                    var contexts = saved.With(context);
+                    var becomesCurrent = commandContext.Get(use) || contexts.Contexts.Count == 1;
+                    return becomesCurrent ? contexts with { Current = context.Name } : contexts;
+                });
+                commandContext.Printer.WriteLine($"Context {commandContext.Get(name)} saved in {file.Path}.");
                 return ExitCode.Ok;
             });
     }
@@ -161,15 +154,12 @@ internal static class CliContextCommands
         return command.WithAction(shared, (context, _) =>
         {
             var file = GetContextFile(context);
-            var contexts = file.Load();
-            foreach (var requested in context.Get(names))
+            file.Update(contexts =>
             {
-                if (contexts.Find(requested) is null)
-                    throw CreateNotFoundError(requested);
-                contexts = contexts.Without(requested);
-            }
-
-            file.Save(contexts);
+                foreach (var requested in context.Get(names))
+                    contexts = RequireContext(contexts, requested).Without(requested);
+                return contexts;
+            });
             foreach (var removed in context.Get(names))
                 context.Printer.WriteLine(removed);
             return Task.FromResult(ExitCode.Ok);
@@ -178,6 +168,9 @@ internal static class CliContextCommands
 
     private static CliContextFile GetContextFile(CommandContext context) =>
         CliContextFile.FromEnvironment(context.Environment.Variable);
+
+    private static CliContextFileContent RequireContext(CliContextFileContent contexts, string name) =>
+        contexts.Find(name) is null ? throw CreateNotFoundError(name) : contexts;
 
     private static CliException CreateNotFoundError(string name) =>
         new(ExitCode.NotFound, $"Context '{name}' not found.", "List contexts with: gantry context ls");

@@ -207,10 +207,16 @@ internal static class ClusterInitCommand
     private static string SaveContext(CommandContext context, CliContextFileEntry entry)
     {
         var file = CliContextFile.FromEnvironment(context.Environment.Variable);
-        var contexts = file.Load().WithCluster(entry);
-        var name = contexts.Contexts.First(saved => saved with { Name = entry.Name } == entry).Name;
-        file.Save(contexts with { Current = name });
-        return name;
+        return GetName(
+            file.Update(before =>
+            {
+                var contexts = before.WithCluster(entry);
+                return contexts with { Current = GetName(contexts) };
+            })
+        );
+
+        string GetName(CliContextFileContent contexts) =>
+            contexts.Contexts.First(saved => saved with { Name = entry.Name } == entry).Name;
     }
 
     private static void PrintHeading(CommandContext context, MachineInstaller installer) =>

@@ -62,16 +62,20 @@ internal static class LoginCommands
                         commandContext.Get(passwordStdin),
                         ct
                     );
-                var contexts = file.Load();
-                var known = contexts.Contexts.FirstOrDefault(c => c.Addresses.Concat(c.Managers).Contains($"{server}"));
-                var context = (known ?? new CliContextFileEntry(server.Host, [$"{server}"])) with
+                var saved = file.Update(contexts =>
                 {
-                    Token = created.Text,
-                    CertificateAuthority = authority,
-                };
-                file.Save(contexts.With(context) with { Current = context.Name });
+                    var known = contexts.Contexts.FirstOrDefault(c =>
+                        c.Addresses.Concat(c.Managers).Contains($"{server}")
+                    );
+                    var context = (known ?? new CliContextFileEntry(server.Host, [$"{server}"])) with
+                    {
+                        Token = created.Text,
+                        CertificateAuthority = authority,
+                    };
+                    return contexts.With(context) with { Current = context.Name };
+                });
                 commandContext.Printer.WriteLine(
-                    $"Logged in to {server} as {created.Credential.User}. Current context is now {context.Name}."
+                    $"Logged in to {server} as {created.Credential.User}. Current context is now {saved.Current}."
                 );
                 if (target.IsTokenFromEnvironment)
                     commandContext.Printer.WriteWarning(
@@ -92,8 +96,7 @@ internal static class LoginCommands
                 throw CliException.CreateUsageError($"You are not logged in to {target}.");
             await context.Api.SendAsync(LoginApi.LogOut, ct);
             var file = CliContextFile.FromEnvironment(context.Environment.Variable);
-            var contexts = file.Load();
-            file.Save(
+            file.Update(contexts =>
                 contexts with
                 {
                     Contexts = [.. contexts.Contexts.Select(c => c.Token == token ? c with { Token = null } : c)],

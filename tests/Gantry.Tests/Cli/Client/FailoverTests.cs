@@ -97,7 +97,7 @@ public sealed class FailoverTests : IAsyncDisposable
     {
         _two.Json(List, EmptyList);
         var cli = CreateCli($"{_one.Address}.gone");
-        Contexts.Save(Contexts.Load().With(Contexts.Load().Contexts[0] with { Managers = [_two.Address] }));
+        Contexts.Update(saved => saved.With(saved.Contexts[0] with { Managers = [_two.Address] }));
 
         Assert.Equal(ExitCode.Ok, (await cli.RunAsync("stack", "ls")).ExitCode);
     }
@@ -158,7 +158,7 @@ public sealed class FailoverTests : IAsyncDisposable
     // With this clock, the timeout of a connection never ends.
     private CliRun CreateCli(params string[] addresses)
     {
-        Contexts.Save(new CliContextFileContent("c", [new CliContextFileEntry("c", addresses, "token", "ca")]));
+        Contexts.Update(_ => new CliContextFileContent("c", [new CliContextFileEntry("c", addresses, "token", "ca")]));
         return new CliRun { Clock = new EagerTime(TimeSpan.FromSeconds(2)), ["GANTRY_CONFIG"] = Contexts.Path };
     }
 

@@ -62,6 +62,21 @@ public sealed class ContextTests
     }
 
     [Fact]
+    public async Task Commands_that_run_at_once_lose_no_context()
+    {
+        using var home = new TempFolder();
+        var run = new CliRun(home: home.Path);
+        var names = Enumerable.Range(10, 40).Select(number => $"c{number}").ToList();
+
+        await Task.WhenAll(
+            names.Select(name => Task.Run(() => run.RunAsync("context", "add", name, "--host", "unix:///x")))
+        );
+
+        var file = new CliContextFile(Path.Combine(home.Path, ".config/gantry/config.yaml"));
+        Assert.Equal(names, file.Load().Contexts.Select(context => context.Name).Order());
+    }
+
+    [Fact]
     public void The_context_file_is_private_to_its_owner_and_survives_a_round_trip()
     {
         using var home = new TempFolder();
@@ -71,8 +86,8 @@ public sealed class ContextTests
             [new("local", ["unix:///x"]), new("far", ["https://a:1"], "t\"o#k: en", Authority)]
         );
 
-        file.Save(contexts);
-        file.Save(contexts);
+        file.Update(_ => contexts);
+        file.Update(_ => contexts);
         var read = file.Load();
 
         Assert.Equal(UnixFileMode.UserRead | UnixFileMode.UserWrite, File.GetUnixFileMode(file.Path));
@@ -120,7 +135,7 @@ public sealed class ContextTests
         var variables = new Dictionary<string, string> { ["HOME"] = home.Path };
         CliContextFile
             .FromEnvironment(variables.GetValueOrDefault)
-            .Save(new CliContextFileContent(null, [new("far", ["https://a.example"], "known")]));
+            .Update(_ => new CliContextFileContent(null, [new("far", ["https://a.example"], "known")]));
 
         var target = ApiClientConfigurationResolver.Resolve(host, context, variables.GetValueOrDefault);
 
