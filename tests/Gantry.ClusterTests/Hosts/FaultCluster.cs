@@ -22,10 +22,8 @@ public sealed class FaultCluster : IAsyncLifetime
     public ValueTask InitializeAsync() => ValueTask.CompletedTask;
 
     /// <summary>Injects the fault once per seed, and checks that the cluster stays stable after each.</summary>
-    /// <param name="atLeast">The number of seeds needed to cover the test's cases. A long run uses all seeds.</param>
     internal async Task RunForEachSeedAsync(
         Func<FaultRun, CancellationToken, Task> fault,
-        int atLeast = 1,
         [CallerMemberName] string test = ""
     )
     {
@@ -35,12 +33,12 @@ public sealed class FaultCluster : IAsyncLifetime
         {
             var cluster = _cluster ??= await StartAsync(ct);
             await using var run = await FaultRun.PrepareAsync(cluster, _foreign, ct);
-            foreach (var seed in Seeds.Take(LongRun.IsEnabled ? Seeds.Length : atLeast))
+            foreach (var seed in Seeds.Take(LongRun.IsEnabled ? Seeds.Length : 1))
             {
                 under = $"Seed {seed}";
 
                 // Vary the choice by test name. A string hash would differ between processes.
-                await run.BeginAsync(seed, choice: seed + test.Sum(letter => letter));
+                await run.BeginAsync(choice: seed + test.Sum(letter => letter));
                 await fault(run, ct);
                 await run.AssertStaysRightAsync(ct);
             }

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Gantry.ClusterTests.Testing;
-using Gantry.Model.Nodes;
 using Gantry.Tests.Testing;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
@@ -30,14 +29,12 @@ internal sealed class FaultRun : IAsyncDisposable
     private readonly string _stack = RandomStack.CreateName("spread");
     private readonly IReadOnlyDictionary<LabMachine, ForeignThings> _foreign;
     private readonly Dictionary<LabMachine, IReadOnlyList<string>> _foreignBefore = [];
-    private readonly List<string> _disturbed = [];
     private IReadOnlyList<string> _slots = [];
     private IReadOnlyList<string> _lost = [];
     private IReadOnlyList<string> _staying = [];
     private Random _random = new(0);
     private InvariantSampler? _sampler;
     private AcknowledgedWrites? _writes;
-    private DateTimeOffset _begunAt;
     private long _faultAt;
     private long _healedAt;
 
@@ -48,8 +45,6 @@ internal sealed class FaultRun : IAsyncDisposable
     }
 
     public LabCluster Cluster { get; }
-
-    public int Seed { get; private set; }
 
     public WorkerProcess Victim { get; private set; }
 
@@ -82,7 +77,7 @@ internal sealed class FaultRun : IAsyncDisposable
     /// <param name="choice">
     /// Derived from the seed. A test uses consecutive values, so each selects a different victim.
     /// </param>
-    public async Task BeginAsync(int seed, int choice)
+    public async Task BeginAsync(int choice)
     {
         if (_sampler is { } before)
         {
@@ -90,7 +85,6 @@ internal sealed class FaultRun : IAsyncDisposable
             await before.DisposeAsync();
         }
 
-        Seed = seed;
         Victim = Cluster.Workers[choice % Cluster.Workers.Count];
         _random = new Random(choice);
     }
@@ -101,34 +95,18 @@ internal sealed class FaultRun : IAsyncDisposable
 
     public static Task PassAsync(TimeSpan time, CancellationToken ct) => Task.Delay(time, TimeProvider.System, ct);
 
-    /// <summary>Starts monitoring, and injects the fault after a random delay.</summary>
-    /// <param name="containersDie">
-    /// Whether the victim's containers die immediately. If not, they may run alongside their replacements until the
-    /// victim returns.
-    /// </param>
-    public async Task BreakAsync(bool containersDie, Func<Task> fault, CancellationToken ct)
+    /// <summary>
+    /// Starts monitoring, and injects the fault after a random delay. The victim's containers may run alongside their
+    /// replacements until it returns.
+    /// </summary>
+    public async Task BreakAsync(Func<Task> fault, CancellationToken ct)
     {
         _lost = [.. Machine.Engine.Running().Where(c => c.Stack == _stack).Select(c => c.Slot)];
         Assert.True(_lost.Count > 0, $"Nothing runs on {Machine.Name}.");
-        if (containersDie)
-            _disturbed.Add(Machine.Name);
-        _staying =
-        [
-            .. Cluster.Lab.Machines.Where(m => m != Machine).SelectMany(Staying),
-            .. containersDie ? [] : new[] { _foreign[Machine].Id },
-        ];
+        _staying = [.. Cluster.Lab.Machines.Where(m => m != Machine).SelectMany(Staying), _foreign[Machine].Id];
         await WatchAndWaitAsync(ct);
 
-        Sampler.AtMost = containersDie ? 1 : 2;
-        _faultAt = TimeProvider.System.GetTimestamp();
-        await fault();
-    }
-
-    /// <summary>Starts monitoring, and injects a fault that must not move or stop any container.</summary>
-    public async Task BreakQuietlyAsync(Func<Task> fault, CancellationToken ct)
-    {
-        _staying = [.. Cluster.Lab.Machines.SelectMany(Staying)];
-        await WatchAndWaitAsync(ct);
+        Sampler.AtMost = 2;
         _faultAt = TimeProvider.System.GetTimestamp();
         await fault();
     }
@@ -152,17 +130,6 @@ internal sealed class FaultRun : IAsyncDisposable
         HashSet<string> Elsewhere() =>
             [.. Cluster.Lab.Machines.Where(m => m != Machine).SelectMany(m => m.Engine.Running()).Select(c => c.Slot)];
     }
-
-    public Task<TimeSpan> WaitForNodeAsync(Predicate<NodeState> state, string claim, CancellationToken ct) =>
-        Eventually.HoldsAsync(
-            async token =>
-                await Cluster.GetNodesAsync(token) is { } nodes
-                && nodes.TryGetValue(Machine.Name, out var now)
-                && state(now),
-            Eventually.WaitTimeout,
-            () => Cluster.FormatDiagnosticsAsync(claim),
-            ct
-        );
 
     /// <summary>Waits for the cluster to recover after the fault has ended.</summary>
     public async Task SettleAsync(CancellationToken ct)
@@ -208,21 +175,6 @@ internal sealed class FaultRun : IAsyncDisposable
         );
     }
 
-    /// <summary>
-    /// Asserts a limit on the starts per slot since the fault. Replacements that never started do not count.
-    /// </summary>
-    public async Task AssertNewRunsOfASlotAsync(int atMost, CancellationToken ct)
-    {
-        var begun = (await Cluster.Server.Api.GetTasksAsync(_stack, all: true, ct)).Where(t =>
-            t.Observed.StartedAt > _begunAt
-        );
-        var max = begun.GroupBy(t => t.Slot).Select(g => g.Count()).DefaultIfEmpty().Max();
-        Assert.True(
-            max <= atMost,
-            await Cluster.FormatDiagnosticsAsync($"A slot of {_stack} was begun anew {max} times.")
-        );
-    }
-
     /// <summary>Removes the stacks, so that the next test gets an empty cluster.</summary>
     public async Task ClearAsync(CancellationToken ct)
     {
@@ -258,10 +210,7 @@ internal sealed class FaultRun : IAsyncDisposable
         );
         await Cluster.Server.DeployAndWaitAsync(_stack, Composes.Sleeper(Replicas) + Scratch, ct);
         foreach (var (machine, things) in _foreign)
-        {
-            await things.StartAgainAsync(ct);
             _foreignBefore[machine] = await things.ListAsync(ct);
-        }
 
         _slots = [.. Running()];
         Assert.Equal(Replicas, _slots.Distinct().Count());
@@ -274,7 +223,6 @@ internal sealed class FaultRun : IAsyncDisposable
 
     private async Task WatchAndWaitAsync(CancellationToken ct)
     {
-        _begunAt = TimeProvider.System.GetUtcNow();
         _writes ??= new AcknowledgedWrites(Cluster.Server.Api);
         _sampler = new InvariantSampler(_ => Task.FromResult(Cluster.Running()), StayingAsync, RevisionAsync);
         await PassAsync(Between(1, 3), ct);
@@ -330,15 +278,7 @@ internal sealed class FaultRun : IAsyncDisposable
     private async Task AssertForeignAsync(CancellationToken ct)
     {
         foreach (var (machine, things) in _foreign)
-        {
-            if (_disturbed.Contains(machine.Name))
-                Assert.Equal(
-                    _foreignBefore[machine].Select(line => line.Split(" started at ")[0]),
-                    await things.PresentAsync(ct)
-                );
-            else
-                Assert.Equal(_foreignBefore[machine], await things.ListAsync(ct));
-        }
+            Assert.Equal(_foreignBefore[machine], await things.ListAsync(ct));
     }
 
     private async Task<bool> HasNoOrphansAsync(CancellationToken ct)

@@ -16,9 +16,6 @@ internal sealed class ForeignThings : IAsyncDisposable
     public (string Container, string Volume, string Network) Names =>
         (_scope.Name("foreign"), _scope.Name("data"), _scope.Name("net"));
 
-    /// <summary>Restarts the container after its machine was powered off.</summary>
-    public Task StartAgainAsync(CancellationToken ct) => _scope.Engine.Containers.StartAsync(Id, ct);
-
     public bool Has(VolumeDetails volume) => volume.Name == _scope.Name("data");
 
     public static Task<ForeignThings> MakeAsync(LocalEngine engine, CancellationToken ct) =>
@@ -57,10 +54,6 @@ internal sealed class ForeignThings : IAsyncDisposable
         seen.AddRange((await engine.Networks.ListAsync(_scope.Ours, ct)).Select(n => $"network {n.Id}"));
         return seen;
     }
-
-    /// <returns>Lists the objects without start times, for comparison across an engine crash.</returns>
-    public async Task<IReadOnlyList<string>> PresentAsync(CancellationToken ct) =>
-        [.. (await ListAsync(ct)).Select(line => line.Split(" started at ")[0])];
 
     public ValueTask DisposeAsync() => _scope.DisposeAsync();
 }
