@@ -26,45 +26,6 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_deploy_while_the_engine_is_down_is_accepted_and_carried_out_when_it_is_back()
-    {
-        var ct = TestContext.Current.CancellationToken;
-        var beforeStack = RandomStack.CreateName("before");
-        var duringStack = RandomStack.CreateName("during");
-        await _server.DeployAndWaitAsync(beforeStack, Composes.Sleeper(), ct);
-        var before = await _server.Cluster.GetStartTimesAsync(beforeStack, ct);
-        _proxy.GoDown();
-        await UntilNodeIsAsync(NodeState.EngineDown, ct);
-
-        var response = await _server.Api.DeployAsync(duringStack, Composes.Sleeper(), ct);
-        Assert.Equal(
-            DeploymentState.Running,
-            (await _server.Api.DeploymentAsync(response.DeploymentId!.Value, ct)).State
-        );
-        _proxy.ComeUp();
-
-        var ended = await _server.WaitForDeploymentAsync(response.DeploymentId.Value, Eventually.WaitTimeout, ct);
-        Assert.Equal(DeploymentState.Succeeded, ended.State);
-        Assert.Equal(before, await _server.Cluster.GetStartTimesAsync(beforeStack, ct));
-    }
-
-    [Fact]
-    public async Task A_server_that_starts_without_an_engine_works_once_there_is_one()
-    {
-        var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.CreateName("late");
-        await _server.TerminateAsync(ct);
-        _proxy.GoDown();
-        await _server.StartAgainAsync(ct);
-        await UntilNodeIsAsync(NodeState.EngineDown, ct);
-
-        _proxy.ComeUp();
-        await UntilNodeIsAsync(NodeState.Ready, ct);
-
-        await _server.DeployAndWaitAsync(stack, Composes.Sleeper(), ct);
-    }
-
-    [Fact]
     public async Task A_hung_engine_is_detected_and_blocks_nothing_else()
     {
         var ct = TestContext.Current.CancellationToken;

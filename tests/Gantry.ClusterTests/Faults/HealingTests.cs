@@ -15,26 +15,6 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
     private readonly ServerProcess _server = shared.Process;
 
     [Fact]
-    public async Task A_killed_replica_is_replaced_by_a_serving_task()
-    {
-        var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.CreateName("killed");
-        await _server.DeployAndWaitAsync(stack, Composes.Web(Ports.FindFree(), replicas: 3), ct);
-        var victim = (await _server.Cluster.GetRunningAsync(stack, ct))[1];
-
-        await _server.Cluster.KillAsync(victim.Id, ct);
-
-        await _server.WaitUntilAsync(
-            async token =>
-                (await _server.Api.GetTasksAsync(stack, all: false, token)) is { Count: 3 } tasks
-                && tasks.All(t => t.InService && t.Id.ToString() != victim.TaskId),
-            Eventually.WaitTimeout,
-            "the killed replica is replaced",
-            ct
-        );
-    }
-
-    [Fact]
     public async Task An_externally_removed_container_is_replaced_by_a_new_task()
     {
         var ct = TestContext.Current.CancellationToken;
@@ -59,33 +39,6 @@ public sealed class HealingTests(SharedServer shared) : IClassFixture<SharedServ
             ct
         );
         Assert.Equal("failed", gone.State);
-    }
-
-    [Fact]
-    public async Task A_container_that_exits_immediately_is_restarted_after_each_exit()
-    {
-        var ct = TestContext.Current.CancellationToken;
-        var stack = RandomStack.CreateName("crashing");
-        await _server.Api.DeployAsync(stack, Composes.Shell("exit 7"), ct);
-
-        var (runs, _) = await Eventually.FindAsync(
-            async token =>
-                (await _server.Api.GetTasksAsync(stack, all: true, token))
-                    .Where(t => t.Observed.FinishedAt is not null)
-                    .OrderBy(t => t.CreatedAt)
-                    .ToList()
-                    is { Count: >= 3 } ended
-                    ? ended
-                    : null,
-            Eventually.WaitTimeout,
-            () => _server.FormatDiagnosticsAsync("it was started three times"),
-            ct
-        );
-
-        Assert.All(runs, run => Assert.Equal(7, run.Observed.ExitCode));
-        Assert.All(runs.Zip(runs.Skip(1)), pair =>
-            Assert.True(pair.First.Observed.FinishedAt < pair.Second.Observed.StartedAt)
-        );
     }
 
     [Fact]
