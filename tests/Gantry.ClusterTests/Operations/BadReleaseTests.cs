@@ -99,24 +99,6 @@ public sealed class BadReleaseTests(SharedServer shared) : IClassFixture<SharedS
         Assert.Contains("VERSION=v1", (await shared.Process.Cluster.InspectAsync(container.Id, Ct)).Config.Env ?? []);
     }
 
-    [Fact]
-    public async Task A_failed_file_can_be_deployed_again_and_a_stack_can_go_back_to_the_revision_that_worked()
-    {
-        (await DeployAsync()).ExpectSuccess();
-        await File.WriteAllTextAsync(
-            Path.Combine(_project.FullName, "new.yaml"),
-            "services: {web: {command: exit 3}}",
-            Ct
-        );
-        (await DeployAsync("-f", "new.yaml")).Expect(ExitCode.DeploymentFailed);
-
-        // Another attempt, not "already up to date".
-        (await DeployAsync("-f", "new.yaml")).Expect(ExitCode.DeploymentFailed);
-
-        (await RunAsync("stack", "rollback", _stack, "1")).ExpectSuccess();
-        Assert.Single(await shared.Process.Cluster.GetRunningAsync(_stack, Ct));
-    }
-
     private Task<CommandOutcome> DeployAsync(params string[] files) =>
         RunAsync(["deploy", _stack, "-f", "compose.yaml", .. files, "--yes"]);
 

@@ -28,6 +28,40 @@ public sealed class ReleaseCommandTests
     }
 
     [Fact]
+    public async Task A_rollout_that_is_paused_scaled_and_drained_ends_with_the_right_number_of_new_tasks()
+    {
+        await using var cluster = await VersionedApp.StartClusterAsync();
+        await cluster.DeployAsync("shop", VersionedApp.Compose("v1", Slowly));
+        await cluster.DeployAsync("shop", VersionedApp.Compose("v2", Slowly), "--detach");
+        await cluster.RunAsync("deployment pause shop");
+        Assert.Contains("paused", (await cluster.RunAsync("deployment watch shop")).Out, StringComparison.Ordinal);
+
+        await cluster.RunAsync("service scale shop_web=4");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        Assert.Equal(["3 v1", "4 v1"], cluster.ListVersions().TakeLast(2));
+
+        await cluster.RunAsync("deployment resume shop");
+        await cluster.RunAsync("node drain one");
+        Assert.Empty(cluster.RunningContainers());
+        await cluster.RunAsync("node uncordon one");
+        await cluster.RunAsync("deployment watch shop");
+        Assert.Equal(["1 v2", "2 v2", "3 v2", "4 v2"], cluster.ListVersions());
+    }
+
+    [Fact]
+    public async Task A_file_that_has_failed_is_tried_again_by_the_next_deploy()
+    {
+        await using var cluster = await VersionedApp.StartClusterAsync();
+        await cluster.DeployAsync("shop", VersionedApp.Compose("v1"));
+
+        await cluster.DeployAsync("shop", VersionedApp.Compose("bad1"), exitCode: ExitCode.DeploymentFailed);
+        await cluster.DeployAsync("shop", VersionedApp.Compose("bad1"), exitCode: ExitCode.DeploymentFailed);
+
+        await cluster.RunAsync("stack rollback shop 1");
+        Assert.Equal(["1 v1", "2 v1", "3 v1"], cluster.ListVersions());
+    }
+
+    [Fact]
     public async Task A_manual_service_update_can_be_rolled_back_and_the_stack_history_shows_each_deploy()
     {
         await using var cluster = await VersionedApp.StartClusterAsync();
