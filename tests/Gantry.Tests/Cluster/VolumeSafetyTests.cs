@@ -1,4 +1,5 @@
 using Gantry.Cli.Output;
+using Gantry.Model.Api;
 using Gantry.Tests.Cluster.Simulation;
 
 namespace Gantry.Tests.Cluster;
@@ -93,6 +94,84 @@ public sealed class VolumeSafetyTests
         Assert.Equal("start stop ", Read(cluster["two"], kept, "log"));
         cluster.WriteFile("compose.yaml", Compose("data:/typo"));
         Assert.Contains("at /typo instead of /d", $"{await cluster.RunAsync("plan shop")}", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_volume_that_is_gone_is_not_created_again_until_it_is_restored_or_reset()
+    {
+        await using var cluster = await StartAsync();
+        Write(cluster, "order", "older");
+        await cluster.RunAsync("volume backup shop_data backup.tar");
+
+        await DeleteDataAsync();
+        await cluster.RunAsync("volume restore shop_data backup.tar -y");
+        await cluster.AdvanceUntilAsync(() => cluster.RunningContainers() is [_]);
+        Assert.Equal("older", Read(cluster, "order"));
+
+        await DeleteDataAsync();
+        await cluster.RunAsync("volume reset shop_data -y");
+        await cluster.AdvanceUntilAsync(() => cluster.RunningContainers() is [_]);
+        Assert.False(File.Exists(cluster.RunningContainers()[0].GetPath("order")));
+
+        // The worker is down meanwhile, so that the next task is assigned before the manager learns of the loss.
+        async Task DeleteDataAsync()
+        {
+            var ct = TestContext.Current.CancellationToken;
+            var node = cluster["two"];
+            node.Kill();
+            foreach (var container in node.Engine.ListContainers())
+                await node.Engine.Containers.RemoveAsync(container.Id, force: true, volumes: false, ct);
+            await node.Engine.Volumes.RemoveAsync("shop_data", force: false, ct);
+            await node.StartAsync();
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
+
+            Assert.False(Directory.Exists(node.GetVolumePath("shop_data", "")));
+            Assert.Contains(
+                "gantry volume reset shop_data",
+                (await cluster.TryRunAsync("explain shop_db")).Out,
+                StringComparison.Ordinal
+            );
+        }
+    }
+
+    [Fact]
+    public async Task A_copy_that_was_restored_on_another_node_is_stale()
+    {
+        await using var cluster = await StartAsync();
+        await cluster.RunAsync("volume backup shop_data backup.tar");
+        await cluster.RunAsync("volume restore shop_data backup.tar --node three -y");
+        Write(cluster, "order", "newer");
+
+        cluster.RunningContainers().Single().Exit(137);
+        await cluster.AdvanceUntilAsync(() => cluster.RunningContainers() is [_]);
+
+        Assert.Equal("newer", Read(cluster, "order"));
+        Assert.Equal(["three"], (await cluster.GetAsync<VolumeItem>("volume inspect shop_data")).StaleNodes);
+        await cluster.RunAsync("volume rm shop_data --node two -y", ExitCode.Error);
+        await cluster.RunAsync("volume rm shop_data --node three -y");
+    }
+
+    [Fact]
+    public async Task A_drain_leaves_no_volume_behind()
+    {
+        await using var cluster = await StartAsync();
+
+        var dryRun = await cluster.RunAsync("node drain two --dry-run", ExitCode.Error);
+        var refused = await cluster.RunAsync("node drain two", ExitCode.Error);
+        Assert.Contains("shop_data", refused.Error, StringComparison.Ordinal);
+        Assert.Equal(refused.Error.Split("It can be")[0], dryRun.Error.Split("It can be")[0]);
+        Assert.Equal("start ", Read(cluster, "log"));
+
+        await cluster.RunAsync("node drain two --move-volumes");
+        await cluster.RunAsync("node uncordon two");
+        await cluster.AdvanceUntilAsync(() => cluster.RunningContainers() is [{ Node.Name: "three" }]);
+        Assert.Equal("start stop start ", Read(cluster, "log"));
+
+        // Back to the stale copy, which is kept under another name.
+        var moved = await cluster.RunAsync("volume move shop_data --to two");
+        await cluster.AdvanceUntilAsync(() => cluster.RunningContainers() is [{ Node.Name: "two" }]);
+        Assert.Equal("start stop start stop start ", Read(cluster, "log"));
+        Assert.Equal("start stop ", Read(cluster["two"], moved.Out.TrimEnd().Split(' ')[^1], "log"));
     }
 
     [Fact]
