@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Benchmarks.Servers;
 

@@ -5,7 +5,7 @@ using System.Threading.Channels;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Session.Https;
 
 namespace Gantry.Benchmarks.Servers;

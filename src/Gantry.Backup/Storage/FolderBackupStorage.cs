@@ -1,5 +1,5 @@
 using System.Runtime.Versioning;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 
 namespace Gantry.Backup.Storage;
 

@@ -1,4 +1,4 @@
-using Gantry.Model.Wire;
+using Gantry.Host.Streams;
 
 namespace Gantry.Backup.Storage;
 

@@ -2,8 +2,8 @@ using Gantry.Backup;
 using Gantry.Backup.Archive;
 using Gantry.Backup.Storage;
 using Gantry.Cli.Output;
+using Gantry.Host.Files;
 using Gantry.Model.Backups;
-using Gantry.Model.Volumes;
 
 namespace Gantry.Cli.Client;
 

@@ -1,5 +1,5 @@
 using Gantry.Cli.Output;
-using Gantry.Model.Wire;
+using Gantry.Host.Streams;
 
 namespace Gantry.Cli.Client;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using Gantry.Cli.Output;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 
 namespace Gantry.Cli.Client;
 

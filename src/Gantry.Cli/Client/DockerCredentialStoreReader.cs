@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Text;
 using System.Text.Json;
 using Gantry.Cli.Output;
-using Gantry.Model.Threading;
+using Gantry.Host.Processes;
 
 namespace Gantry.Cli.Client;
 

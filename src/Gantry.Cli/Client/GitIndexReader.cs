@@ -1,8 +1,8 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
+using Gantry.Host.Processes;
 using Gantry.Model.ProjectFiles;
-using Gantry.Model.Threading;
 
 namespace Gantry.Cli.Client;
 

@@ -7,7 +7,7 @@ using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Cli.Client;
 

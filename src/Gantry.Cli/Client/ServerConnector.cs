@@ -4,8 +4,8 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using System.Security.Cryptography.X509Certificates;
 using Gantry.Cli.Output;
+using Gantry.Host.Streams;
 using Gantry.Model.Threading;
-using Gantry.Model.Wire;
 
 namespace Gantry.Cli.Client;
 

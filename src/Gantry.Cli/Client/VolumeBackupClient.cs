@@ -1,8 +1,8 @@
 using System.Net.WebSockets;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
-using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
+using Gantry.Host.Files;
+using Gantry.Wire;
 
 namespace Gantry.Cli.Client;
 

@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 
 namespace Gantry.Cli.Output;
 

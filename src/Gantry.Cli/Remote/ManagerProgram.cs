@@ -1,4 +1,4 @@
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 
 namespace Gantry.Cli.Remote;
 

@@ -1,6 +1,6 @@
 using Gantry.Cli.Output;
+using Gantry.Host.Processes;
 using Gantry.Model.Sources;
-using Gantry.Model.Threading;
 
 namespace Gantry.Cli.Remote;
 

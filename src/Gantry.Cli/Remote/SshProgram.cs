@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using Gantry.Cli.Output;
-using Gantry.Model.Threading;
+using Gantry.Host.Processes;
 
 namespace Gantry.Cli.Remote;
 

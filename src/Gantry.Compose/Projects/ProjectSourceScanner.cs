@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Collections.Concurrent;
+using Gantry.Host.Files;
 using Gantry.Model.Api;
-using Gantry.Model.Files;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Stacks;
 

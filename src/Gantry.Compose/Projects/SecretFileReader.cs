@@ -1,4 +1,4 @@
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Compose.Projects;

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Quic;
 using System.Net.Sockets;
-using Gantry.Model.Ingress;
+using Gantry.Host.Files;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;

@@ -1,9 +1,10 @@
 using System.Net;
 using System.Text.Json;
+using Gantry.Host.Files;
 using Gantry.Ingress.Forwarding;
 using Gantry.Ingress.Routing;
 using Gantry.Model.Ingress;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;

@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Gantry.Model.Ingress;
-using Gantry.Model.Threading;
+using Gantry.Host.Files;
+using Gantry.Host.Processes;
 
 namespace Gantry.Ingress.Hosting;
 

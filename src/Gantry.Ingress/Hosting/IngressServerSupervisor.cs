@@ -1,6 +1,6 @@
 using System.Net;
 using System.Runtime.InteropServices;
-using Gantry.Model.Ingress;
+using Gantry.Host.Files;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Ingress.Hosting;

@@ -1,5 +1,5 @@
 using System.Net;
-using Gantry.Model.Wire;
+using Gantry.Host.Streams;
 
 namespace Gantry.Ingress.Routing;
 

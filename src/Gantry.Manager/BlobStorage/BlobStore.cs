@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using System.Security.Cryptography;
+using Gantry.Host.Files;
 using Gantry.Model.Api;
-using Gantry.Model.Files;
 using Gantry.Model.Images;
 using Gantry.Model.Threading;
 

@@ -2,7 +2,7 @@ using System.Formats.Tar;
 using System.Text.Json;
 using Gantry.Manager.State;
 using Gantry.Model.Images;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.BlobStorage;
 

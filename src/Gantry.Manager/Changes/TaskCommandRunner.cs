@@ -4,7 +4,7 @@ using Gantry.Manager.NodeCalls;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Changes;
 

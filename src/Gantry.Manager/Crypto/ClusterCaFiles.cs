@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using Gantry.Model.Faults;
+using Gantry.Host.Processes;
 
 namespace Gantry.Manager.Crypto;
 

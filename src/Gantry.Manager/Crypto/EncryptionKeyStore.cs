@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 
 namespace Gantry.Manager.Crypto;
 

@@ -1,8 +1,8 @@
+using Gantry.Host.Processes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
-using Gantry.Model.Faults;
 using Gantry.Model.Settings;
 using Microsoft.Extensions.Logging;
 

@@ -2,7 +2,7 @@ using Gantry.Manager.Orchestration.Endpoints;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;
 

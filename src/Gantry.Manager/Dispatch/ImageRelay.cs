@@ -1,10 +1,11 @@
+using Gantry.Host.Streams;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Images;
 using Gantry.Model.NodeOperations;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Dispatch;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using Gantry.Model.Ids;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;
 

@@ -2,7 +2,7 @@ using System.Text;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;
 

@@ -3,7 +3,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Settings;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;
 

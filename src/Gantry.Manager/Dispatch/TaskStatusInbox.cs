@@ -4,7 +4,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 

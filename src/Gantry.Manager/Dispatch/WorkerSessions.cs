@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Text;
+using Gantry.Host.Streams;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
@@ -9,7 +10,7 @@ using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Dispatch;
 

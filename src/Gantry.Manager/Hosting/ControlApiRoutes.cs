@@ -6,7 +6,7 @@ using Gantry.Manager.Features.SingleSignOn;
 using Gantry.Manager.Features.Users;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;

@@ -1,11 +1,11 @@
 using Gantry.Backup.Storage;
+using Gantry.Host.Restic;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
-using Gantry.Model.Backups.Restic;
 using Gantry.Model.Ids;
 
 namespace Gantry.Manager.Hosting;

@@ -9,7 +9,7 @@ using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Manager.Transport.OpenApi;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,7 @@
 using System.Net.WebSockets;
+using Gantry.Host.Streams;
 using Gantry.Model.NodeOperations;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.NodeCalls;
 

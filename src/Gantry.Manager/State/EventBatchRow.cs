@@ -1,6 +1,6 @@
 using System.Text.Json;
 using Gantry.Model.Events;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.State;
 

@@ -1,7 +1,7 @@
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.State;
 

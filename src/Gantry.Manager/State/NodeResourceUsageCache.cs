@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.State;
 

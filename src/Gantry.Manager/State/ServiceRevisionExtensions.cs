@@ -1,5 +1,5 @@
 using Gantry.Model.Services;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.State;
 

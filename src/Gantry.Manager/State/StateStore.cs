@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Runtime.CompilerServices;
 using System.Runtime.ExceptionServices;
-using Gantry.Model.Faults;
+using Gantry.Host.Processes;
 using Gantry.Model.Ids;
 using Gantry.Model.Settings;
 using Microsoft.Extensions.Logging;

@@ -1,12 +1,12 @@
 using System.Security.Cryptography;
 using System.Text.Json;
 using Gantry.Backup;
+using Gantry.Host.Restic;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
-using Gantry.Model.Backups.Restic;
 using Gantry.Model.NodeOperations;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
 

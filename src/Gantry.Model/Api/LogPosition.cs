@@ -1,4 +1,4 @@
-using Gantry.Model.Wire;
+using Gantry.Model.Tasks;
 
 namespace Gantry.Model.Api;
 

@@ -5,9 +5,9 @@ using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Telemetry;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
-using Gantry.Model.Wire;
 using Gantry.Nodes.Components;
 using Gantry.Nodes.Http;
+using Gantry.Wire;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Nodes.Managers;

@@ -1,7 +1,7 @@
 using System.Text;
+using Gantry.Host.Files;
 using Gantry.Manager.Features.Notifications;
 using Gantry.Model.Conditions;
-using Gantry.Model.Files;
 using Gantry.Model.Notifications;
 using Microsoft.Extensions.Hosting;
 

@@ -1,10 +1,10 @@
 using Gantry.Backup;
 using Gantry.Backup.Archive;
+using Gantry.Host.Files;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
-using Gantry.Model.Files;
 using Gantry.Model.Ids;
 using Gantry.Nodes.Replication;
 using Gantry.Nodes.Storage;

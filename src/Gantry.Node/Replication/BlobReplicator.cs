@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using Gantry.Manager.BlobStorage;
 using Gantry.Model.Managers;
 using Gantry.Model.Threading;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Session.Https;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,6 @@
 using System.ComponentModel;
 using System.Diagnostics;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 using Gantry.Nodes.Settings;
 
 namespace Gantry.Nodes.Replication;

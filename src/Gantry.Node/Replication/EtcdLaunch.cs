@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
+using Gantry.Host.Files;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State.Etcd;
-using Gantry.Model.Files;
 using Gantry.Model.Managers;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Gantry.Manager.Crypto;
 using Gantry.Model.Managers;
 using Gantry.Model.Threading;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Session.Https;
 
 namespace Gantry.Nodes.Replication;

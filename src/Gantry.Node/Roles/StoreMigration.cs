@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
+using Gantry.Host.Files;
+using Gantry.Host.Processes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Managers;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
 using Gantry.Manager.State.Sqlite;
-using Gantry.Model.Faults;
-using Gantry.Model.Files;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Nodes.Managers;

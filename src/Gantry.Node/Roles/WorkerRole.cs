@@ -1,18 +1,18 @@
 using System.Net;
 using System.Runtime.InteropServices;
+using Gantry.Host.Files;
+using Gantry.Host.Processes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State.Etcd;
-using Gantry.Model.Faults;
-using Gantry.Model.Files;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Model.Nodes;
-using Gantry.Model.Wire;
 using Gantry.Nodes.Http;
 using Gantry.Nodes.Managers;
 using Gantry.Nodes.Replication;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Workers;
+using Gantry.Wire;
 using Gantry.Worker.Session.Https;
 using Microsoft.Extensions.Logging;
 

@@ -1,6 +1,6 @@
 using System.Text;
+using Gantry.Host.Files;
 using Gantry.Manager.State;
-using Gantry.Model.Files;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 

@@ -1,9 +1,9 @@
 using System.Text;
 using System.Text.Json;
+using Gantry.Host.Files;
 using Gantry.Manager.State;
-using Gantry.Model.Files;
 using Gantry.Model.Managers;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Nodes.Storage;
 

@@ -1,9 +1,9 @@
+using Gantry.Host.Processes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Events;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
 using Gantry.Manager.State.Sqlite;
-using Gantry.Model.Faults;
 using Gantry.Model.Ids;
 using Gantry.Nodes.Settings;
 using Microsoft.Extensions.Logging;

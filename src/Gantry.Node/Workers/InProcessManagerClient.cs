@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Nodes.Workers;
 

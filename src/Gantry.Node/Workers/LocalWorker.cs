@@ -1,11 +1,12 @@
+using Gantry.Host.Restic;
+using Gantry.Host.Streams;
 using Gantry.Model.Api;
-using Gantry.Model.Backups.Restic;
 using Gantry.Model.Ids;
-using Gantry.Model.Wire;
 using Gantry.Nodes.Components;
 using Gantry.Nodes.Platform;
 using Gantry.Nodes.Settings;
 using Gantry.Nodes.Storage;
+using Gantry.Wire;
 using Gantry.Worker.Session.Https;
 using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes.Backups;

@@ -1,6 +1,6 @@
 using Gantry.Model.Nodes;
-using Gantry.Model.Wire;
 using Gantry.Nodes.Settings;
+using Gantry.Wire;
 using Gantry.Worker.Session.Https;
 using Microsoft.Extensions.Logging;
 

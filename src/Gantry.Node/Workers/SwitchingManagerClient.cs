@@ -1,7 +1,7 @@
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Nodes.Workers;
 

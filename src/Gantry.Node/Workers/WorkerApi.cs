@@ -1,6 +1,6 @@
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Session.Https;
 using Microsoft.AspNetCore.Http;
 

@@ -1,11 +1,11 @@
 using System.Net;
+using Gantry.Host.Files;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
-using Gantry.Model.Ingress;
 using Gantry.Model.Networks;
-using Gantry.Model.Wire;
 using Gantry.Nodes.Platform;
 using Gantry.Nodes.Settings;
+using Gantry.Wire;
 using Gantry.Worker.Commands;
 using Gantry.Worker.Concurrency;
 using Gantry.Worker.Dns;

@@ -1,6 +1,6 @@
 using System.Net;
 using Gantry.Model.Threading;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Worker.Dns;
 

@@ -1,5 +1,6 @@
 using System.Net;
 using Gantry.Model.Networks;
+using Gantry.Wire;
 
 namespace Gantry.Worker.Dns;
 
@@ -180,7 +181,7 @@ internal sealed record DnsServiceEntry(
     /// </summary>
     public IReadOnlyList<DnsReplicaAddress> Hostnames { get; init; } = [];
 
-    /// <inheritdoc cref="Model.Wire.ServiceNetworkEndpoints.IsForming"/>
+    /// <inheritdoc cref="ServiceNetworkEndpoints.IsForming"/>
     public bool IsForming { private get; init; }
 
     public bool IsReady => Replicas.Count > 0 && !IsForming;

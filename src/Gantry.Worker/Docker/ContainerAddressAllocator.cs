@@ -1,7 +1,7 @@
 using System.Net;
 using Gantry.Model.Networks;
 using Gantry.Model.Services;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Docker;

@@ -4,7 +4,7 @@ using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Gantry.Model.Wire;
+using Gantry.Host.Streams;
 
 namespace Gantry.Worker.Docker;
 

@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Gantry.Model.Ids;
 using Gantry.Model.Images;
 using Gantry.Model.Services;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Docker;

@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using Gantry.Model.Images;
 using Gantry.Model.Services;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker.Wire;
 using Microsoft.Extensions.Logging;
 

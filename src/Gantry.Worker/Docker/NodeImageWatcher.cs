@@ -1,6 +1,6 @@
 using Gantry.Model.Nodes;
 using Gantry.Model.Threading;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 

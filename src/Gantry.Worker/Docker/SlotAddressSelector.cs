@@ -1,7 +1,7 @@
 using System.Net;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
 

@@ -1,6 +1,8 @@
 using System.Text.Json;
+using Gantry.Host.Files;
+using Gantry.Host.Streams;
 using Gantry.Model.Ingress;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Worker.Ingress;
 

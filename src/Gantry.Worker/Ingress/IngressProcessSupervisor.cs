@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Net;
 using System.Runtime.InteropServices;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 using Gantry.Model.Ingress;
 using Gantry.Model.Threading;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Networking;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;

@@ -1,5 +1,5 @@
 using System.Net;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Dns;
 
 namespace Gantry.Worker.Networking;

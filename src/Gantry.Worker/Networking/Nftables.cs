@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Runtime.InteropServices;
-using Gantry.Model.Threading;
+using Gantry.Host.Processes;
 
 namespace Gantry.Worker.Networking;
 

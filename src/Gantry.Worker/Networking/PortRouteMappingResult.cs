@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Gantry.Model.Nodes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Worker.Networking;
 

@@ -1,6 +1,6 @@
 using System.Net;
 using Gantry.Model.Networks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Networking.Mesh;
 

@@ -1,7 +1,7 @@
 using System.Threading.Channels;
 using Gantry.Model.Nodes;
 using Gantry.Model.Threading;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Networking.Mesh;
 using Microsoft.Extensions.Hosting;

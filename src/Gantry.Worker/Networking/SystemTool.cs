@@ -1,7 +1,7 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
-using Gantry.Model.Threading;
+using Gantry.Host.Processes;
 
 namespace Gantry.Worker.Networking;
 

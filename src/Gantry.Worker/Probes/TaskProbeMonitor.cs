@@ -1,6 +1,6 @@
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker.Mapping;
 
 namespace Gantry.Worker.Probes;

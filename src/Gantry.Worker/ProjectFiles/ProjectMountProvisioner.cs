@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Concurrency;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;

@@ -1,8 +1,8 @@
 using System.Text;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Concurrency;
 using Gantry.Worker.Volumes.Files;
 

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Security.Cryptography;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
 

@@ -1,4 +1,4 @@
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Provisioning.HostServices;
 
 namespace Gantry.Worker.Provisioning;

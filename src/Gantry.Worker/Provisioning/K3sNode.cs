@@ -1,10 +1,10 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Provisioning.HostServices;
 
 namespace Gantry.Worker.Provisioning;

@@ -1,6 +1,6 @@
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Provisioning.HostServices;
 
 namespace Gantry.Worker.Provisioning;

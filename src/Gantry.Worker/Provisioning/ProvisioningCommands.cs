@@ -1,10 +1,10 @@
 using Gantry.Model.Provisioning;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Commands;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Swarm;
 using Gantry.Worker.Provisioning.HostServices;
-using static Gantry.Model.Wire.NodeCommand;
+using static Gantry.Wire.NodeCommand;
 
 namespace Gantry.Worker.Provisioning;
 

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 
 namespace Gantry.Worker.Provisioning;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
 using Gantry.Model.Api;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Tasks;

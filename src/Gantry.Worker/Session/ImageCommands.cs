@@ -1,11 +1,11 @@
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Commands;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Tasks;
-using static Gantry.Model.Wire.NodeCommand;
+using static Gantry.Wire.NodeCommand;
 
 namespace Gantry.Worker.Session;
 

@@ -1,4 +1,4 @@
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Worker.Session;
 

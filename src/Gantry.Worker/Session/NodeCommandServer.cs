@@ -1,7 +1,7 @@
 using System.Text.Json;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Commands;
 using Microsoft.Extensions.Logging;
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using Gantry.Model.Api;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Tasks;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Usage;
 using Gantry.Worker.Tasks;

@@ -1,9 +1,9 @@
 using System.Formats.Tar;
 using System.Net.Sockets;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 using Gantry.Model.Ids;
 using Gantry.Model.Threading;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Commands;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;

@@ -5,7 +5,7 @@ using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes;
 using Gantry.Worker.Volumes.Backups;
 using Gantry.Worker.Volumes.Standbys;
-using static Gantry.Model.Wire.NodeCommand;
+using static Gantry.Wire.NodeCommand;
 
 namespace Gantry.Worker.Session;
 

@@ -1,6 +1,7 @@
+using Gantry.Host.Processes;
 using Gantry.Model.Nodes;
 using Gantry.Model.Threading;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Ingress;
 using Gantry.Worker.Networking;
@@ -179,7 +180,7 @@ internal sealed partial class WorkerSession(
         stateFiles.Save(context.Followed = new FollowedRevision(identity.Id, assignments.Term, assignments.Revision));
         var overall = _earlierVersions + _version;
         contact.RecordContact();
-        Model.Faults.Failpoint.Hit("worker.after-assignment");
+        Failpoint.Hit("worker.after-assignment");
 
         // Apply networks and other requirements before the tasks that need them.
         if (assignments.Networks is { } networks)
@@ -208,7 +209,7 @@ internal sealed partial class WorkerSession(
             await Task.WhenAny(context.Outbox.WaitForUrgentReportAsync(), Task.Delay(ReportInterval, time, ct));
             ct.ThrowIfCancellationRequested();
             var (reports, mark) = context.Outbox.TakePending();
-            Model.Faults.Failpoint.Hit("worker.before-report");
+            Failpoint.Hit("worker.before-report");
             await managerClient.ReportAsync(new TaskStatusReport(identity.Id, _term, reports), ct);
             context.Outbox.Acknowledge(mark);
         }

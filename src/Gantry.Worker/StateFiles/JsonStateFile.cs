@@ -1,7 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using System.Threading.Channels;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Worker.StateFiles;

@@ -1,6 +1,6 @@
 using System.Net;
 using System.Text.Json.Serialization;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Networking;
 

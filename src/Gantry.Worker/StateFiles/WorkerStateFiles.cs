@@ -1,4 +1,4 @@
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Networking;
 using Microsoft.Extensions.Hosting;

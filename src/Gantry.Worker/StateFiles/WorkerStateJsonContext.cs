@@ -1,5 +1,5 @@
 using System.Text.Json.Serialization;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 
 namespace Gantry.Worker.StateFiles;

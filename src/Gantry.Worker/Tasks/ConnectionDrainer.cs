@@ -1,4 +1,4 @@
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker.Mapping;
 
 namespace Gantry.Worker.Tasks;

@@ -1,5 +1,5 @@
 using Gantry.Model.Services;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Microsoft.Extensions.Logging;

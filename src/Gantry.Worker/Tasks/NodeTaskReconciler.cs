@@ -2,7 +2,7 @@ using System.Net;
 using System.Threading.Channels;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;

@@ -1,9 +1,9 @@
-using Gantry.Model.Faults;
+using Gantry.Host.Processes;
 using Gantry.Model.Images;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;

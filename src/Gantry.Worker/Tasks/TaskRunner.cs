@@ -1,8 +1,8 @@
-using Gantry.Model.Faults;
+using Gantry.Host.Processes;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
 using Gantry.Model.Threading;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Probes;

@@ -1,5 +1,5 @@
 using Gantry.Model.Ids;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Worker.Tasks;
 

@@ -1,5 +1,6 @@
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
+using Gantry.Wire;
 
 namespace Gantry.Worker.Tasks;
 
@@ -10,7 +11,7 @@ namespace Gantry.Worker.Tasks;
 /// <param name="Address">The address at which others reach this node.</param>
 internal sealed record WorkerIdentity(NodeId Id, string Name, string Address)
 {
-    /// <inheritdoc cref="Model.Wire.WorkerHello.Process"/>
+    /// <inheritdoc cref="WorkerHello.Process"/>
     public string? Process { get; init; }
 
     /// <summary>Null if WireGuard is not installed.</summary>

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Worker.Upgrades;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 using Gantry.Model.Ids;
 using Gantry.Model.Volumes;
 using Gantry.Worker.Volumes.Files;

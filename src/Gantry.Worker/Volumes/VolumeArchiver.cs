@@ -1,6 +1,7 @@
 using System.Formats.Tar;
+using Gantry.Host.Files;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Volumes.Files;

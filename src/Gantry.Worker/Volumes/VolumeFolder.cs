@@ -1,8 +1,8 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Volumes.Files;
 

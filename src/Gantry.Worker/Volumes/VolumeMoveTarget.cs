@@ -1,6 +1,6 @@
-using Gantry.Model.Faults;
+using Gantry.Host.Processes;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Volumes.Files;
 

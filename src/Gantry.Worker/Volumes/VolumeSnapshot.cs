@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
+using Gantry.Host.Files;
+using Gantry.Host.Restic;
 using Gantry.Model.Api;
-using Gantry.Model.Backups.Restic;
-using Gantry.Model.Files;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Volumes.Files;

@@ -1,4 +1,4 @@
-using Gantry.Model.Faults;
+using Gantry.Host.Processes;
 using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Volumes;

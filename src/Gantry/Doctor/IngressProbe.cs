@@ -1,4 +1,4 @@
-using Gantry.Model.Ingress;
+using Gantry.Host.Files;
 
 namespace Gantry.Doctor;
 

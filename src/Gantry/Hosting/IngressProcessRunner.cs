@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Net;
 using Gantry.Cli.Output;
+using Gantry.Host.Files;
 using Gantry.Ingress.Hosting;
-using Gantry.Model.Ingress;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Hosting;

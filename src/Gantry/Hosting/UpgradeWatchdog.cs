@@ -3,7 +3,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Text;
 using Gantry.Cli.Output;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 using Gantry.Worker.Upgrades;
 using Microsoft.Extensions.Logging;
 

@@ -1,5 +1,5 @@
 using Gantry.ClusterTests.Testing;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 
 namespace Gantry.ClusterTests.Hosts;
 

@@ -1,5 +1,5 @@
 using Gantry.ClusterTests.Testing;
-using Gantry.Model.Faults;
+using Gantry.Host.Processes;
 
 namespace Gantry.ClusterTests.Hosts;
 

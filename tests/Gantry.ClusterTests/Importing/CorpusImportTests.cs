@@ -6,8 +6,8 @@ using Gantry.ClusterTests.Testing;
 using Gantry.Compose;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
 using Gantry.Tests.Compose;
+using Gantry.Wire;
 
 namespace Gantry.ClusterTests.Importing;
 

@@ -1,7 +1,7 @@
 using Gantry.ClusterTests.Faults;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
-using Gantry.Model.Ingress;
+using Gantry.Host.Files;
 
 namespace Gantry.ClusterTests.Ingress;
 

@@ -1,6 +1,7 @@
 using System.Diagnostics;
+using Gantry.Host.Files;
 using Gantry.Model.Ingress;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.ClusterTests.Ingress;
 

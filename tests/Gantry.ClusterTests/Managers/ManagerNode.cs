@@ -2,8 +2,8 @@ using System.Text.Json;
 using Gantry.Client.Routes;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
+using Gantry.Host.Processes;
 using Gantry.Model.Api;
-using Gantry.Model.Faults;
 
 namespace Gantry.ClusterTests.Managers;
 

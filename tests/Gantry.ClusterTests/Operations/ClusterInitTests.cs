@@ -1,7 +1,7 @@
 using Gantry.Cli.Output;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 
 namespace Gantry.ClusterTests.Operations;
 

@@ -6,7 +6,7 @@ using System.Text.Json;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.ClusterTests.Operations;
 

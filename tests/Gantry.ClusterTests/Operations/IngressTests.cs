@@ -6,7 +6,7 @@ using System.Text;
 using Gantry.Cli.Output;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
-using Gantry.Model.Ingress;
+using Gantry.Host.Files;
 
 namespace Gantry.ClusterTests.Operations;
 

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 
 namespace Gantry.ClusterTests.Packaging;
 

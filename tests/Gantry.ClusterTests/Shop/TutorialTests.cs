@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 
 namespace Gantry.ClusterTests.Shop;
 

@@ -1,7 +1,7 @@
 using Gantry.Cli.Client;
 using Gantry.DockerTests.Testing;
+using Gantry.Host.Processes;
 using Gantry.Model.Api;
-using Gantry.Model.Faults;
 using Gantry.Model.Ids;
 using Gantry.Worker.Tasks;
 

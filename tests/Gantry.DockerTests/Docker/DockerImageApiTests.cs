@@ -1,6 +1,7 @@
 using System.Net;
 using Gantry.DockerTests.Testing;
-using Gantry.Model.Wire;
+using Gantry.Host.Streams;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 
 namespace Gantry.DockerTests.Docker;

@@ -1,5 +1,5 @@
 using Gantry.DockerTests.Testing;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 using Gantry.Worker.Networking;
 
 namespace Gantry.DockerTests.Networking;

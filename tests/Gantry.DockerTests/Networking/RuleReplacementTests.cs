@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Net;
 using Gantry.DockerTests.Testing;
-using Gantry.Model.Wire;
 using Gantry.Tests.Testing;
+using Gantry.Wire;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;
 

@@ -1,8 +1,9 @@
 using System.Text;
 using System.Text.Json;
 using Gantry.DockerTests.Testing;
+using Gantry.Host.Streams;
 using Gantry.Model.Api;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Session;
 
 namespace Gantry.DockerTests.Session;

@@ -1,7 +1,7 @@
 using Gantry.DockerTests.Testing;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Tasks;
 
 namespace Gantry.DockerTests.Session;

@@ -4,7 +4,7 @@ using Gantry.DockerTests.Testing;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Session;
 
 namespace Gantry.DockerTests.Session;

@@ -1,7 +1,7 @@
 using Gantry.Compose;
 using Gantry.Compose.Mapping;
 using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Tests.Compose;
 

@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using Gantry.Compose;
 using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Tests.Compose;
 

@@ -5,12 +5,14 @@ using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Tests.Domain;
 
 public sealed class JsonWithoutDefaultsTests
 {
+    private static readonly Assembly[] Assemblies = [typeof(ServiceSpec).Assembly, typeof(Assignments).Assembly];
+
     [Fact]
     public void Nondefault_values_survive_a_round_trip()
     {
@@ -166,17 +168,16 @@ public sealed class JsonWithoutDefaultsTests
     {
         if (!found.Add(type))
             return;
-        var members =
-            type.Assembly == typeof(ServiceSpec).Assembly
-                ? type.GetProperties().Select(p => p.PropertyType)
-                : type.GetGenericArguments();
+        var members = Assemblies.Contains(type.Assembly)
+            ? type.GetProperties().Select(p => p.PropertyType)
+            : type.GetGenericArguments();
         foreach (var member in members)
             AddReachableTypes(member, found);
     }
 
     private static IEnumerable<Type> SampleObjects() =>
-        typeof(ServiceSpec)
-            .Assembly.GetTypes()
+        Assemblies
+            .SelectMany(assembly => assembly.GetTypes())
             .Where(t =>
                 t is { IsPublic: true, IsAbstract: false, IsGenericTypeDefinition: false }
                 && t.GetMethod("<Clone>$") is not null

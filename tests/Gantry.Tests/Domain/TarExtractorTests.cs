@@ -1,5 +1,5 @@
 using System.Formats.Tar;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 
 namespace Gantry.Tests.Domain;
 

@@ -1,11 +1,11 @@
 using Gantry.Backup.Storage;
+using Gantry.Host.Restic;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Hosting;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
-using Gantry.Model.Backups.Restic;
 
 namespace Gantry.Tests.Manager;
 

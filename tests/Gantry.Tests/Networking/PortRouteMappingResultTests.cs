@@ -1,7 +1,7 @@
 using System.Net;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Networking;
 
 namespace Gantry.Tests.Networking;

@@ -26,8 +26,8 @@ using Gantry.Model.Services;
 using Gantry.Model.Settings;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
 using Gantry.Tests.Testing;
+using Gantry.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Scenarios;

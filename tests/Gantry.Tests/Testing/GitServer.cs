@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Net;
 using System.Text;
-using Gantry.Model.Files;
-using Gantry.Model.Threading;
+using Gantry.Host.Files;
+using Gantry.Host.Processes;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;

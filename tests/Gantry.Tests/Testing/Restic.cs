@@ -1,6 +1,6 @@
 using System.Diagnostics;
-using Gantry.Model.Backups.Restic;
-using Gantry.Model.Threading;
+using Gantry.Host.Processes;
+using Gantry.Host.Restic;
 
 namespace Gantry.Tests.Testing;
 

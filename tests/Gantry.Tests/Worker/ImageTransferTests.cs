@@ -1,9 +1,10 @@
 using System.Formats.Tar;
 using System.IO.Pipelines;
+using Gantry.Host.Streams;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
-using Gantry.Model.Wire;
 using Gantry.Tests.Worker.Docker.Simulated;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 
 namespace Gantry.Tests.Worker;

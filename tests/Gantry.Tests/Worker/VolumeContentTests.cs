@@ -1,7 +1,9 @@
 using System.Formats.Tar;
+using Gantry.Host.Files;
+using Gantry.Host.Streams;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
 using Gantry.Tests.Worker.Docker.Simulated;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 
 namespace Gantry.Tests.Worker;

@@ -1,5 +1,5 @@
 using Gantry.Model.Events;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Session.Https;
 using Microsoft.Extensions.Logging.Abstractions;
 

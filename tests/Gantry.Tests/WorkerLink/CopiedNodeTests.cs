@@ -1,6 +1,6 @@
 using Gantry.Model.Events;
-using Gantry.Model.Wire;
 using Gantry.Tests.Testing;
+using Gantry.Wire;
 using Gantry.Worker.Session.Https;
 
 namespace Gantry.Tests.WorkerLink;

@@ -1,8 +1,9 @@
 using System.IO.Pipelines;
 using System.Text;
+using Gantry.Host.Streams;
 using Gantry.Model.Settings;
-using Gantry.Model.Wire;
 using Gantry.Tests.Testing;
+using Gantry.Wire;
 using Gantry.Worker.Session.Https;
 
 namespace Gantry.Tests.WorkerLink;

@@ -4,8 +4,8 @@ using Gantry.Manager.Changes;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
-using Gantry.Model.Wire;
 using Gantry.Tests.Testing;
+using Gantry.Wire;
 using Gantry.Worker.Session.Https;
 
 namespace Gantry.Tests.WorkerLink;

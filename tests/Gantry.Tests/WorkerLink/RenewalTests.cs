@@ -1,7 +1,7 @@
 using System.Net.NetworkInformation;
-using Gantry.Model.Wire;
 using Gantry.Tests.Testing;
 using Gantry.Tests.Worker;
+using Gantry.Wire;
 using Gantry.Worker.Session.Https;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -4,7 +4,7 @@ using System.Text.Encodings.Web;
 using System.Text.Json;
 using System.Text.Json.Nodes;
 using System.Text.Json.Serialization;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Tests.WorkerLink;
 

@@ -6,7 +6,7 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Tests.WorkerLink;
 

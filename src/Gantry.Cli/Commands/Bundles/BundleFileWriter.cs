@@ -3,7 +3,7 @@ using System.IO.Compression;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 
 namespace Gantry.Cli.Commands.Bundles;
 

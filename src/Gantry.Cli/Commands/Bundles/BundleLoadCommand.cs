@@ -6,7 +6,7 @@ using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Images;
 using Gantry.Model.Services;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Cli.Commands.Bundles;
 

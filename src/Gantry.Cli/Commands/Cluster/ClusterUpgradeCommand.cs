@@ -7,7 +7,7 @@ using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Threading;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Cli.Commands.Cluster;
 

@@ -1,6 +1,6 @@
 using Gantry.Cli.Output;
+using Gantry.Host.Files;
 using Gantry.Model.Api;
-using Gantry.Model.Files;
 
 namespace Gantry.Cli.Commands.Imports;
 

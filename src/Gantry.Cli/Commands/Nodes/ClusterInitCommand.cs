@@ -6,8 +6,8 @@ using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Output;
 using Gantry.Cli.Remote;
 using Gantry.Client.Routes;
+using Gantry.Host.Files;
 using Gantry.Model.Api;
-using Gantry.Model.Files;
 
 namespace Gantry.Cli.Commands.Nodes;
 

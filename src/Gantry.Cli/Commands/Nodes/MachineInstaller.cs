@@ -1,8 +1,8 @@
 using System.Text;
 using Gantry.Cli.Output;
 using Gantry.Cli.Remote;
+using Gantry.Host.Files;
 using Gantry.Model.Api;
-using Gantry.Model.Files;
 
 namespace Gantry.Cli.Commands.Nodes;
 

@@ -3,7 +3,7 @@ using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Output;
 using Gantry.Cli.Remote;
 using Gantry.Client.Routes;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 
 namespace Gantry.Cli.Commands.Nodes;
 

@@ -6,7 +6,7 @@ using Gantry.Client.Routes;
 using Gantry.Compose;
 using Gantry.Compose.Projects;
 using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Cli.Commands.Stacks;
 

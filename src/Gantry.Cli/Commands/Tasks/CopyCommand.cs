@@ -2,8 +2,8 @@ using System.CommandLine;
 using System.Formats.Tar;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
-using Gantry.Model.Files;
-using Gantry.Model.Wire;
+using Gantry.Host.Files;
+using Gantry.Wire;
 
 namespace Gantry.Cli.Commands.Tasks;
 

@@ -6,7 +6,8 @@ using System.Net.WebSockets;
 using Gantry.Cli.Output;
 using Gantry.Client;
 using Gantry.Client.Routes;
-using Gantry.Model.Wire;
+using Gantry.Host.Streams;
+using Gantry.Wire;
 
 namespace Gantry.Cli.Commands.Tasks;
 

@@ -3,7 +3,7 @@ using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Client;
 using Gantry.Client.Routes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Cli.Commands.Tasks;
 

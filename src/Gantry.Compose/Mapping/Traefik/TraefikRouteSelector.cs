@@ -1,5 +1,5 @@
 using Gantry.Model.Ingress;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Compose.Mapping.Traefik;
 

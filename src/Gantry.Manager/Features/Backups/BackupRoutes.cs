@@ -1,12 +1,12 @@
 using Gantry.Backup;
 using Gantry.Client.Routes;
+using Gantry.Host.Restic;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Backups.Repositories;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
-using Gantry.Model.Backups.Restic;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Backups;

@@ -1,7 +1,7 @@
 using System.IO.Compression;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Events;
 

@@ -4,7 +4,7 @@ using Gantry.Manager.BlobStorage;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Images;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Images;
 

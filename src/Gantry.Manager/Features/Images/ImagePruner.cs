@@ -3,7 +3,7 @@ using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Images;
 

@@ -5,7 +5,7 @@ using Gantry.Model.Events;
 using Gantry.Model.Images;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Images;
 

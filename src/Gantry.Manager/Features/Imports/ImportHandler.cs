@@ -8,7 +8,7 @@ using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Model.Api;
 using Gantry.Model.Importing;
 using Gantry.Model.NodeOperations;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Imports;
 

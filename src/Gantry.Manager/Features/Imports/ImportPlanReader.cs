@@ -8,7 +8,7 @@ using Gantry.Model.Importing;
 using Gantry.Model.Json;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Imports;
 

@@ -9,7 +9,7 @@ using Gantry.Manager.Features.Standalone;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Secrets;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Imports;
 

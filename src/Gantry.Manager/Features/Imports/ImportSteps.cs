@@ -2,7 +2,7 @@ using Gantry.Compose.Importing;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Model.Ids;
 using Gantry.Model.Importing;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Imports;
 

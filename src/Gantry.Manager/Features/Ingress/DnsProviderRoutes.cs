@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Gantry.Client.Routes;
+using Gantry.Host.Files;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
@@ -7,7 +8,6 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Certificates;
 using Gantry.Model.Events;
-using Gantry.Model.Files;
 using Gantry.Model.Ingress;
 
 namespace Gantry.Manager.Features.Ingress;

@@ -1,11 +1,11 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
 using System.Text.Json;
+using Gantry.Host.Files;
+using Gantry.Host.Processes;
 using Gantry.Manager.Crypto;
 using Gantry.Model.Api;
 using Gantry.Model.Certificates;
-using Gantry.Model.Files;
-using Gantry.Model.Threading;
 
 namespace Gantry.Manager.Features.Ingress;
 

@@ -1,9 +1,9 @@
+using Gantry.Host.Processes;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;
 using Gantry.Manager.Transport;
 using Gantry.Model.Events;
-using Gantry.Model.Faults;
 using Gantry.Model.Managers;
 using Microsoft.Extensions.Logging;
 

@@ -1,7 +1,7 @@
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Networks;
 

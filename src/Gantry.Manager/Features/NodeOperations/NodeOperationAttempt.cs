@@ -3,7 +3,7 @@ using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.NodeOperations;
 

@@ -5,7 +5,7 @@ using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.NodeOperations;

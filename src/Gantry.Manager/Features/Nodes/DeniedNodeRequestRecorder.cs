@@ -1,7 +1,7 @@
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Nodes;

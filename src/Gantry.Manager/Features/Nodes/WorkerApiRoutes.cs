@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Net.Mime;
+using Gantry.Host.Streams;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
@@ -8,7 +9,7 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
 using Gantry.Model.Managers;
 using Gantry.Model.Secrets;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core.Features;

@@ -2,7 +2,7 @@ using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.NodeCalls;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Provisioning;
 

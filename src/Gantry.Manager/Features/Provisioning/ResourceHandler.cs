@@ -2,7 +2,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Provisioning;
 

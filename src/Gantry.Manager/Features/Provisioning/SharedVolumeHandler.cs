@@ -6,7 +6,7 @@ using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Provisioning;
 

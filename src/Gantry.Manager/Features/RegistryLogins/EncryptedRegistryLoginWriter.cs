@@ -2,7 +2,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Model.Registries;
 using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.RegistryLogins;
 

@@ -7,7 +7,7 @@ using Gantry.Model.Events;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Registries;
 using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.RegistryLogins;
 

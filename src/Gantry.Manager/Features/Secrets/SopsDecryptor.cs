@@ -1,13 +1,13 @@
 using System.Diagnostics;
 using System.Text;
 using Gantry.Compose;
+using Gantry.Host.Files;
+using Gantry.Host.Processes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
-using Gantry.Model.Files;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
-using Gantry.Model.Threading;
 
 namespace Gantry.Manager.Features.Secrets;
 

@@ -11,6 +11,7 @@ using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Images;
 using Gantry.Model.Services;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Services;
 
@@ -207,5 +208,5 @@ internal sealed class UpdateServiceOperation(
     }
 
     private static bool IsSame(Service service, Service next) =>
-        Model.Wire.CanonicalJson.ComputeHash(service.Spec) == Model.Wire.CanonicalJson.ComputeHash(next.Spec);
+        CanonicalJson.ComputeHash(service.Spec) == CanonicalJson.ComputeHash(next.Spec);
 }

@@ -1,5 +1,5 @@
 using System.Formats.Tar;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 using Gantry.Model.Sources;
 
 namespace Gantry.Manager.Features.Sources;

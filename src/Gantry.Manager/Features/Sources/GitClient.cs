@@ -1,8 +1,8 @@
 using System.Diagnostics;
 using System.Text;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
+using Gantry.Host.Processes;
 using Gantry.Model.Sources;
-using Gantry.Model.Threading;
 
 namespace Gantry.Manager.Features.Sources;
 

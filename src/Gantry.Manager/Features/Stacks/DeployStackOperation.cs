@@ -20,7 +20,7 @@ using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Stacks;
 

@@ -4,7 +4,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Images;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Stacks;
 

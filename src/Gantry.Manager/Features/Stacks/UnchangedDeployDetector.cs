@@ -1,7 +1,7 @@
 using Gantry.Manager.State;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Stacks;
 

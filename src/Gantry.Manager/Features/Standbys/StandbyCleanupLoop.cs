@@ -4,7 +4,7 @@ using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Standbys;

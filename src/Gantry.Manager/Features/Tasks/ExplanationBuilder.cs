@@ -6,7 +6,6 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Tasks;

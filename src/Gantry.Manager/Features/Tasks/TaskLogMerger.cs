@@ -6,7 +6,6 @@ using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Tasks;
 using Gantry.Model.Threading;
-using Gantry.Model.Wire;
 
 namespace Gantry.Manager.Features.Tasks;
 

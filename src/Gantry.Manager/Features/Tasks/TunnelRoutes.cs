@@ -3,6 +3,7 @@ using System.Globalization;
 using System.Net.WebSockets;
 using Gantry.Client;
 using Gantry.Client.Routes;
+using Gantry.Host.Streams;
 using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
@@ -11,7 +12,7 @@ using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Tasks;

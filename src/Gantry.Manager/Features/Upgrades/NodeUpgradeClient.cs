@@ -2,7 +2,7 @@ using System.IO.Pipelines;
 using Gantry.Manager.NodeCalls;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Upgrades;
 

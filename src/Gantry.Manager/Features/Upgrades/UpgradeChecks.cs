@@ -3,7 +3,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Upgrades;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Upgrades;
 

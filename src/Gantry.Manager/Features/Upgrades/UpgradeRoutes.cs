@@ -9,7 +9,7 @@ using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Upgrades;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Microsoft.AspNetCore.Http;
 
 namespace Gantry.Manager.Features.Upgrades;

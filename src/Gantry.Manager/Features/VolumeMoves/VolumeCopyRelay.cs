@@ -1,8 +1,8 @@
+using Gantry.Host.Processes;
 using Gantry.Manager.NodeCalls;
-using Gantry.Model.Faults;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.VolumeMoves;
 

@@ -1,14 +1,14 @@
+using Gantry.Host.Processes;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
-using Gantry.Model.Faults;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.VolumeMoves;
 

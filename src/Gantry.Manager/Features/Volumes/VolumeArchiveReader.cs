@@ -2,7 +2,7 @@ using Gantry.Manager.NodeCalls;
 using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Volumes;
 

@@ -1,6 +1,6 @@
 using Gantry.Manager.NodeCalls;
 using Gantry.Model.Api;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Volumes;
 

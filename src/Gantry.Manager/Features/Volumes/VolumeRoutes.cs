@@ -3,7 +3,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Provisioning;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Volumes;
 

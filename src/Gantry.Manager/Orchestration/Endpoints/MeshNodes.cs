@@ -2,7 +2,7 @@ using Gantry.Manager.State;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Orchestration.Endpoints;
 

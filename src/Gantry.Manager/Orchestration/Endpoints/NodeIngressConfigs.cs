@@ -4,7 +4,7 @@ using Gantry.Model.Ids;
 using Gantry.Model.Ingress;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Orchestration.Endpoints;
 

@@ -1,8 +1,8 @@
+using Gantry.Host.Processes;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Orchestration.Reconcile;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
-using Gantry.Model.Faults;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Orchestration.Planning;

@@ -4,7 +4,7 @@ using System.Text.Json.Nodes;
 using Gantry.Model.Networks;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Orchestration.Planning;
 

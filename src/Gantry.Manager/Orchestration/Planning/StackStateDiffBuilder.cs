@@ -9,6 +9,7 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Orchestration.Planning;
 
@@ -324,10 +325,10 @@ internal static class StackStateDiffBuilder
         state.FindStack(stack) is { } found ? state.FindStackRevision(stack, found.AppliedRevision) : null;
 
     private static bool IsSameNetwork(NetworkSpec one, NetworkSpec other) =>
-        Model.Wire.JsonWithoutDefaults.Write(one) == Model.Wire.JsonWithoutDefaults.Write(other);
+        JsonWithoutDefaults.Write(one) == JsonWithoutDefaults.Write(other);
 
     private static bool IsSameVolume(VolumeSpec one, VolumeSpec other) =>
-        Model.Wire.JsonWithoutDefaults.Write(one) == Model.Wire.JsonWithoutDefaults.Write(other);
+        JsonWithoutDefaults.Write(one) == JsonWithoutDefaults.Write(other);
 
     private static IEnumerable<PlannedResourceChange> DiffResources<T>(
         IReadOnlyList<T> old,

@@ -1,9 +1,9 @@
 using System.Runtime.CompilerServices;
 using Etcdserverpb;
+using Gantry.Host.Processes;
 using Gantry.Manager.State.Tables;
 using Gantry.Model.Events;
-using Gantry.Model.Faults;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Google.Protobuf;
 using Mvccpb;
 

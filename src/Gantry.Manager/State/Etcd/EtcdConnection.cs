@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using Etcdserverpb;
-using Gantry.Model.Wire;
+using Gantry.Host.Streams;
 using Grpc.Core;
 using Grpc.Net.Client;
 

@@ -1,5 +1,5 @@
 using System.Text.Json;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 
 namespace Gantry.Manager.State.Etcd;
 

@@ -1,5 +1,5 @@
 using Gantry.Model.Events;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Microsoft.Data.Sqlite;
 
 namespace Gantry.Manager.State.Sqlite;

@@ -25,7 +25,7 @@ using Gantry.Model.Tasks;
 using Gantry.Model.Upgrades;
 using Gantry.Model.Users;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.State.Tables;
 

@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
+using Gantry.Host.Streams;
 using Gantry.Model.Api;
-using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

@@ -3,7 +3,7 @@ using Gantry.Model.Importing;
 using Gantry.Model.NodeOperations;
 using Gantry.Worker.Commands;
 using Gantry.Worker.Volumes;
-using static Gantry.Model.Wire.NodeCommand;
+using static Gantry.Wire.NodeCommand;
 
 namespace Gantry.Worker.Docker.Imports;
 

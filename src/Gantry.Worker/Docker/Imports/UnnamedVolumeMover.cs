@@ -4,7 +4,7 @@ using Gantry.Model.Json;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Volumes;
 using Gantry.Worker.Volumes.Files;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Gantry.Model.Services;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Docker.Mapping;

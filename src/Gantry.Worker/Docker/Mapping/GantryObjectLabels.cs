@@ -1,6 +1,6 @@
 using Gantry.Model.Ids;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Worker.Docker.Mapping;
 

@@ -2,7 +2,7 @@ using System.Text.Json.Nodes;
 using Gantry.Model.Json;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Provisioning;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Worker.Docker.Swarm;
 

@@ -1,5 +1,5 @@
 using System.Net;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Worker.Networking.Mesh;
 

@@ -2,7 +2,7 @@ using System.Net;
 using System.Text;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Worker.Networking.Mesh;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text;
 using Gantry.Model.Networks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Dns;
 
 namespace Gantry.Worker.Networking.Mesh;

@@ -2,7 +2,7 @@ using System.Net;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Threading;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 
 namespace Gantry.Worker.Provisioning.HostServices;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics;
+using Gantry.Host.Processes;
 using Gantry.Model.NodeOperations;
-using Gantry.Model.Threading;
 using Gantry.Worker.Networking;
 
 namespace Gantry.Worker.Provisioning.HostServices;

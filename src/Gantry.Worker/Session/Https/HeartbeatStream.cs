@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using Gantry.Model.Ids;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Worker.Session.Https;
 

@@ -1,5 +1,5 @@
 using Gantry.Model.Managers;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Worker.Session.Https;
 

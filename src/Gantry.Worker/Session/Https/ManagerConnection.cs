@@ -4,7 +4,7 @@ using System.Security.Authentication;
 using System.Text;
 using System.Text.Json;
 using Gantry.Model.Managers;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Worker.Session.Https;
 

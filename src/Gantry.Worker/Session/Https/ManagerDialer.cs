@@ -1,8 +1,8 @@
 using System.Net;
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
+using Gantry.Host.Streams;
 using Gantry.Model.Threading;
-using Gantry.Model.Wire;
 
 namespace Gantry.Worker.Session.Https;
 

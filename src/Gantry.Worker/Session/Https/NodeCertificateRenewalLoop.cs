@@ -1,4 +1,4 @@
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 

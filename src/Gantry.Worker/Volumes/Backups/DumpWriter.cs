@@ -1,7 +1,7 @@
 using System.Text;
+using Gantry.Host.Files;
 using Gantry.Model.Backups;
-using Gantry.Model.Files;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 

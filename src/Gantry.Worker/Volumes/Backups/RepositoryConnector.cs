@@ -1,9 +1,9 @@
 using System.Net.Sockets;
+using Gantry.Host.Files;
+using Gantry.Host.Restic;
+using Gantry.Host.Streams;
 using Gantry.Model.Backups;
-using Gantry.Model.Backups.Restic;
-using Gantry.Model.Files;
 using Gantry.Model.Ids;
-using Gantry.Model.Wire;
 
 namespace Gantry.Worker.Volumes.Backups;
 

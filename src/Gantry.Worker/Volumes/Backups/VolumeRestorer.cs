@@ -1,9 +1,9 @@
 using System.Text;
-using Gantry.Model.Backups.Restic;
-using Gantry.Model.Faults;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
+using Gantry.Host.Processes;
+using Gantry.Host.Restic;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes.Files;

@@ -1,7 +1,7 @@
+using Gantry.Host.Files;
+using Gantry.Host.Restic;
 using Gantry.Model.Backups;
-using Gantry.Model.Backups.Restic;
-using Gantry.Model.Files;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes.Files;

@@ -1,5 +1,5 @@
 using System.IO.Pipelines;
-using Gantry.Model.Wire;
+using Gantry.Host.Streams;
 
 namespace Gantry.Worker.Volumes.Files;
 

@@ -1,5 +1,5 @@
 using System.Text;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 
 namespace Gantry.Worker.Volumes.Files;
 

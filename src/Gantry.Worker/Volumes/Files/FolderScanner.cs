@@ -1,4 +1,4 @@
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Worker.Volumes.Files;

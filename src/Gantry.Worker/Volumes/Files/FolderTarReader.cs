@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Text;
-using Gantry.Model.Files;
-using Gantry.Model.Volumes;
+using Gantry.Host.Files;
 
 namespace Gantry.Worker.Volumes.Files;
 

@@ -1,8 +1,7 @@
 using System.Globalization;
 using System.IO.Pipelines;
 using System.Text;
-using Gantry.Model.Files;
-using Gantry.Model.Volumes;
+using Gantry.Host.Files;
 using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Worker.Volumes.Files;

@@ -1,3 +1,5 @@
+using Gantry.Host.Restic;
+
 namespace Gantry.Worker.Volumes.Files;
 
 /// <summary>A new folder that only its owner can enter. Disposing it deletes it, whatever a container has put there.</summary>
@@ -13,7 +15,7 @@ internal sealed class ScratchFolder(string parent) : IDisposable
             .FullName;
 
     /// <summary>Where the files of a volume go.</summary>
-    public string DataPath => $"{Path}/{Model.Backups.Restic.ResticClient.DataFolder}";
+    public string DataPath => $"{Path}/{ResticClient.DataFolder}";
 
     /// <summary>Deletes a file or folder with everything in it, if it exists.</summary>
     public static void Delete(string path)

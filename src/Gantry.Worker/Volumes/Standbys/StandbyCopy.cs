@@ -1,7 +1,7 @@
 using System.Globalization;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.Volumes.Standbys;

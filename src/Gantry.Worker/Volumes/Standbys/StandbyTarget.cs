@@ -1,7 +1,7 @@
-using Gantry.Model.Faults;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
+using Gantry.Host.Processes;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.Volumes.Standbys;

@@ -2,7 +2,7 @@ using System.Diagnostics;
 using System.IO.MemoryMappedFiles;
 using System.Security.Cryptography;
 using Gantry.Cli.Output;
-using Gantry.Model.Threading;
+using Gantry.Host.Processes;
 using Gantry.Tests.Cluster.Simulation;
 using Gantry.Tests.Testing;
 

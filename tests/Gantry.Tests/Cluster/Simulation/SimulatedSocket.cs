@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
+using Gantry.Host.Streams;
 using Gantry.Model.Threading;
-using Gantry.Model.Wire;
 using Microsoft.AspNetCore.Connections;
 
 namespace Gantry.Tests.Cluster.Simulation;

@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
 using Gantry.Cli.Output;
+using Gantry.Host.Streams;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
-using Gantry.Model.Wire;
 using Gantry.Tests.Cluster.Simulation;
 
 namespace Gantry.Tests.Cluster.Sources;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Gantry.Cli.Output;
-using Gantry.Model.Files;
-using Gantry.Model.Threading;
+using Gantry.Host.Files;
+using Gantry.Host.Processes;
 using Gantry.Tests.Cluster.Simulation;
 using Gantry.Tests.Testing;
 

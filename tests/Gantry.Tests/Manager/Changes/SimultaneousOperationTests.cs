@@ -16,9 +16,9 @@ using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Secrets;
 using Gantry.Model.Users;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.State;
 using Gantry.Tests.Manager.Transport;
+using Gantry.Wire;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -6,9 +6,9 @@ using Gantry.Manager.State.Memory;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Settings;
-using Gantry.Model.Wire;
 using Gantry.Nodes.Workers;
 using Gantry.Tests.Testing;
+using Gantry.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Manager.Dispatch;

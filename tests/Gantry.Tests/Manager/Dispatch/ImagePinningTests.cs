@@ -2,7 +2,7 @@ using Gantry.Manager.Dispatch;
 using Gantry.Manager.Orchestration.Reconcile.Rollouts;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.Manager.Dispatch;

@@ -1,3 +1,4 @@
+using Gantry.Host.Streams;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.State;
@@ -6,10 +7,10 @@ using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
 using Gantry.Tests.Testing;
 using Gantry.Tests.Worker;
+using Gantry.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 

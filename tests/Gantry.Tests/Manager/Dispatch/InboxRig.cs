@@ -5,8 +5,8 @@ using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
 using Gantry.Tests.Testing;
+using Gantry.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 

@@ -5,8 +5,8 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
 using Gantry.Tests.Testing;
+using Gantry.Wire;
 using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.Manager.Dispatch;

@@ -1,5 +1,6 @@
+using Gantry.Host.Streams;
 using Gantry.Manager.Dispatch;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Tests.Manager.Dispatch;
 

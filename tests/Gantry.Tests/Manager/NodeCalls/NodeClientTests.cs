@@ -1,9 +1,10 @@
 using System.Net;
 using Gantry.Client.Routes;
+using Gantry.Host.Streams;
 using Gantry.Model.Nodes;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
 using Gantry.Tests.Testing;
+using Gantry.Wire;
 
 namespace Gantry.Tests.Manager.NodeCalls;
 

@@ -1,6 +1,6 @@
 using Gantry.Manager.State;
 using Gantry.Model.Events;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Tests.Manager.State;
 

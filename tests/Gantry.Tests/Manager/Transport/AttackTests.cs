@@ -9,9 +9,9 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Users;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Features.Users;
 using Gantry.Tests.Testing;
+using Gantry.Wire;
 
 namespace Gantry.Tests.Manager.Transport;
 

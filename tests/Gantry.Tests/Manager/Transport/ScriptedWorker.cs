@@ -1,8 +1,9 @@
 using System.Text.Json;
+using Gantry.Host.Streams;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Tests.Manager.Transport;
 

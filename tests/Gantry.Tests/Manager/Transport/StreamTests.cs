@@ -4,10 +4,12 @@ using System.Net.WebSockets;
 using System.Text;
 using System.Text.Json;
 using Gantry.Client.Routes;
+using Gantry.Host.Streams;
 using Gantry.Manager.Transport.OpenApi;
 using Gantry.Model.Api;
-using Gantry.Model.Wire;
+using Gantry.Model.Tasks;
 using Gantry.Tests.Manager.Features.Users;
+using Gantry.Wire;
 
 namespace Gantry.Tests.Manager.Transport;
 

@@ -5,7 +5,7 @@ using System.Text.Json.Nodes;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 

@@ -1,5 +1,5 @@
 using System.Net.Sockets;
-using Gantry.Model.Files;
+using Gantry.Host.Files;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 

@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
-using Gantry.Model.Wire;
 using Gantry.Tests.Testing;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 
 namespace Gantry.Tests.Worker.Docker;

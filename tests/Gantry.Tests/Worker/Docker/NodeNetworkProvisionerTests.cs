@@ -2,7 +2,7 @@ using System.Net;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
@@ -383,7 +383,7 @@ public sealed class NodeNetworkProvisionerTests : IAsyncDisposable
 
     public ValueTask DisposeAsync() => _worker.DisposeAsync();
 
-    private static string Format(NetworkSpec spec) => Model.Wire.JsonWithoutDefaults.Write(spec);
+    private static string Format(NetworkSpec spec) => JsonWithoutDefaults.Write(spec);
 
     private static AssignedNetwork External(string name) => new(new NetworkSpec(name, External: true), null, null, []);
 

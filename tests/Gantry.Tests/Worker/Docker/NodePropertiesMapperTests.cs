@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using Gantry.Model.Nodes;
-using Gantry.Model.Wire;
 using Gantry.Tests.Cli;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 

@@ -1,8 +1,9 @@
 using System.Net;
+using Gantry.Host.Files;
 using Gantry.Model.Ingress;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.State;
 using Gantry.Tests.Testing;
+using Gantry.Wire;
 using Gantry.Worker.Ingress;
 using Microsoft.Extensions.Logging.Abstractions;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using Gantry.Model.Ingress;
 using Gantry.Model.Secrets;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Ingress;
 
 namespace Gantry.Tests.Worker.Ingress;

@@ -1,6 +1,6 @@
 using System.Net;
 using Gantry.Model.Ids;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Networking.Mesh;
 
 namespace Gantry.Tests.Worker.Networking;

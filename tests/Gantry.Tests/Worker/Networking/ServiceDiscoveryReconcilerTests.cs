@@ -1,8 +1,8 @@
 using System.Net;
 using Gantry.Model.Networks;
-using Gantry.Model.Wire;
 using Gantry.Nodes.Platform;
 using Gantry.Tests.Testing;
+using Gantry.Wire;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;

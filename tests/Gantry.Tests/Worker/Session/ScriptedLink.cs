@@ -3,7 +3,7 @@ using System.Threading.Channels;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Tests.Worker.Session;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using System.Text.Json;
 using Gantry.Model.Networks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Networking;

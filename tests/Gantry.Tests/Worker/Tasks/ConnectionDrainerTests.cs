@@ -1,5 +1,5 @@
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Tasks;
 
 namespace Gantry.Tests.Worker.Tasks;

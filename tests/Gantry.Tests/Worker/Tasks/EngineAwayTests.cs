@@ -1,7 +1,7 @@
 using Gantry.Model.Networks;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Tasks;
 using Microsoft.Extensions.Logging.Abstractions;

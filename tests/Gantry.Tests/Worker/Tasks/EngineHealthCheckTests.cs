@@ -1,7 +1,7 @@
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
 using Gantry.Tests.Worker.Docker.Simulated;
+using Gantry.Wire;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Tasks;

@@ -2,8 +2,8 @@ using System.Net;
 using System.Net.Sockets;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
 using Gantry.Tests.Worker.Docker.Simulated;
+using Gantry.Wire;
 using Gantry.Worker.Docker.Mapping;
 
 namespace Gantry.Tests.Worker.Tasks;

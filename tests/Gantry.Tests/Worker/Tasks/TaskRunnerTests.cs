@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
 using Gantry.Tests.Worker.Docker.Simulated;
+using Gantry.Wire;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
 

@@ -1,6 +1,6 @@
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Tasks;
 
 namespace Gantry.Tests.Worker.Tasks;

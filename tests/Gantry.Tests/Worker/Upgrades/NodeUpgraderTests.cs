@@ -1,5 +1,6 @@
+using Gantry.Host.Streams;
 using Gantry.Model.NodeOperations;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Commands;
 using Gantry.Worker.Upgrades;
 

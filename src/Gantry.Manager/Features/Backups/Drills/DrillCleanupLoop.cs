@@ -2,7 +2,7 @@ using Gantry.Manager.Leadership;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Model.NodeOperations;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Backups.Drills;

@@ -1,8 +1,8 @@
 using System.Globalization;
 using Gantry.Backup;
+using Gantry.Host.Restic;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
-using Gantry.Model.Backups.Restic;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;

@@ -1,8 +1,8 @@
 using System.Text;
 using System.Text.Json;
 using Gantry.Backup.Storage;
+using Gantry.Host.Restic;
 using Gantry.Model.Backups;
-using Gantry.Model.Backups.Restic;
 
 namespace Gantry.Manager.Features.Backups.Repositories;
 

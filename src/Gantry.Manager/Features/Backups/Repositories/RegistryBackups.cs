@@ -1,8 +1,8 @@
+using Gantry.Host.Restic;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Backups;
-using Gantry.Model.Backups.Restic;
 using Gantry.Model.Services;
 
 namespace Gantry.Manager.Features.Backups.Repositories;

@@ -4,15 +4,15 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using Gantry.Backup;
 using Gantry.Backup.Storage;
+using Gantry.Host.Restic;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Backups;
-using Gantry.Model.Backups.Restic;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 

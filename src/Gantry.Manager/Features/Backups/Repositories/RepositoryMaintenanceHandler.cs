@@ -1,9 +1,9 @@
 using Gantry.Backup;
+using Gantry.Host.Restic;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
-using Gantry.Model.Backups.Restic;
 using Gantry.Model.NodeOperations;
 
 namespace Gantry.Manager.Features.Backups.Repositories;

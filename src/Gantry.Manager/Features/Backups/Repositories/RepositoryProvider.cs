@@ -1,13 +1,13 @@
 using System.Security.Cryptography;
 using Gantry.Backup;
 using Gantry.Backup.Storage;
+using Gantry.Host.Restic;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Backups;
-using Gantry.Model.Backups.Restic;
 using Gantry.Model.Ids;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Backups.Repositories;
 

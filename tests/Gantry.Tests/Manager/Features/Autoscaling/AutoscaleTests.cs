@@ -7,8 +7,8 @@ using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
+using Gantry.Wire;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Tests.Manager.Features.Autoscaling;

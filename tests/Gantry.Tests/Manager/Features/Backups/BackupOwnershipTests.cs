@@ -1,6 +1,6 @@
+using Gantry.Host.Restic;
 using Gantry.Manager.Features.Backups.Repositories;
 using Gantry.Model.Backups;
-using Gantry.Model.Backups.Restic;
 using Gantry.Tests.Manager.State;
 
 namespace Gantry.Tests.Manager.Features.Backups;

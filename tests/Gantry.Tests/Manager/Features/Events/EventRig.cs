@@ -6,9 +6,9 @@ using Gantry.Manager.State.Sqlite;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.State;
 using Gantry.Tests.Testing;
+using Gantry.Wire;
 using Microsoft.Data.Sqlite;
 using Microsoft.Extensions.Logging.Abstractions;
 

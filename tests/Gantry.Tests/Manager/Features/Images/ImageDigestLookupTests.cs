@@ -2,10 +2,10 @@ using System.IO.Pipelines;
 using System.Threading.Channels;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Images;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Changes;
 using Gantry.Tests.Manager.Transport;
 using Gantry.Tests.Testing;
+using Gantry.Wire;
 using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.Manager.Features.Images;

@@ -1,7 +1,7 @@
 using Gantry.Model.Api;
 using Gantry.Model.Events;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
+using Gantry.Wire;
 
 namespace Gantry.Tests.Manager.Features.Images;
 

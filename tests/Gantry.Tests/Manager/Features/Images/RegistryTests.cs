@@ -16,11 +16,11 @@ using Gantry.Model.Registries;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
 using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
 using Gantry.Tests.Cli;
 using Gantry.Tests.Manager.Features.Users;
 using Gantry.Tests.Manager.Transport;
 using Gantry.Tests.Testing;
+using Gantry.Wire;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Tests.Manager.Features.Images;

@@ -5,8 +5,8 @@ using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Stacks;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
+using Gantry.Wire;
 
 namespace Gantry.Tests.Manager.Features.Images;
 

@@ -5,8 +5,8 @@ using Gantry.Manager.Leadership;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
+using Gantry.Wire;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Tests.Manager.Features.NodeOperations;

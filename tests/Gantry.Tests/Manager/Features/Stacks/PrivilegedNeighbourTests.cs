@@ -1,8 +1,8 @@
 using System.Net;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
+using Gantry.Wire;
 
 namespace Gantry.Tests.Manager.Features.Stacks;
 

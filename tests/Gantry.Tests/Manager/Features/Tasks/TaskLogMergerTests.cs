@@ -1,14 +1,15 @@
 using System.Text;
 using System.Text.Json;
+using Gantry.Host.Streams;
 using Gantry.Manager.Features.Tasks;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
 using Gantry.Tests.Testing;
+using Gantry.Wire;
 using Microsoft.Extensions.Logging.Abstractions;
 using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 

@@ -1,11 +1,12 @@
+using Gantry.Host.Streams;
 using Gantry.Manager.Features.Telemetry;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Changes;
 using Gantry.Tests.Manager.Transport;
 using Gantry.Tests.Testing;
+using Gantry.Wire;
 using SampleObjects = Gantry.Tests.Manager.State.SampleObjects;
 
 namespace Gantry.Tests.Manager.Features.Telemetry;

@@ -2,8 +2,8 @@ using System.Net;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
+using Gantry.Wire;
 
 namespace Gantry.Tests.Manager.Features.Telemetry;
 

@@ -5,8 +5,8 @@ using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
-using Gantry.Model.Wire;
 using Gantry.Tests.Manager.Transport;
+using Gantry.Wire;
 
 namespace Gantry.Tests.Manager.Features.Volumes;
 

@@ -1,4 +1,5 @@
-using Gantry.Model.Wire;
+using Gantry.Host.Streams;
+using Gantry.Wire;
 
 namespace Gantry.Tests.Worker.Docker.Simulated;
 

@@ -2,7 +2,7 @@ using System.Net;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
-using Gantry.Model.Wire;
+using Gantry.Wire;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Networking.Mesh;
 

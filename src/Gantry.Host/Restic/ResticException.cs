@@ -1,0 +1,12 @@
+namespace Gantry.Host.Restic;
+
+/// <summary>restic is missing, or has failed. The message says why.</summary>
+public sealed class ResticException(string message, int exitCode = 1) : IOException(message)
+{
+    /// <summary>A snapshot was made, but it lacks files that could not be read.</summary>
+    public bool IsIncomplete => exitCode == 3;
+
+    public bool IsLocked => exitCode == 11;
+
+    public bool IsWrongKey => exitCode == 12;
+}

@@ -1,7 +1,0 @@
-namespace Gantry.Model.Wire;
-
-/// <summary>All nodes between which containers reach each other, the receiver itself included.</summary>
-/// <param name="IsEncrypted">
-/// False: the nodes are on one trusted network, and route packets to each other's addresses.
-/// </param>
-public sealed record AssignedMesh(bool IsEncrypted, IReadOnlyList<MeshNode> Nodes);
