@@ -19,7 +19,7 @@ internal sealed partial class Http3Listener(
     IngressRuntimeFolder folder,
     TimeProvider time,
     ILogger log
-) : IDisposable
+)
 {
     /// <summary>How long open requests may continue once another process waits for the port.</summary>
     private static readonly TimeSpan DrainTimeout = TimeSpan.FromSeconds(10);
@@ -90,8 +90,6 @@ internal sealed partial class Http3Listener(
         using var timeoutCts = new CancellationTokenSource(DrainTimeout, time);
         await server.StopAsync(timeoutCts.Token);
     }
-
-    public void Dispose() => _portLock.Dispose();
 
     [LoggerMessage(LogLevel.Warning, "HTTP/3 is off: cannot listen on UDP {Address}: {Reason}")]
     private static partial void LogNotListening(ILogger log, IPEndPoint address, string reason);

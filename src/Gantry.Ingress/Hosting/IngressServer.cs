@@ -57,7 +57,6 @@ public sealed partial class IngressServer(
     public async Task RunAsync(Action onReady, CancellationToken finished)
     {
         var log = new AccessLog(time);
-        using var logFile = TryOpenAccessLog();
         await using var open = BuildApplication(ListenPublic, builder => builder.Services.AddHttpForwarder());
         _handler = new RequestHandler(
             new RequestForwarder(open.Services.GetRequiredService<IHttpForwarder>(), time),
@@ -65,7 +64,7 @@ public sealed partial class IngressServer(
             log,
             time
         );
-        using var http3 = Http3Listener.CreateForSocket(sockets.Https, folder, time, _log);
+        var http3 = Http3Listener.CreateForSocket(sockets.Https, folder, time, _log);
         open.Use(
             (context, next) =>
             {
@@ -84,12 +83,12 @@ public sealed partial class IngressServer(
         await open.StartAsync(finished);
         await control.StartAsync(finished);
         IngressRuntimeFolder.ReplaceLink(folder.Control, socket);
+        using var endedCts = new CancellationTokenSource();
+        var logging = WriteAccessLogAsync(log, endedCts.Token);
         var quic = DropPrivilegesAndServeHttp3Async(http3, finished);
         await await Task.WhenAny(_privilegesDropped.Task, quic);
         onReady();
 
-        using var endedCts = new CancellationTokenSource();
-        var logging = logFile is null ? Task.CompletedTask : log.RunAsync(logFile, endedCts.Token);
         await Task.Delay(Timeout.InfiniteTimeSpan, time, finished)
             .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await control.StopAsync(CancellationToken.None);
@@ -126,16 +125,17 @@ public sealed partial class IngressServer(
             )
             .Unwrap();
 
-    private RotatingLogFile? TryOpenAccessLog()
+    /// <summary>Opens the files before it returns.</summary>
+    private async Task WriteAccessLogAsync(AccessLog log, CancellationToken ct)
     {
         try
         {
-            return new RotatingLogFile(Path.Combine(owner, "ingress-access.log"), MaxAccessLogBytes);
+            using var file = new RotatingLogFile(Path.Combine(owner, "ingress-access.log"), MaxAccessLogBytes);
+            await log.RunAsync(file, ct);
         }
         catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
         {
             LogNoAccessLog(ex.Message);
-            return null;
         }
     }
 
