@@ -1,17 +1,27 @@
 using System.Globalization;
 using Gantry.Benchmarks.Servers;
 using Gantry.ClusterTests.Hosts;
+using Gantry.ClusterTests.Testing;
 
 namespace Gantry.Benchmarks.Clusters;
 
 /// <summary>
 /// One machine with Gantry and one with Swarm, each with 100 idle containers, at the same time. Counts gantry, dockerd,
-/// containerd and the commands that they run, but not the shims, which are the same on both.
+/// containerd and the commands that they run, but not the shims, which are the same on both. Gantry also has an
+/// ingress route, and so all three of its processes. Their shared pages count for each in the resident memory.
 /// </summary>
 internal static class CostAtRest
 {
     private const int Containers = 100;
     private const string Image = "localhost/busybox:1";
+    private const string RoutedService = """
+        services:
+          web:
+            image: busybox:1.36
+            command: httpd -f -p 8080
+            stop_signal: SIGKILL
+            x-gantry: {ingress: {host: rest.test, port: 8080}}
+        """;
 
     private static readonly TimeSpan Settle = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Measure = TimeSpan.FromSeconds(60);
@@ -23,11 +33,15 @@ internal static class CostAtRest
     {
         await using var cluster = await LabCluster.StartAsync(workers: 0, ct, spares: 1);
         var (ours, theirs) = (cluster.Lab.Machines[0], cluster.Lab.Machines[1]);
+        await cluster.Server.DeployAndWaitAsync("route", RoutedService, ct);
+        await Task.Delay(Settle, run.Time, ct);
+        var withOneRoute = SumPrivateMegabytes(ours);
+
         await theirs.Engine.RunDockerAsync(ct, "tag", Sleeper.Image, Image);
         using var swarm = await Swarm.FormAsync([theirs], run.Time, ct);
         await swarm.CreateAsync("rest", Image, Containers, ct);
-        await cluster.Server.Api.DeployAsync("rest", Sleeper.Compose(Containers), ct);
-        await ClusterTests.Testing.Eventually.HoldsAsync(
+        await cluster.Server.Api.DeployAsync("rest", Sleeper.Compose(Containers - 1), ct);
+        await Eventually.HoldsAsync(
             _ =>
                 Task.FromResult(
                     cluster.Lab.Machines.All(machine => machine.Engine.GetRunningIds().Count == Containers)
@@ -56,14 +70,29 @@ internal static class CostAtRest
             {
                 Comparison = new("Memory with 100 idle containers", "Swarm"),
             },
-            new Figure(
-                "resident memory of Gantry, over the 136 MB of 41d162c7",
-                ourEnd.Where(usage => usage.Name == "gantry").Sum(usage => usage.Bytes >> 20) / 136.0,
-                "×",
-                Target.AtMost(0.65)
-            ),
+            new Figure("private memory of all Gantry processes, with one route", withOneRoute, "MB", Target.AtMost(61)),
+            new Figure("the same with 100 containers", SumPrivateMegabytes(ours), "MB"),
         ];
     }
+
+    // source: proc_pid_smaps(5). The kernel cannot share these pages, or read them from a file again.
+    private static double SumPrivateMegabytes(LabMachine machine)
+    {
+        var processes = Read(machine).FindAll(usage => usage.Name == "gantry");
+        if (processes.Count != 3)
+            throw new InvalidOperationException(
+                $"Found {processes.Count} processes instead of the server and two of the ingress."
+            );
+        return processes.Sum(usage => ReadPrivateBytes(usage.Pid)) / (double)(1 << 20);
+    }
+
+    private static long ReadPrivateBytes(int pid) =>
+        1024
+        * Parse(
+            File.ReadLines($"/proc/{pid}/smaps_rollup")
+                .First(line => line.StartsWith("Anonymous:", StringComparison.Ordinal))
+                .Split(' ')[^2]
+        );
 
     private static double SumTicks(List<Usage> end, List<Usage> start)
     {
