@@ -21,56 +21,6 @@ public sealed class ReleaseHookTests(SharedServer shared) : IClassFixture<Shared
     public ValueTask DisposeAsync() => _project.DisposeAsync();
 
     [Fact]
-    public async Task A_pre_deploy_command_runs_once_before_tasks_are_replaced_and_its_failure_aborts_the_release()
-    {
-        static string Version(string version) =>
-            $$$"""
-                services:
-                  web:
-                    image: busybox:1.36
-                    command: [sh, -c, "echo start $$VERSION >> /log/all; exec sleep infinity"]
-                    stop_signal: SIGKILL
-                    environment: {VERSION: {{{version}}}}
-                    healthcheck: {test: "true", interval: 500ms, timeout: 30s}
-                    volumes: [log:/log]
-                    deploy: {replicas: 2}
-                    x-gantry: {release: {pre_deploy: [sh, -c, "echo migrate $$VERSION >> /log/all; test $$VERSION != bad"]}}
-                volumes: {log: {}}
-                """;
-        (await _project.DeployAsync(Version("v1"))).ExpectSuccess();
-        (await _project.DeployAsync(Version("v2"))).ExpectSuccess();
-
-        var failed = (await _project.DeployAsync(Version("bad"))).Expect(ExitCode.DeploymentFailed);
-
-        Assert.Contains(
-            $"{_project.Name}_web-pre-deploy.1 failed: Exited with code 1.",
-            failed.Errors,
-            StringComparison.Ordinal
-        );
-        Assert.Contains(
-            "\"exitCode\": 1",
-            (await _project.RunAsync("deployment", "inspect", _project.Name)).ExpectSuccess().Output,
-            StringComparison.Ordinal
-        );
-        List<string> story =
-        [
-            "migrate v1",
-            "start v1",
-            "start v1",
-            "migrate v2",
-            "start v2",
-            "start v2",
-            "migrate bad",
-        ];
-        Assert.Equal(story, await LogAsync());
-
-        // Restarting the current version does not run the migration of the abandoned one.
-        (await _project.RunAsync("service", "restart", $"{_project.Name}_web")).ExpectSuccess();
-        story.AddRange(["start v2", "start v2"]);
-        Assert.Equal(story, await LogAsync());
-    }
-
-    [Fact]
     public async Task Post_start_decides_whether_a_task_works_and_pre_stop_runs_before_each_stop_signal()
     {
         // An engine that lacks a capability itself can run nothing privileged.

@@ -9,14 +9,14 @@ internal sealed class StackProject(ServerProcess server, string description) : I
 
     public string Name { get; } = RandomStack.CreateName(description);
 
-    public async Task<CommandOutcome> DeployAsync(string compose, params string[] options)
+    public async Task<CommandOutcome> DeployAsync(string compose)
     {
         await File.WriteAllTextAsync(
             Path.Combine(_folder.FullName, "compose.yaml"),
             compose,
             TestContext.Current.CancellationToken
         );
-        return await RunAsync(["deploy", Name, "--yes", .. options]);
+        return await RunAsync("deploy", Name, "--yes");
     }
 
     public Task<CommandOutcome> RunAsync(params string[] args) =>
@@ -26,14 +26,10 @@ internal sealed class StackProject(ServerProcess server, string description) : I
         );
 
     /// <returns>What runs, by slot: <c>1 v2</c> is the first task of a service, with <c>VERSION=v2</c>.</returns>
-    public async Task<IReadOnlyList<string>> GetRunningAsync(CancellationToken ct) =>
-        [.. (await GetContainersAsync(ct)).Where(c => c.IsRunning).Select(c => $"{c.Slot} {c.Version}")];
-
-    /// <returns>Lists the containers, including exited ones, ordered by slot and start time.</returns>
-    public async Task<IReadOnlyList<VersionContainer>> GetContainersAsync(CancellationToken ct)
+    public async Task<IReadOnlyList<string>> GetRunningAsync(CancellationToken ct)
     {
-        var found = new List<VersionContainer>();
-        foreach (var container in (await server.Cluster.GetContainersAsync(ct)).Where(c => c.Stack == Name))
+        var found = new List<string>();
+        foreach (var container in await server.Cluster.GetRunningAsync(Name, ct))
         {
             try
             {
@@ -41,16 +37,8 @@ internal sealed class StackProject(ServerProcess server, string description) : I
                 var version = details.Config.Env?.FirstOrDefault(e =>
                     e.StartsWith("VERSION=", StringComparison.Ordinal)
                 );
-                found.Add(
-                    new VersionContainer(
-                        container.Id,
-                        container.Slot[(container.Slot.LastIndexOf('.') + 1)..],
-                        version?["VERSION=".Length..] ?? "",
-                        details.State.StartedAt,
-                        details.State.FinishedAt,
-                        details.State.Running
-                    )
-                );
+                var slot = container.Slot[(container.Slot.LastIndexOf('.') + 1)..];
+                found.Add($"{slot} {version?["VERSION=".Length..]}");
             }
             catch (EngineException ex) when (ex.IsNotFound)
             {
@@ -58,7 +46,7 @@ internal sealed class StackProject(ServerProcess server, string description) : I
             }
         }
 
-        return [.. found.OrderBy(c => c.Slot, StringComparer.Ordinal).ThenBy(c => c.StartedAt)];
+        return [.. found.Order(StringComparer.Ordinal)];
     }
 
     public async ValueTask DisposeAsync()
@@ -67,13 +55,3 @@ internal sealed class StackProject(ServerProcess server, string description) : I
         _folder.Delete(recursive: true);
     }
 }
-
-/// <param name="EndedAt">The default date (year 1) while the container runs.</param>
-internal sealed record VersionContainer(
-    string Id,
-    string Slot,
-    string Version,
-    DateTimeOffset StartedAt,
-    DateTimeOffset EndedAt,
-    bool IsRunning
-);

@@ -73,6 +73,29 @@ public sealed class HealingTests
         await cluster.DeployAsync("shop", Shop);
     }
 
+    [Fact]
+    public async Task Repeated_out_of_memory_kills_are_shown_as_a_crash_loop()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var address = cluster["one"].Address;
+        using var handler = new SocketsHttpHandler
+        {
+            UseProxy = false,
+            ConnectCallback = (context, ct) =>
+                cluster.Network.Transports[address].ConnectAsync(context.DnsEndPoint, ct),
+        };
+        using var http = new HttpClient(handler) { DefaultRequestHeaders = { Host = "localhost" } };
+
+        await cluster.DeployAsync("shop", "services: {web: {image: 'sim:oom-after-3s'}}", "--detach");
+        await cluster.AdvanceUntilAsync(() => cluster.History.Count(container => container.IsRunning) == 4);
+
+        var metrics = http.GetStringAsync($"http://{address}:4002/metrics", TestContext.Current.CancellationToken);
+        await cluster.AdvanceUntilAsync(() => metrics.IsCompleted);
+        Assert.Contains("gantry_tasks{state=\"crash loop\"} 1", await metrics, StringComparison.Ordinal);
+        foreach (var command in (string[])["ps shop", "stack ls", "explain shop_web"])
+            Assert.Contains("crash loop", (await cluster.TryRunAsync(command)).Out, StringComparison.OrdinalIgnoreCase);
+    }
+
     private static async Task<List<string>> ListServingAsync(TestCluster cluster) =>
         [.. (await cluster.ListAsync<TaskItem>("ps shop")).Where(task => task.InService).Select(task => $"{task.Id}")];
 

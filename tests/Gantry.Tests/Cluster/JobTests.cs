@@ -122,6 +122,41 @@ public sealed class JobTests
         Assert.InRange(spread.CreatedAt, announced, announced.AddSeconds(1));
     }
 
+    [Fact]
+    public async Task A_job_is_run_again_read_listed_and_cancelled_by_hand()
+    {
+        const string Compose = """
+            services:
+              report: {image: report, deploy: {mode: global-job}}
+              endless: {image: 'sim:runs', x-gantry: {cron: {schedule: '@yearly'}}}
+            """;
+        await using var cluster = await TestCluster.StartAsync();
+        var starts = 0;
+        cluster.AddImage("report", _ => new SimulatedImage { RunsFor = TimeSpan.Zero, Output = [$"run {++starts}"] });
+        await cluster.DeployAsync("jobs", Compose);
+
+        await cluster.RunAsync("job run jobs_report");
+
+        Assert.Equal(
+            [(1, JobTrigger.Deploy, JobRunState.Succeeded), (2, JobTrigger.Manual, JobRunState.Succeeded)],
+            (await cluster.ListAsync<JobRun>("job history jobs_report")).Select(r => (r.Number, r.Trigger, r.State))
+        );
+        Assert.Equal("run 1\n", (await cluster.RunAsync("job logs jobs_report --no-prefix --run 1")).Out);
+        Assert.Equal("run 2\n", (await cluster.RunAsync("job logs jobs_report --no-prefix")).Out);
+
+        await cluster.RunAsync("job run --detach jobs_endless");
+        await cluster.AdvanceUntilAsync(() => cluster.RunningContainers() is [_]);
+        await cluster.RunAsync("job cancel jobs_endless");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(3));
+
+        Assert.Empty(cluster.RunningContainers());
+        Assert.Equal(
+            [("endless", "cancelled"), ("report", "succeeded")],
+            (await cluster.ListAsync<JobItem>("job ls --stack jobs")).Select(job => (job.Name, job.State))
+        );
+        await cluster.RunAsync("job cancel jobs_endless", ExitCode.Error);
+    }
+
     private static async Task<JobRun> GetRunAsync(TestCluster cluster, string job) =>
         Assert.Single(await cluster.ListAsync<JobRun>($"job history jobs_{job}"));
 }

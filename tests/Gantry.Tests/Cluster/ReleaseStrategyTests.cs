@@ -111,4 +111,78 @@ public sealed class ReleaseStrategyTests
 
         await cluster.AdvanceUntilAsync(() => cluster.ListVersions() is ["1 v1", "2 v1", "3 v1"]);
     }
+
+    [Fact]
+    public async Task A_blue_green_release_switches_when_all_new_tasks_work_and_one_that_fails_never_serves()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+
+        // The other new tasks are healthy for a while before one fails.
+        cluster.AddImage("app", variables =>
+            VersionedApp.SelectBehaviour(variables) == VersionedApp.Healthy
+                ? VersionedApp.Healthy
+                : new SimulatedImage { UnhealthyAfter = TimeSpan.FromSeconds(5) }
+        );
+        await cluster.DeployAsync("shop", Compose("v1", "1m"));
+
+        await cluster.DeployAsync("shop", Compose("v2", "1m"));
+
+        Assert.Equal(["1 v1", "1 v2", "2 v1", "2 v2", "3 v1", "3 v2"], cluster.ListVersions());
+        cluster.Stepped += AssertOnlyV2Serves;
+        await cluster.DeployAsync("shop", Compose("bad2", "1m"), exitCode: ExitCode.DeploymentFailed);
+        await cluster.AdvanceUntilAsync(() => cluster.ListVersions() is ["1 v2", "2 v2", "3 v2"]);
+        cluster.Stepped -= AssertOnlyV2Serves;
+
+        cluster.History.Clear();
+        await cluster.DeployAsync("shop", Compose("v3", "1s"));
+        await cluster.AdvanceUntilAsync(() => cluster.ListVersions() is ["1 v3", "2 v3", "3 v3"]);
+        Assert.Equal([true, true, true, false, false, false], cluster.History.Select(c => c.IsRunning));
+
+        void AssertOnlyV2Serves() =>
+            Assert.Equal(["v2", "v2", "v2"], cluster["one"].GetBackends(8080).Select(c => c?.GetVariable("VERSION")));
+
+        static string Compose(string version, string keepOld) =>
+            VersionedApp.Compose(version, release: $"strategy: blue-green, keep_old: {keepOld}")
+            + "\n    ports: ['8080:80']";
+    }
+
+    [Fact]
+    public async Task A_pre_deploy_command_runs_once_before_tasks_are_replaced_and_its_failure_aborts_the_release()
+    {
+        const string Release = "pre_deploy: [migrate]";
+        await using var cluster = await VersionedApp.StartClusterAsync();
+        cluster.Stepped += () =>
+            cluster
+                .RunningContainers("shop_web-pre-deploy")
+                .ForEach(job => job.Exit(job.GetVariable("VERSION") == "bad" ? 1 : 0));
+        await cluster.DeployAsync("shop", Compose("v1"));
+        await cluster.DeployAsync("shop", Compose("v2"));
+
+        var failed = await cluster.DeployAsync("shop", Compose("bad"), exitCode: ExitCode.DeploymentFailed);
+
+        Assert.Contains("shop_web-pre-deploy.1 failed: Exited with code 1.", failed.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            "\"exitCode\": 1",
+            (await cluster.RunAsync("deployment inspect shop")).Out,
+            StringComparison.Ordinal
+        );
+        Assert.Equal(["migrate v1", "v1", "v1", "v1", "migrate v2", "v2", "v2", "v2", "migrate bad"], ListStarts());
+        Assert.All(cluster.History, container => Assert.Equal("shop_log", container.Details.Mounts.Single().Name));
+
+        // A rollback counts against a deployment that begins at the same instant.
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        // Restarting the current version does not run the migration of the abandoned one.
+        cluster.History.Clear();
+        await cluster.RunAsync("service restart shop_web");
+        Assert.Equal(["v2", "v2", "v2"], ListStarts());
+
+        IEnumerable<string> ListStarts() =>
+            from container in cluster.History
+            where container.IsRunning
+            select (container.Details.Config.Cmd is ["migrate"] ? "migrate " : "") + container.GetVariable("VERSION");
+
+        static string Compose(string version) =>
+            VersionedApp.Compose(version, release: Release) + "\n    volumes: ['log:/log']\nvolumes: {log: {}}";
+    }
 }

@@ -52,7 +52,7 @@ internal sealed class SimulatedTransport(SimulatedSwitch network, string address
             socket.Kill();
     }
 
-    private async ValueTask<Stream> ConnectAsync(DnsEndPoint target, CancellationToken ct)
+    public async ValueTask<Stream> ConnectAsync(DnsEndPoint target, CancellationToken ct)
     {
         if (!IsKilled && !network.CanReach(address, target.Host))
             await Task.Delay(UnreachableAfter, time, ct);
