@@ -1,5 +1,4 @@
 using System.Net;
-using System.Net.Http.Headers;
 using System.Net.WebSockets;
 using System.Text.Json;
 using Gantry.Client;
@@ -84,18 +83,13 @@ internal sealed class ServerApi(string socketPath) : IDisposable
     public Task<Deployment> DeploymentAsync(DeploymentId id, CancellationToken ct) =>
         GetAsync(DeploymentApi.Get.Bind($"{id}"), ct);
 
-    public Task<ChangeResult> TryDeployAsync(
-        string stack,
-        string compose,
-        CancellationToken ct,
-        EntityTagHeaderValue? seen = null
-    )
+    public Task<ChangeResult> TryDeployAsync(string stack, string compose, CancellationToken ct)
     {
         var bundle = new Bundle([new BundleFile("compose.yaml", compose)], [], new Dictionary<string, string>(), [])
         {
             ProjectDirectory = "/project",
         };
-        return ChangeAsync(StackApi.Deploy.Bind(stack, new(bundle)).ExpectETag(seen?.Tag), ct);
+        return ChangeAsync(StackApi.Deploy.Bind(stack, new(bundle)), ct);
     }
 
     public async Task<StackChangeResponse> DeployAsync(string stack, string compose, CancellationToken ct)
@@ -103,13 +97,6 @@ internal sealed class ServerApi(string socketPath) : IDisposable
         var result = await TryDeployAsync(stack, compose, ct);
         return result.Change
             ?? throw new InvalidOperationException($"Stack {stack} was refused: {Describe(result.Problem)}");
-    }
-
-    public async Task<EntityTagHeaderValue> TagAsync(string stack, CancellationToken ct)
-    {
-        using var response = await OpenAsync(StackApi.Get.Bind(stack), ct);
-        return response.EnsureSuccessStatusCode().Headers.ETag
-            ?? throw new InvalidOperationException($"Stack {stack} has no ETag.");
     }
 
     public Task<ChangeResult> TryRemoveAsync(string stack, CancellationToken ct) =>
