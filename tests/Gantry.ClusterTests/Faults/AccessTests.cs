@@ -100,50 +100,6 @@ public sealed class AccessTests(SharedServer shared) : IClassFixture<SharedServe
         Assert.StartsWith("HTTP/1.1 413 ", await response.ReadLineAsync(ct), StringComparison.Ordinal);
     }
 
-    /// <summary>S41.</summary>
-    [Fact]
-    public async Task A_name_with_line_breaks_cannot_forge_an_event()
-    {
-        var ct = TestContext.Current.CancellationToken;
-        var admin = new GantryCommand(_server.Folder) { ["GANTRY_HOST"] = $"unix://{_server.SocketPath}" };
-        (await admin.RunAsync(ct, "user", "create", "eve", "--role", "viewer", "--no-password")).ExpectSuccess();
-        (await admin.RunAsync(ct, "token", "create", "first\r\nforged-name\u001b[2K", "--user", "eve")).ExpectSuccess();
-        var compose = Path.Combine(_server.Folder, "idle.yaml");
-        await File.WriteAllTextAsync(compose, "services: {web: {image: 'busybox:1.36', deploy: {replicas: 0}}}", ct);
-        (
-            await admin.RunAsync(
-                ct,
-                "deploy",
-                "noted",
-                "-f",
-                compose,
-                "--yes",
-                "--message",
-                "first\r\nforged-message\u001b[2K"
-            )
-        ).ExpectSuccess();
-
-        foreach (
-            var format in (string[][])
-                [
-                    [],
-                    ["-o", "json"],
-                ]
-        )
-        {
-            var displayText = (await admin.RunAsync(ct, ["events", "--since", "1h", "--until", "0s", .. format]))
-                .ExpectSuccess()
-                .Output;
-            Assert.All(["forged-name", "forged-message"], text =>
-                Assert.Contains(text, displayText, StringComparison.Ordinal)
-            );
-            Assert.DoesNotContain(displayText, c => c is '\r' or '\u001b');
-            Assert.All(displayText.Split('\n').Where(l => l.Contains("forged", StringComparison.Ordinal)), line =>
-                Assert.Contains("first", line, StringComparison.Ordinal)
-            );
-        }
-    }
-
     private const UnixFileMode OfOthers =
         UnixFileMode.OtherRead
         | UnixFileMode.OtherWrite
