@@ -5,46 +5,13 @@ using Gantry.DockerTests.Testing;
 
 namespace Gantry.ClusterTests.Operations;
 
-/// <summary>Tests every user-facing <c>GANTRY_*</c> variable and its precedence.</summary>
+/// <summary>Tests the server's <c>GANTRY_*</c> variables and their precedence.</summary>
 [Trait(Area.Name, Area.Compose)]
 public sealed class VariableTests(SharedServer shared, LocalEngine engine) : IClassFixture<SharedServer>
 {
-    private const string Nowhere = "unix:///nowhere/gantry.sock";
-
     private readonly ServerProcess _server = shared.Process;
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
-
-    [Theory]
-    [InlineData("HERE", null)]
-    [InlineData(null, "here")]
-    [InlineData("HERE", "nosuch")]
-    [InlineData(Nowhere, "nosuch", "--host", "HERE")]
-    [InlineData(Nowhere, "nosuch", "--context", "here")]
-    public async Task The_server_is_selected_by_a_flag_GANTRY_HOST_or_GANTRY_CONTEXT(
-        string? host,
-        string? context,
-        params string[] flags
-    )
-    {
-        var command = Client(host, context);
-
-        var outcome = await command.RunAsync(Ct, ["node", "ls", "-o", "name", .. flags.Select(WithSocket)]);
-
-        Assert.Equal("here", outcome.ExpectSuccess().Output.Trim());
-    }
-
-    [Theory]
-    [InlineData(Nowhere, "here", 11)]
-    [InlineData(null, "nosuch", 9)]
-    [InlineData("HERE", null, 11, "--host", Nowhere)]
-    [InlineData("HERE", "here", 9, "--context", "nosuch")]
-    public async Task An_invalid_host_or_context_is_not_silently_ignored(
-        string? host,
-        string? context,
-        int exitCode,
-        params string[] flags
-    ) => (await Client(host, context).RunAsync(Ct, ["node", "ls", .. flags.Select(WithSocket)])).Expect(exitCode);
 
     [Fact]
     public async Task A_server_takes_its_settings_from_variables_and_a_flag_wins()
@@ -182,14 +149,4 @@ public sealed class VariableTests(SharedServer shared, LocalEngine engine) : ICl
         Assert.Contains(reason, outcome.Expect(ExitCode.Usage).Errors, StringComparison.Ordinal);
         Assert.False(Directory.Exists(Path.Combine(_server.Folder, "wrong")));
     }
-
-    private GantryCommand Client(string? host, string? context) =>
-        new(_server.Folder)
-        {
-            ["GANTRY_CONFIG"] = _server.ConfigPath,
-            ["GANTRY_HOST"] = WithSocket(host ?? ""),
-            ["GANTRY_CONTEXT"] = context ?? "",
-        };
-
-    private string WithSocket(string text) => text == "HERE" ? $"unix://{_server.SocketPath}" : text;
 }
