@@ -1,9 +1,8 @@
-using Gantry.ClusterTests.Testing;
+using Gantry.ClusterTests.Managers;
 
-namespace Gantry.ClusterTests.Managers;
+namespace Gantry.Tests.Testing;
 
 /// <summary>Histories are written as <c>w1:0-2</c>: kind, value, start and end.</summary>
-[Trait(Area.Name, Area.Managers)]
 public sealed class LinearizabilityCheckerTests
 {
     [Theory]
