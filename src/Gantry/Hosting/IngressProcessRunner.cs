@@ -46,6 +46,8 @@ internal static class IngressProcessRunner
         CancellationToken ct
     )
     {
+        // .NET builds no certificate chain without a home directory, and the proxy's user has no account that names one.
+        Environment.SetEnvironmentVariable("HOME", "/nonexistent");
         using var logs = ServerLoggerFactory.CreateOnErrorStream();
         ProcessLimits.Prepare(logs, dropsPrivileges: true);
         using var finished = CancellationTokenSource.CreateLinkedTokenSource(ct);

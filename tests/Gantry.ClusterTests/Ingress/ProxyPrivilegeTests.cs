@@ -90,13 +90,26 @@ public sealed class ProxyPrivilegeTests(LocalEngine engine)
 
     private static async Task<IngressRuntimeFolder> DeployAsync(ServerProcess server)
     {
-        await server.DeployAndWaitAsync(RandomStack.CreateName("proxy"), Compose, Ct);
-        var authority = await LeastPrivilegeTests
-            .GetAdmin(server)
-            .RunAsync(Ct, "certificate", "inspect", "internal-ca", "--pem");
+        // The proxy gets its first certificate when it is no longer root.
+        var stack = RandomStack.CreateName("proxy");
+        await server.DeployAndWaitAsync(stack, Compose.Replace("internal", "'off'", StringComparison.Ordinal), Ct);
+        await HostTool.RunAsync(
+            Ct,
+            "curl",
+            "-fsS",
+            "--retry",
+            "5",
+            "--retry-all-errors",
+            "-H",
+            "Host: proxy.test",
+            $"{server.Ingress}"
+        );
+        await server.DeployAndWaitAsync(stack, Compose, Ct);
+        var admin = LeastPrivilegeTests.GetAdmin(server);
         await server.WaitUntilAsync(
             async ct =>
-                await SecureClient.GetAsync(server, "proxy.test", "/", authority.ExpectSuccess().Output, ct) == "hello",
+                await admin.RunAsync(ct, "certificate", "inspect", "internal-ca", "--pem") is { ExitCode: 0 } authority
+                && await SecureClient.GetAsync(server, "proxy.test", "/", authority.Output, ct) == "hello",
             Eventually.WaitTimeout,
             "HTTPS answers",
             Ct
