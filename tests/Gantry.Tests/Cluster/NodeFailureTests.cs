@@ -12,6 +12,20 @@ public sealed class NodeFailureTests
     private const string Shop = "services: {web: {image: 'sim:runs', ports: ['8080:80'], deploy: {replicas: 3}}}";
 
     [Fact]
+    public async Task A_removed_stack_does_not_wait_for_a_stopped_container_on_a_removed_node()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.DeployAsync("shop", "services: {web: {image: 'sim:runs', deploy: {mode: global}}}");
+        await cluster.RunAsync("service restart shop_web");
+        cluster["two"].PowerOff();
+        await cluster.RunAsync("node rm two --force");
+
+        await cluster.RunAsync("stack rm shop --yes");
+
+        Assert.Empty((await cluster.RunAsync("stack ls -q")).Out);
+    }
+
+    [Fact]
     public async Task The_tasks_of_a_machine_that_is_powered_off_run_elsewhere_and_get_its_traffic()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3);

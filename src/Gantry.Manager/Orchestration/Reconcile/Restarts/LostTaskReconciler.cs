@@ -19,6 +19,7 @@ internal static class LostTaskReconciler
 
     public static void Apply(ReconcileContext context, Service service)
     {
+        ForgetContainersOfRemovedNodes(context, service);
         foreach (
             var task in context
                 .Tx.State.GetTasks(service.Id)
@@ -35,6 +36,21 @@ internal static class LostTaskReconciler
             else
                 Evaluate(context, service, task);
         }
+    }
+
+    // No worker will report their removal, which the removal of their service waits for.
+    private static void ForgetContainersOfRemovedNodes(ReconcileContext context, Service service)
+    {
+        var state = context.Tx.State;
+        var abandoned = state
+            .GetTasks(service.Id)
+            .Where(task =>
+                task is { HasEnded: true, Observed.IsContainerGone: false, NodeId: { } node }
+                && state.Find(node) is null
+            )
+            .ToList();
+        foreach (var task in abandoned.TakeWhile(_ => !context.Tx.IsFull))
+            context.Tx.Put(task with { Observed = task.Observed with { IsContainerGone = true } });
     }
 
     /// <summary>
