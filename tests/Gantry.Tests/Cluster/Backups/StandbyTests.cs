@@ -244,6 +244,22 @@ public sealed class StandbyTests
         Assert.Empty(ReadKept(shop));
     }
 
+    [Fact]
+    public async Task A_removed_stack_finds_the_data_of_its_folder_again_beside_the_standby_copy()
+    {
+        const string Compose =
+            "services: {db: {image: 'sim:runs', volumes: ['./data:/data'], x-gantry: {standby: {interval: 20s}}}}";
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        await cluster.DeployAsync("shop", Compose);
+        cluster.RunningContainers().Single().WriteFile("/data/order", "first");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(45));
+        await cluster.RunAsync("stack rm shop --yes");
+
+        await cluster.DeployAsync("shop", Compose);
+
+        Assert.Equal("first", cluster.RunningContainers().Single().ReadFile("/data/order"));
+    }
+
     private static async Task<Shop> StartWithLostHomeAsync()
     {
         var shop = await Shop.StartAsync(Policy, nodes: 3);
