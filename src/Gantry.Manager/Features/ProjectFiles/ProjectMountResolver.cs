@@ -110,6 +110,8 @@ internal sealed class ProjectMountResolver(
                 KeepVolume(group, current, currentRoot);
                 return;
             }
+
+            CheckHiddenFiles(group, current, currentRoot);
         }
 
         if (!group.IsWritable)
@@ -122,6 +124,16 @@ internal sealed class ProjectMountResolver(
             FillVolume(group, current);
         else
             FillVolume(group, CreateVolumeName(group.Root));
+    }
+
+    private void CheckHiddenFiles(ProjectMountGroup group, ProjectVolumeName? volume, string root)
+    {
+        if (volume is null || group.IsWritable || root != group.Root)
+            return;
+        if (IsMounted(volume) && WouldLoseFiles(volume, root))
+            _problems.Add(
+                $"Cannot mount {root} read-only: volume {volume} has files that git does not track and this deploy lacks. To keep them, copy them into the project with 'gantry cp'. To go on without them, deploy with --replace-files {root}. The volume is kept."
+            );
     }
 
     private bool TryUseNodeFolder(ProjectMountGroup group, bool isNew)
@@ -262,7 +274,7 @@ internal sealed class ProjectMountResolver(
         if (merge.FindConflict() is { } conflict)
         {
             _problems.Add(
-                $"Cannot update {path}: volume {volume} has {missing}, and another version of {path}/{conflict}. Two copies of data must not be mixed. To keep the missing files, copy them into the project with 'gantry cp'. {startOver}"
+                $"Cannot update {path}: volume {volume} has {missing}, and another version of {path}/{conflict}. Two copies of data must not be mixed. To keep the missing files, copy them into the project with 'gantry cp'. {startOver} If the folder is the output of a build, also mount it with :ro, so that each deploy replaces it."
             );
             return sent;
         }

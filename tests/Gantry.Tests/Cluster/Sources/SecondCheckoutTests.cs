@@ -70,6 +70,21 @@ public sealed class SecondCheckoutTests
         Assert.True(File.Exists(original));
     }
 
+    [Fact]
+    public async Task A_read_only_mount_hides_the_files_only_on_request()
+    {
+        await using var shop = await StartAsync();
+        await shop.Git.RunAsync("git clean -qfdx; sed -i 's|:/uploads|&:ro|' compose.yaml");
+
+        var refusal = await DeployAsync(shop, exitCode: ExitCode.Error);
+        Assert.Contains("--replace-files ./uploads", refusal, StringComparison.Ordinal);
+        Assert.Equal("2026/cat.jpg dog.jpg index", ListUploads(shop));
+
+        await DeployAsync(shop, "--replace-files ./uploads");
+        await DeployAsync(shop);
+        Assert.Equal("index", ListUploads(shop));
+    }
+
     private static async Task<FollowedShop> StartAsync()
     {
         var shop = await FollowedShop.StartAsync();
