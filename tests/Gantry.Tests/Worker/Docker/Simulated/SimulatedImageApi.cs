@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Runtime.CompilerServices;
 using System.Text;
 using Gantry.Model.Services;
@@ -10,6 +11,9 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
 {
     private const long Bytes = 40_000_000;
     private const int Steps = 4;
+
+    /// <summary>Every engine can pull a <c>sim:</c> image by the digest that another has reported.</summary>
+    private static readonly ConcurrentDictionary<string, SimulatedImage> NamedImagesByDigest = [];
 
     /// <summary>
     /// Finds a local image by any of its names, and its id, which is the same in every run. Call only under the state's
@@ -205,6 +209,7 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
         {
             var remote = state.RemoteImages.GetValueOrDefault(reference)
                 ?? SimulatedImage.FromReference(reference)
+                ?? NamedImagesByDigest.GetValueOrDefault(reference)
                 ?? state
                     .RemoteImages.Where(r => ImageReferenceParser.WithDigest(r.Key, GetId(r.Key, r.Value)) == reference)
                     .Select(r => r.Value)
@@ -219,9 +224,15 @@ internal sealed class SimulatedImageApi(SimulatedEngineState state) : IEngineIma
     }
 
     // An image pulled by its digest has no other name.
-    private static string GetId(string reference, SimulatedImage image) =>
-        ImageReferenceParser.GetDigest(reference)
-        ?? "sha256:" + SimulatedEngineState.ComputeDigest(reference + image.Content);
+    private static string GetId(string reference, SimulatedImage image)
+    {
+        if (ImageReferenceParser.GetDigest(reference) is { } digest)
+            return digest;
+        var id = "sha256:" + SimulatedEngineState.ComputeDigest(reference + image.Content);
+        if (SimulatedImage.FromReference(reference) is { } named)
+            NamedImagesByDigest[ImageReferenceParser.WithDigest(reference, id)] = named;
+        return id;
+    }
 
     private static IReadOnlyList<string> GetTags(string reference) =>
         ImageReferenceParser.HasDigest(reference) ? [] : [reference];
