@@ -85,8 +85,6 @@ public sealed class PackageTests(LocalEngine engine) : IDisposable
             "SYS_PTRACE",
             "--cap-add",
             "IPC_LOCK",
-            "--ulimit",
-            "memlock=-1",
             "--security-opt",
             "systempaths=unconfined",
             "--security-opt",
