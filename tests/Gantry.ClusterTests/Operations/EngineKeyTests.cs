@@ -34,7 +34,8 @@ public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineK
     public async Task A_task_reports_the_error_message_when_the_engine_rejects_it()
     {
         var name = RandomStack.CreateName("unable");
-        var rows = RefusedRows.ByEngine.Where(r => EngineKeyStack.IsMet(r.Needs)).ToList();
+        var api = await ReadApiVersionAsync();
+        var rows = RefusedRows.ByEngine.Where(r => r.AppliesTo(api) && EngineKeyStack.IsMet(r.Needs)).ToList();
         await stack.FileAsync(
             "unable.yaml",
             stack.Format(rows.Select(r => r with { Written = $"restart: 'no'\n{r.Written}" }))
@@ -58,16 +59,17 @@ public sealed class EngineKeyTests(EngineKeyStack stack) : IClassFixture<EngineK
     [Fact]
     public async Task All_keys_that_no_engine_in_the_cluster_supports_are_named_in_one_refusal()
     {
-        var spoken = Version.Parse(
-            await HostTool.RunAsync(Ct, "docker", "version", "--format", "{{.Server.APIVersion}}")
-        );
+        var api = await ReadApiVersionAsync();
         await stack.FileAsync("refused.yaml", stack.Format(RefusedRows.AtDeploy));
 
         var rejected = await stack.RunAsync("deploy", RandomStack.CreateName("refused"), "-f", "refused.yaml", "--yes");
 
         Assert.NotEqual(0, rejected.ExitCode);
-        Assert.All(RefusedRows.AtDeploy.Where(r => r.Until is null || spoken < Version.Parse(r.Until)), r =>
+        Assert.All(RefusedRows.AtDeploy.Where(r => r.AppliesTo(api)), r =>
             Assert.Contains(r.Said, rejected.Errors, StringComparison.Ordinal)
         );
     }
+
+    private static async Task<Version> ReadApiVersionAsync() =>
+        Version.Parse(await HostTool.RunAsync(Ct, "docker", "version", "--format", "{{.Server.APIVersion}}"));
 }

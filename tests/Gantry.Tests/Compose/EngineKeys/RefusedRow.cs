@@ -7,4 +7,10 @@ internal sealed record RefusedRow(string Keys, string Service, string Written, s
 {
     /// <summary>The API version of the first engine that can do it; null where none can.</summary>
     public string? Until { get; init; }
+
+    /// <summary>The first API version that is known to give this error; null for all.</summary>
+    public string? Since { get; init; }
+
+    public bool AppliesTo(Version api) =>
+        (Since is null || api >= Version.Parse(Since)) && (Until is null || api < Version.Parse(Until));
 }

@@ -8,13 +8,20 @@ internal static class RefusedRows
     /// </summary>
     public static readonly IReadOnlyList<RefusedRow> ByEngine =
     [
-        new("privileged", "strong", "privileged: true", "apply caps") { Needs = EngineNeed.FewerCapabilities },
+        // Later engines give a privileged container only the capabilities that they have themselves.
+        new("privileged", "strong", "privileged: true", "apply caps")
+        {
+            Needs = EngineNeed.FewerCapabilities,
+            Until = "1.42",
+        },
         new("post_start[].privileged", "lifted", "post_start: [{command: ['true'], privileged: true}]", "apply caps")
         {
             Needs = EngineNeed.FewerCapabilities,
+            Until = "1.42",
         },
         new("storage_opt", "quota", "storage_opt: {size: 1G}", "--storage-opt is supported only for"),
-        new("runtime", "other", "runtime: no-such", "runtime specified no-such"),
+        new("runtime", "other", "runtime: no-such", "runtime specified no-such") { Until = "1.42" },
+        new("runtime", "other", "runtime: no-such", "invalid runtime name: no-such") { Since = "1.45" },
         new(
             "gpus gpus[].capabilities gpus[].driver gpus[].count",
             "graphics",
