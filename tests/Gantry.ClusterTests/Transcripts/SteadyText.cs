@@ -63,6 +63,7 @@ internal sealed partial class SteadyText
         line = Share01().Replace(line, "${before}0.015");
         line = Seconds().Replace(line, "${before}1.5");
         line = Kernel().Replace(line, "${before}6.1.0-18-amd64");
+        line = EngineApiVersion().Replace(line, "${before}1.48");
         line = Usage().Replace(line, "${before}1048576");
         return Size().Replace(line, "4MiB");
     }
@@ -146,6 +147,9 @@ internal sealed partial class SteadyText
 
     [GeneratedRegex(@"(?<before>""kernel"": "")[^""]+")]
     private static partial Regex Kernel();
+
+    [GeneratedRegex(@"(?<before>""engineApiVersion"": "")[0-9.]+")]
+    private static partial Regex EngineApiVersion();
 
     // Matches a machine's addresses, whose number varies.
     [GeneratedRegex(@"(?<before>""addresses"": )\[\s*""[0-9a-f.:]+""(,\s*""[0-9a-f.:]+"")*\s*\]")]
