@@ -55,7 +55,7 @@ internal sealed class CliContextFile(string path)
             var folder = System.IO.Path.GetDirectoryName(System.IO.Path.GetFullPath(path)) ?? "/";
             if (!Directory.Exists(folder))
                 PrivateFolder.Create(folder);
-            using var held = FolderLock.TryAcquire(folder);
+            using var held = FileLock.AcquireFolder(folder);
             var before = Load();
             var after = change(before);
             if (after != before)

@@ -5,7 +5,6 @@ using Gantry.Host.Files;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.Logging;
-using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Ingress.Hosting;
 
@@ -27,7 +26,7 @@ internal sealed partial class Http3Listener(
     private static readonly TimeSpan RetryInterval = TimeSpan.FromMilliseconds(250);
 
     private readonly string _altSvc = $"h3=\":{address.Port}\"";
-    private readonly SafeFileHandle _portLock = NativeMethods.OpenLockFile(folder.Http3Lock);
+    private readonly FileLock _portLock = FileLock.OpenFile(folder.Http3Lock);
     private volatile bool _isListening;
 
     /// <param name="https">The descriptor of the listening TCP socket.</param>
@@ -58,7 +57,7 @@ internal sealed partial class Http3Listener(
     /// <returns>False if this process was finished first.</returns>
     public bool WaitForPort(CancellationToken finished)
     {
-        while (!NativeMethods.TryLock(_portLock))
+        while (!_portLock.TryAcquire())
         {
             if (finished.WaitHandle.WaitOne(RetryInterval))
                 return false;

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Ingress.Hosting;
 
@@ -13,7 +12,6 @@ internal static partial class NativeMethods
     private const int Hangup = 1;
     private const int OpenFiles = 7;
     private const int LockedMemory = 8;
-    private const int ExclusiveWithoutWaiting = 2 | 4;
 
     // MCL_CURRENT, MCL_FUTURE and MCL_ONFAULT: pages are locked once they are used, so reserved address space costs
     // nothing.
@@ -64,13 +62,6 @@ internal static partial class NativeMethods
         return LockAll(AllPagesOnUse) == 0;
     }
 
-    /// <summary>Opens or creates an empty file for <see cref="TryLock"/>. .NET opens no file that another process has locked.</summary>
-    public static SafeFileHandle OpenLockFile(string path) =>
-        new(CreateFile(path, UnixFileMode.UserRead | UnixFileMode.UserWrite), ownsHandle: true);
-
-    /// <returns>False while another process has the lock. Closing the file releases it.</returns>
-    public static bool TryLock(SafeFileHandle file) => LockFile(file, ExclusiveWithoutWaiting) == 0;
-
     /// <summary>Redirects standard output and error to a file, and detaches standard input.</summary>
     public static void RedirectStandardStreams(string logFile)
     {
@@ -108,12 +99,6 @@ internal static partial class NativeMethods
 
     [LibraryImport("libc", EntryPoint = "mlockall")]
     private static partial int LockAll(int flags);
-
-    [LibraryImport("libc", EntryPoint = "creat", StringMarshalling = StringMarshalling.Utf8)]
-    private static partial int CreateFile(string path, UnixFileMode mode);
-
-    [LibraryImport("libc", EntryPoint = "flock")]
-    private static partial int LockFile(SafeFileHandle file, int operation);
 
     [LibraryImport("libc", EntryPoint = "dup2")]
     private static partial int Duplicate(int from, int to);
