@@ -12,7 +12,6 @@ test_core() {
   fi
   begin_run core
   install_for $tools
-  [ -z "${GANTRY_PREPARE_SYSTEM:-}" ] || install_for system
   start tools fetch_tools $tools
   start build build_project Gantry.slnx
   start "format check" csharpier check .
@@ -20,19 +19,19 @@ test_core() {
   finish tools || is_ready=false
   finish build || is_ready=false
   $is_ready || end_run
-  [ -z "${GANTRY_PREPARE_SYSTEM:-}" ] || start "preparation of test-system" prepare_system_when_idle
 
-  # The first project is bound by CPU and the second mostly waits for the engine, so they run side by side.
-  start_tests Gantry.Tests disk 35m --filter-not-trait Tier=System "${filter[@]}"
+  # A process runs one simulated cluster at a time, on one core. The other tests use the remaining cores meanwhile.
+  start_tests Gantry.Tests@clusters disk 35m --filter-trait Clock=Virtual --filter-not-trait Tier=System "${filter[@]}"
+  start_tests Gantry.Tests disk 35m --filter-not-trait Clock=Virtual Tier=System "${filter[@]}"
   [ $tools = fast ] || start_tests Gantry.DockerTests engine 20m --filter-not-trait Tier=System
   finish_tests Gantry.Tests
-  [ $tools = core ] || end_run "$remark"
-  start_tests Gantry.ClusterTests core 25m --filter-trait Tier=Core
-  finish_tests Gantry.DockerTests
-  finish_tests Gantry.ClusterTests
-  # test-system repeats what has failed here, and counts it.
-  [ -z "${GANTRY_PREPARE_SYSTEM:-}" ] || await_step "preparation of test-system" || true
-  end_run
+  if [ $tools = core ]; then
+    start_tests Gantry.ClusterTests core 25m --filter-trait Tier=Core
+    finish_tests Gantry.DockerTests
+    finish_tests Gantry.ClusterTests
+  fi
+  finish_tests Gantry.Tests@clusters
+  end_run "$remark"
 }
 
 # test_system [AREA...]: the few system tests outside of Gantry.ClusterTests always run, beside the native compiler.
@@ -195,14 +194,6 @@ check_workflows() {
   else
     echo "SKIPPED: the workflow check needs actionlint, or micromamba to download it"
   fi
-}
-
-# The clusters in one process leave a core free for minutes.
-prepare_system_when_idle() {
-  chrt --idle --pid 0 $BASHPID
-  fetch_tools system &
-  DOTNET_TieredPGO=0 publish_binary "$packages" "$own_arch"
-  wait
 }
 
 # At low priority, because tests with deadlines run beside it.

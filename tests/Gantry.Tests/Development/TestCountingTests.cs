@@ -20,6 +20,7 @@ public sealed class TestCountingTests : IDisposable
         while [ $# -gt 0 ]; do
           case "$1" in
             *.dll) project="$(basename "$1" .dll)" ;;
+            Gantry.Tests@clusters.xml) project=clusters ;;
             --results-directory) results="$2" ;;
             --report-xunit-xml-filename) report="$2" ;;
           esac
@@ -56,11 +57,11 @@ public sealed class TestCountingTests : IDisposable
         Script("bin/dotnet", Dotnet);
         Script("bin/actionlint", "#!/usr/bin/env bash\n[ ! -e plan/actionlint ]\n");
         Script("bin/id", "#!/usr/bin/env bash\necho 0\n");
-        Script("bin/chrt", "#!/usr/bin/env bash\n");
         Script("build/sandbox.sh", "#!/usr/bin/env bash\nexec \"${@:2}\"\n");
         Script("dev", Dev);
         Script(".ci/run", File.ReadAllText(Path.Combine(GetRepository(), ".ci/run")));
         Plan("Gantry.Tests", 0, passed: 5);
+        Plan("clusters", 0, passed: 100);
         Plan("Gantry.DockerTests", 0, passed: 3);
         Plan("Gantry.ClusterTests", 0, passed: 2);
     }
@@ -70,7 +71,7 @@ public sealed class TestCountingTests : IDisposable
     [Fact]
     public async Task All_tiers_are_added_up()
     {
-        Assert.Equal(("10 passed, 0 failed, 0 skipped", 0), await RunAsync());
+        Assert.Equal(("110 passed, 0 failed, 0 skipped", 0), await RunAsync());
     }
 
     [Fact]
@@ -78,7 +79,7 @@ public sealed class TestCountingTests : IDisposable
     {
         Plan("Gantry.Tests", 2, passed: 4, failed: 1);
 
-        Assert.Equal(("9 passed, 1 failed, 0 skipped", 1), await RunAsync());
+        Assert.Equal(("109 passed, 1 failed, 0 skipped", 1), await RunAsync());
     }
 
     [Fact]
@@ -86,7 +87,7 @@ public sealed class TestCountingTests : IDisposable
     {
         Plan("Gantry.DockerTests", 2, passed: 3, errors: 2);
 
-        Assert.Equal(("10 passed, 2 failed, 0 skipped", 1), await RunAsync());
+        Assert.Equal(("110 passed, 2 failed, 0 skipped", 1), await RunAsync());
     }
 
     [Fact]
@@ -98,7 +99,7 @@ public sealed class TestCountingTests : IDisposable
             TestContext.Current.CancellationToken
         );
 
-        Assert.Equal(("12 passed, 0 failed, 0 skipped", 0), await RunAsync());
+        Assert.Equal(("112 passed, 0 failed, 0 skipped", 0), await RunAsync());
     }
 
     [Fact]
@@ -106,7 +107,7 @@ public sealed class TestCountingTests : IDisposable
     {
         Plan("Gantry.DockerTests", 8, passed: 0);
 
-        Assert.Equal(("7 passed, 1 failed, 0 skipped", 1), await RunAsync());
+        Assert.Equal(("107 passed, 1 failed, 0 skipped", 1), await RunAsync());
     }
 
     [Fact]
@@ -114,7 +115,7 @@ public sealed class TestCountingTests : IDisposable
     {
         Plan("Gantry.DockerTests", 0, passed: 0);
 
-        Assert.Equal(("7 passed, 1 failed, 0 skipped", 1), await RunAsync());
+        Assert.Equal(("107 passed, 1 failed, 0 skipped", 1), await RunAsync());
     }
 
     [Fact]
@@ -126,7 +127,7 @@ public sealed class TestCountingTests : IDisposable
             TestContext.Current.CancellationToken
         );
 
-        Assert.Equal(("8 passed, 1 failed, 0 skipped", 1), await RunAsync());
+        Assert.Equal(("108 passed, 1 failed, 0 skipped", 1), await RunAsync());
     }
 
     [Fact]
@@ -139,7 +140,7 @@ public sealed class TestCountingTests : IDisposable
             TestContext.Current.CancellationToken
         );
 
-        Assert.Equal(("8 passed, 1 failed, 0 skipped", 1), await RunAsync());
+        Assert.Equal(("108 passed, 1 failed, 0 skipped", 1), await RunAsync());
     }
 
     [Fact]
@@ -147,20 +148,20 @@ public sealed class TestCountingTests : IDisposable
     {
         Plan("Gantry.ClusterTests", 7, passed: 2);
 
-        Assert.Equal(("10 passed, 1 failed, 0 skipped", 1), await RunAsync());
+        Assert.Equal(("110 passed, 1 failed, 0 skipped", 1), await RunAsync());
     }
 
     [Theory]
-    [InlineData("./dev test", "csharpier", "10 passed, 1 failed, 0 skipped")]
+    [InlineData("./dev test", "csharpier", "110 passed, 1 failed, 0 skipped")]
     [InlineData("./dev test", "tools", "0 passed, 1 failed, 0 skipped")]
     [InlineData("./dev test", "build", "0 passed, 1 failed, 0 skipped")]
     [InlineData("./dev test-system", "actionlint", "15 passed, 1 failed, 0 skipped")]
     [InlineData("./dev test-system data ingress", "actionlint", "10 passed, 1 failed, 0 skipped")]
     [InlineData("./dev test-system old-engine", "actionlint", "13 passed, 1 failed, 0 skipped")]
     [InlineData("./dev test-system", "publish", "8 passed, 1 failed, 0 skipped")]
-    [InlineData(".ci/run", "publish", "18 passed, 1 failed, 0 skipped")]
-    [InlineData(".ci/run", "csharpier", "20 passed, 1 failed, 0 skipped")]
-    [InlineData(".ci/run", "actionlint", "20 passed, 1 failed, 0 skipped")]
+    [InlineData(".ci/run", "publish", "118 passed, 1 failed, 0 skipped")]
+    [InlineData(".ci/run", "csharpier", "120 passed, 1 failed, 0 skipped")]
+    [InlineData(".ci/run", "actionlint", "120 passed, 1 failed, 0 skipped")]
     public async Task A_failing_step_counts_as_one_failure(string command, string step, string last)
     {
         await File.WriteAllTextAsync(GetPath($"plan/{step}"), "1\n", TestContext.Current.CancellationToken);
@@ -177,13 +178,13 @@ public sealed class TestCountingTests : IDisposable
     [Fact]
     public async Task CI_adds_up_both_commands()
     {
-        Assert.Equal(("20 passed, 0 failed, 0 skipped", 0), await RunAsync(command: ".ci/run"));
+        Assert.Equal(("120 passed, 0 failed, 0 skipped", 0), await RunAsync(command: ".ci/run"));
     }
 
     [Theory]
-    [InlineData("./dev test", "", "5 passed, 0 failed, 0 skipped", 0)]
-    [InlineData("./dev test", "true", "5 passed, 0 failed, 0 skipped", 1)]
-    [InlineData(".ci/run", "", "5 passed, 1 failed, 0 skipped", 1)]
+    [InlineData("./dev test", "", "105 passed, 0 failed, 0 skipped", 0)]
+    [InlineData("./dev test", "true", "105 passed, 0 failed, 0 skipped", 1)]
+    [InlineData(".ci/run", "", "105 passed, 1 failed, 0 skipped", 1)]
     public async Task Without_root_only_the_fast_tests_run_which_CI_does_not_accept(
         string command,
         string ci,
@@ -226,7 +227,7 @@ public sealed class TestCountingTests : IDisposable
     {
         Plan("Gantry.DockerTests", 0, passed: 2, skipped: 1);
 
-        Assert.Equal(("9 passed, 0 failed, 1 skipped", exitCode), await RunAsync(ci));
+        Assert.Equal(("109 passed, 0 failed, 1 skipped", exitCode), await RunAsync(ci));
     }
 
     [Fact]
@@ -238,7 +239,7 @@ public sealed class TestCountingTests : IDisposable
             TestContext.Current.CancellationToken
         );
 
-        Assert.Equal(("10 passed, 0 failed, 2 skipped", 0), await RunAsync());
+        Assert.Equal(("110 passed, 0 failed, 2 skipped", 0), await RunAsync());
     }
 
     private static string Assembly(int passed, int failed, int errors, int skipped, int notRun = 0) =>
@@ -273,7 +274,6 @@ public sealed class TestCountingTests : IDisposable
         };
         start.Environment["PATH"] = $"{GetPath("bin")}:{Environment.GetEnvironmentVariable("PATH")}";
         start.Environment["CI"] = ci;
-        start.Environment.Remove("GANTRY_PREPARE_SYSTEM");
         start.Environment["REPOSITORY"] = GetRepository();
         using var run = Process.Start(start) ?? throw new InvalidOperationException("bash does not start.");
         var error = run.StandardError.ReadToEndAsync(TestContext.Current.CancellationToken);
