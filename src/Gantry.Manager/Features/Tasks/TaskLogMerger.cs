@@ -186,7 +186,7 @@ internal sealed class TaskLogMerger(
                 continue;
             if (!position.IsNew(line))
                 continue;
-            await lines.WriteAsync(line, ct);
+            await lines.WriteAsync(hasFailed ? line with { At = time.GetUtcNow() } : line, ct);
             hasNew |= !hasFailed;
         }
 
