@@ -47,13 +47,15 @@ internal sealed partial class NodeImagePuller(
         string? stack = null
     )
     {
-        var isId = ImageReferenceParser.IsId(image);
+        // An ID or a digest always means the same image: there is nothing newer to pull. source: docker/compose
+        // pkg/compose/pull.go, mustPull
+        var isExact = IsExact(image);
         var present =
-            (container.PullPolicy == PullPolicy.Always && !isId) || IsClusterTag(image)
+            (container.PullPolicy == PullPolicy.Always && !isExact) || IsClusterTag(image)
                 ? null
                 : await engine.Images.FindAsync(_own.GetValueOrDefault(image, image), ct)
                     ?? await FindSameContentAsync(container.Image, content, ct);
-        if (present is not null && !(container.PullAfter is { } age && !isId && IsOlder(image, present, age)))
+        if (present is not null && !(container.PullAfter is { } age && !isExact && IsOlder(present, age)))
             return present;
         await GetSharedAsync(new ImagePullRequest(image, container, content, stack), present is null, progress, ct);
         return await engine.Images.InspectAsync(_own.GetValueOrDefault(image, image), ct);
@@ -111,13 +113,14 @@ internal sealed partial class NodeImagePuller(
         await stream.WriteMessageAsync(result, ct);
     }
 
-    // A digest always means the same image: there is nothing newer to pull. source: docker/compose pkg/compose/pull.go,
-    // mustPull
-    private bool IsOlder(string image, ImageDetails present, TimeSpan age)
+    private static bool IsExact(string image) =>
+        ImageReferenceParser.IsId(image) || ImageReferenceParser.HasDigest(image);
+
+    private bool IsOlder(ImageDetails present, TimeSpan age)
     {
         var (tagged, pulledAt) = (present.Metadata?.LastTagTime, pulled.GetPullTime(present.Id));
         var since = tagged > pulledAt || pulledAt is null ? tagged : pulledAt;
-        return !ImageReferenceParser.HasDigest(image) && !(time.GetUtcNow() - since <= age);
+        return !(time.GetUtcNow() - since <= age);
     }
 
     private async Task GetSharedAsync(
@@ -170,7 +173,7 @@ internal sealed partial class NodeImagePuller(
             if (await FetchAsync(request, isOnlyIfLocal: false, progress, ct) is { } problem)
                 throw CreateMissingImageError(image, container, problem);
         }
-        else if (!isMissing || container.PullPolicy == PullPolicy.Always)
+        else if (!isMissing || (container.PullPolicy == PullPolicy.Always && !IsExact(image)))
         {
             await PullAsync(request, progress, ct);
         }
@@ -224,8 +227,7 @@ internal sealed partial class NodeImagePuller(
     )
     {
         var fetched = await transfers.FetchAsync(request.Image, request.Container.Image, isOnlyIfLocal, progress, ct);
-        var isExact = ImageReferenceParser.IsId(request.Image) || ImageReferenceParser.HasDigest(request.Image);
-        if (fetched.Id is not { } id || id == request.Image || !(isExact || fetched.IsFromRegistry))
+        if (fetched.Id is not { } id || id == request.Image || !(IsExact(request.Image) || fetched.IsFromRegistry))
             return fetched.Problem;
 
         // Engines with another image store give the same image another id. But the sender may be compromised: only
