@@ -58,8 +58,14 @@ public sealed record AssignedTask(
     /// </summary>
     public TimeSpan? StopAfter { get; init; }
 
-    /// <summary>How the worker restarts the container while no manager is reachable. Null: it never does.</summary>
+    /// <summary>How the worker restarts the container in place. Null: it never does.</summary>
     public RestartPolicy? LocalRestartPolicy { get; init; }
+
+    /// <summary>Null without a <see cref="LocalRestartPolicy"/>, and from a manager that sends no verdicts.</summary>
+    public RestartRules? RestartRules { get; init; }
+
+    /// <summary>The answer to the worker's latest request; null until there is one.</summary>
+    public RestartVerdict? RestartVerdict { get; init; }
 
     /// <inheritdoc cref="ServiceTask.RestartCount"/>
     public int RestartCount { get; init; }
@@ -130,6 +136,6 @@ public sealed record AssignedTask(
             ? $"{stack}-{service}.{slot}.{id.ToString()[..ShortIdLength]}"
             : $"{stack}-{service}.{id.ToString()[..ShortIdLength]}";
 
-    /// <summary>How long after its start a container that has never been healthy is still reported as starting; null for no such time.</summary>
+    /// <summary>How long after each start a container that has not been healthy since is still reported as starting; null for no such time.</summary>
     public TimeSpan? StartTimeout { get; init; }
 }

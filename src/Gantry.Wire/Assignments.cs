@@ -42,6 +42,9 @@ public sealed record Assignments(
     /// </summary>
     public IReadOnlyList<string>? ImagesToKeep { get; init; }
 
+    /// <summary>See <see cref="Model.Settings.ClusterSettings.SecretsOnDisk"/>. Null: unchanged, or false in a full set.</summary>
+    public bool? SecretsOnDisk { get; init; }
+
     /// <summary>The number of the store's revision that this message was built from.</summary>
     public long Revision { get; init; }
 }

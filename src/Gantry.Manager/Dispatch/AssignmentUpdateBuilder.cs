@@ -139,8 +139,20 @@ internal sealed class AssignmentUpdateBuilder(
 /// The tables of a snapshot, other than tasks, that assignments are built from. Two frames are equal when none of the
 /// tables changed.
 /// </summary>
-internal sealed record AssignmentInputs(object Services, object Revisions, object Networks, object Volumes)
+internal sealed record AssignmentInputs(
+    object Services,
+    object Revisions,
+    object Networks,
+    object Volumes,
+    bool SecretsOnDisk
+)
 {
     public static AssignmentInputs FromSnapshot(Snapshot state) =>
-        new(state.Tables.Services, state.Tables.ServiceRevisions, state.Tables.Networks, state.Tables.Volumes);
+        new(
+            state.Tables.Services,
+            state.Tables.ServiceRevisions,
+            state.Tables.Networks,
+            state.Tables.Volumes,
+            state.Settings.SecretsOnDisk
+        );
 }

@@ -79,7 +79,7 @@ internal sealed record NodeAssignments(
             return null;
         var (service, stack) = (state.Find(task.ServiceId), state.FindStack(task.Stack));
         var assigned = ApplyPreStartDecision(ToAssignment(task, revision, service), task);
-        return assigned with
+        return AddRestartRules(assigned, state, task, service) with
         {
             Container = ProjectVolumeRules.WithNewestTrees(
                 state,
@@ -90,12 +90,8 @@ internal sealed record NodeAssignments(
             GrantedAccess = stack?.GrantedAccess,
             PlainVolumes = stack?.PlainVolumes,
             PlainNetworks = stack?.PlainNetworks,
-            LocalRestartPolicy =
-                task.Run is null && service is not null ? FindLocalRestartPolicy(state, service) : null,
             AwaitsStartApproval = AwaitsStartApproval(state, task, service),
-            RestartCount = task.RestartCount,
             StartTimeout = FindStartTimeout(task, service),
-            LocalRestarts = task.Observed.LocalRestarts,
             KeepsAnonymousVolumes = task.Run is null,
             NeedsExclusiveStorage = service is not null && StorageSharing.NeedsHandover(service),
             DrainFor = GetDrainTimeout(state, task, service),
@@ -217,6 +213,7 @@ internal sealed record NodeAssignments(
             VolumesToRemove = VolumesToRemove,
             ImagesToKeep = ImagesToKeep,
             Ingress = Ingress,
+            SecretsOnDisk = Inputs?.SecretsOnDisk,
         };
 
     /// <returns>Null when nothing has changed for the node.</returns>
@@ -235,6 +232,7 @@ internal sealed record NodeAssignments(
             VolumesToRemove = GetIfChanged(VolumesToRemove, lastSent.VolumesToRemove),
             ImagesToKeep = GetIfChanged(ImagesToKeep, lastSent.ImagesToKeep),
             Ingress = GetIfChanged([Ingress], [lastSent.Ingress]) is null ? null : Ingress,
+            SecretsOnDisk = Inputs?.SecretsOnDisk == lastSent.Inputs?.SecretsOnDisk ? null : Inputs?.SecretsOnDisk,
         };
         var isNothing =
             changed.Count == 0
@@ -247,7 +245,8 @@ internal sealed record NodeAssignments(
                     Volumes: null,
                     VolumesToRemove: null,
                     ImagesToKeep: null,
-                    Ingress: null
+                    Ingress: null,
+                    SecretsOnDisk: null
                 };
         return isNothing ? null : next;
     }
@@ -317,9 +316,36 @@ internal sealed record NodeAssignments(
 
     // A database that is stopped in its first import or in a crash recovery may later start with part of its data.
     private static TimeSpan? FindStartTimeout(ServiceTask task, Service? service) =>
-        task is { Run: null, InServiceSince: null } && service is not null && StorageSharing.HasOwnData(service)
+        task.Run is null && service is not null && StorageSharing.HasOwnData(service)
             ? service.Release.EffectiveDeadline
             : null;
+
+    private static AssignedTask AddRestartRules(
+        AssignedTask assigned,
+        Snapshot state,
+        ServiceTask task,
+        Service? service
+    )
+    {
+        assigned = assigned with { RestartCount = task.RestartCount, LocalRestarts = task.Observed.LocalRestarts };
+        if (task.Run is not null || service is null || FindLocalRestartPolicy(state, service) is not { } policy)
+            return assigned;
+        return assigned with
+        {
+            LocalRestartPolicy = policy,
+            RestartRules = new RestartRules
+            {
+                WaitsAtBoot =
+                    assigned.StopAfter is not null || state.GetUses(task).Any(use => use.Volume.Standby is not null),
+                MayServeWhileUnhealthy = QuorumGroup.Find(state, service).Count == 0,
+                DependsOn = service.FileSpec.DependsOn is [_, ..] dependencies ? dependencies : null,
+            },
+            // Not left to the reconciler: a worker that gets no answer in time decides alone.
+            RestartVerdict = task is { IsLost: true, Observed.RestartRequestedAt: { } requestedAt }
+                ? new RestartVerdict(requestedAt, RestartAction.Wait)
+                : task.RestartVerdict,
+        };
+    }
 
     // A service that others wait for is a job: its replacement on another node may have completed it.
     private static RestartPolicy? FindLocalRestartPolicy(Snapshot state, Service service) =>
@@ -342,6 +368,7 @@ internal sealed record NodeAssignments(
         || reported.StopAfter != task.StopAfter
         || reported.StartTimeout != task.StartTimeout
         || reported.LocalRestartPolicy != task.LocalRestartPolicy
+        || (reported.RestartRules, reported.RestartVerdict) != (task.RestartRules, task.RestartVerdict)
         || reported.AwaitsStartApproval != task.AwaitsStartApproval
         || reported.DrainFor != task.DrainFor
         || reported.IsAnnounced != task.IsAnnounced;

@@ -131,8 +131,7 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
             var next = ApplyStatus(task, report.Observed, now) with { ReportedBy = process };
             tx.Put(next);
             Pin(tx, task, report.Observed);
-            if (CreateRestartEvent(task, next, now) is { } restarted)
-                tx.AddEvent(restarted);
+            AddRestartEvents(tx, task, next, now);
             if (CreateTransitionEvent(task, next, now) is { } clusterEvent)
                 tx.AddEvent(clusterEvent);
             foreach (var warning in warnings.GetNewWarnings(next))
@@ -189,8 +188,7 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
                         EngineWarnings = task.Observed.EngineWarnings,
                     },
         };
-        if (next.IsInService && task.InServiceSince is null)
-            next = next with { InServiceSince = now };
+        next = RestartRecorder.Apply(task, next, now);
         return next is { HasEnded: true, EndedAt: null } ? next with { EndedAt = now } : next;
     }
 
@@ -232,16 +230,29 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
         return type is null ? null : CreateEvent(after, type, after.Observed.Reason, now);
     }
 
-    private static ClusterEvent? CreateRestartEvent(ServiceTask before, ServiceTask after, DateTimeOffset now) =>
-        after.Observed.LocalRestarts is { } restarts
-        && restarts.Count - (before.Observed.LocalRestarts?.Count ?? 0) is > 0 and var count
-            ? CreateEvent(
+    private static void AddRestartEvents(Transaction tx, ServiceTask before, ServiceTask after, DateTimeOffset now)
+    {
+        if (RestartRecorder.CountNew(before, after) is not (> 0 and var count))
+            return;
+        var exit = after.Observed.LocalRestarts!.LastExit;
+        tx.AddEvent(
+            CreateEvent(
                 after,
                 EventType.TaskRestarted,
-                $"Its node restarted the container {(count == 1 ? "once" : $"{count} times")} while no manager was reachable. Last exit: {restarts.LastExit}",
+                $"{exit} Its node restarted the container{(count == 1 ? "" : $" {count} times")}.",
                 now
             )
-            : null;
+        );
+        if (after.IsCrashLooping && !before.IsCrashLooping)
+            tx.AddEvent(
+                CreateEvent(
+                    after,
+                    EventType.TaskCrashLoop,
+                    $"It is in a crash loop: it was restarted {after.RestartsInARow} times in a row. {exit}",
+                    now
+                )
+            );
+    }
 
     private static ClusterEvent CreateEvent(ServiceTask task, string type, string message, DateTimeOffset now) =>
         new(now, type, $"{task.Name}: {message}")

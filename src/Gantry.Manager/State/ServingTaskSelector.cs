@@ -9,7 +9,8 @@ namespace Gantry.Manager.State;
 internal static class ServingTaskSelector
 {
     /// <summary>
-    /// Returns the tasks in service on nodes that send heartbeats. If there is none, returns those that were in service
+    /// Returns the tasks in service on nodes that send heartbeats. If there is none, returns the unhealthy ones that
+    /// still answer HTTP, as a cloud's load balancer does. Failing that, it returns those that were in service
     /// when their node fell silent: often only the worker is away, and withdrawing the last replica helps no client.
     /// </summary>
     /// <param name="onlyRevision">The service's <see cref="Service.ServingRevision"/>.</param>
@@ -17,6 +18,10 @@ internal static class ServingTaskSelector
     {
         var tasks = state.GetTasks(service).Where(t => FindNode(state, t) is { HasUnseenTasks: false }).ToList();
         var confirmed = ServiceTask.FilterServing(tasks.Where(t => IsConfirmed(state, t)), onlyRevision);
+        if (confirmed.Count == 0)
+            confirmed = FilterAnswering(
+                tasks.Where(t => IsConfirmed(state, t) && (onlyRevision ?? t.Revision) == t.Revision)
+            );
         return confirmed.Count > 0
             ? confirmed
             : tasks.FindAll(t =>
@@ -54,6 +59,20 @@ internal static class ServingTaskSelector
                 .GetTasks(task.ServiceId)
                 .Any(t => t.Slot == task.Slot && t is { IsLive: true, State: >= TaskState.Starting })
         );
+
+    // One that is starting again may not listen yet.
+    private static List<ServiceTask> FilterAnswering(IEnumerable<ServiceTask> tasks)
+    {
+        var answering = tasks
+            .Where(t =>
+                t is { IsLive: true, InServiceSince: not null, Observed: { AnswersHttp: true, HasExited: false } }
+            )
+            .Where(t => t.RestartVerdict is null or { Action: RestartAction.Wait })
+            .ToList();
+        return answering.FindAll(t => t.Observed.Health == TaskHealth.Unhealthy) is [_, ..] started
+            ? started
+            : answering;
+    }
 
     // Without a hook, the signal comes before any node could withdraw the task.
     private static bool IsInStopHook(Snapshot state, ServiceTask task) =>

@@ -28,9 +28,10 @@ internal static class TaskObservationQueries
                 ? TaskItem.Unknown
                 : task.StateWord;
 
-        /// <summary>The newest task of the slot that has ended.</summary>
+        /// <summary>What ran before it: its own previous process, or the newest task of the slot that has ended.</summary>
         public ServiceTask? FindPredecessor(ServiceTask task) =>
-            state
+            task.PreviousRun
+            ?? state
                 .GetTasks(task.ServiceId)
                 .Where(t =>
                     t.Id != task.Id && t.HasEnded && t.Slot == task.Slot && (t.Slot > 0 || t.NodeId == task.NodeId)

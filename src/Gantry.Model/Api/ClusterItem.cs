@@ -39,6 +39,12 @@ public sealed record ClusterItem(
     /// <inheritdoc cref="ClusterSettings.RunAsNonRoot"/>
     public bool RunAsNonRoot { get; init; }
 
+    /// <inheritdoc cref="ClusterSettings.SecretsOnDisk"/>
+    public bool SecretsOnDisk { get; init; }
+
+    /// <summary>The full names of the services that lack a secret or a TLS key after a boot without a manager. Null: none.</summary>
+    public IReadOnlyList<string>? NeedSecretsAtBoot { get; init; }
+
     /// <inheritdoc cref="ClusterSettings.Name"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public string? Name { get; init; }

@@ -23,6 +23,7 @@ namespace Gantry.Model.Api;
 /// <param name="TypeAdd">Defines or replaces types. Existing services keep their amounts.</param>
 /// <param name="RegistryMaxBytes">The disk space that the cluster's registry may use on each manager. Zero: no limit.</param>
 /// <param name="Name">What notifications call the cluster.</param>
+/// <param name="SecretsOnDisk">Whether nodes save the secrets and TLS keys that they use.</param>
 public sealed record ClusterUpdateRequest(
     SchedulingStrategy? Strategy = null,
     string? AddressPool = null,
@@ -38,5 +39,6 @@ public sealed record ClusterUpdateRequest(
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<InstanceType>? TypeAdd = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] IReadOnlyList<string>? TypeRemove = null,
     [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] long? RegistryMaxBytes = null,
-    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Name = null
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] string? Name = null,
+    [property: JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)] bool? SecretsOnDisk = null
 );

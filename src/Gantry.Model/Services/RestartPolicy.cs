@@ -15,12 +15,15 @@ public sealed record RestartPolicy(
     TimeSpan Window = default
 )
 {
+    /// <summary>This many restarts in a row are a crash loop.</summary>
+    public const int CrashLoopRestarts = 3;
+
     public static readonly RestartPolicy Default = new();
 
     /// <summary>A task that ran this long was not in a crash loop: the count of consecutive restarts is reset.</summary>
     public static readonly TimeSpan BackoffResetUptime = TimeSpan.FromMinutes(1);
 
-    /// <summary>A task that ran this long is restarted without back-off the first time.</summary>
+    /// <summary>A task that ran this long is restarted without back-off, as by Docker.</summary>
     private static readonly TimeSpan ImmediateRestartUptime = TimeSpan.FromSeconds(10);
 
     private static readonly Backoff RestartBackoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(60));
@@ -38,7 +41,7 @@ public sealed record RestartPolicy(
 
     /// <summary>Like <see cref="GetDelay(int)"/>, for a task that has run for a known time.</summary>
     public TimeSpan GetDelay(int restartCount, TimeSpan uptime) =>
-        restartCount == 1 && uptime >= ImmediateRestartUptime ? Delay : GetDelay(restartCount);
+        uptime >= ImmediateRestartUptime ? Delay : GetDelay(restartCount);
 
     /// <summary>Returns how long a task that always fails at once takes to be restarted this often.</summary>
     public TimeSpan GetTotalDelay(int count)

@@ -51,6 +51,10 @@ public sealed record ClusterSettings(
     /// <summary>Whether root in a container needs the role operator or the allow rule <c>user=root</c>.</summary>
     public bool RunAsNonRoot { get; init; }
 
+    /// <summary>Whether nodes save the secrets and TLS keys that they use, so that they have them after a boot without a manager.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool SecretsOnDisk { get; init; }
+
     /// <summary>The types that administrators have defined, by name. Null: none.</summary>
     public IReadOnlyList<InstanceType>? Types { get; init; }
 

@@ -59,6 +59,14 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool HasExited { get; init; }
 
+    /// <summary>Identifies the worker's request to restart the container, by the worker's clock. Null: there is none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public DateTimeOffset? RestartRequestedAt { get; init; }
+
+    /// <summary>It has answered an HTTP request while its health check failed, and has not been healthy since.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool AnswersHttp { get; init; }
+
     public TaskHealth Health { get; init; }
 
     /// <summary>The tasks that must stop before a volume of this one can get new project files; null if there are none.</summary>

@@ -54,8 +54,20 @@ public sealed record ServiceTask(
     /// </summary>
     public bool IsCrashLooping { get; init; }
 
-    /// <summary>When the manager first saw it in service, on the manager's clock.</summary>
+    /// <summary>When the manager first saw it in service, or again after a restart in place, on the manager's clock.</summary>
     public DateTimeOffset? InServiceSince { get; init; }
+
+    /// <summary>When the manager saw it exit or turn unhealthy. Null before that, and once it is ready again.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public DateTimeOffset? OutOfServiceSince { get; init; }
+
+    /// <summary>Its latest restarts in place, oldest first. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<RecordedRestart>? Restarts { get; init; }
+
+    /// <summary>Written by the reconciler. Null while its worker asks for no restart.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public RestartVerdict? RestartVerdict { get; init; }
 
     /// <summary>When the manager saw it end, on the manager's clock.</summary>
     public DateTimeOffset? EndedAt { get; init; }
@@ -98,6 +110,9 @@ public sealed record ServiceTask(
     /// <summary>The state of tasks, services and stacks that restart again and again.</summary>
     public const string CrashLoop = "crash loop";
 
+    /// <summary>The state of a task whose container has exited, and is to be restarted in place.</summary>
+    public const string Restarting = "restarting";
+
     public TaskState State => Observed.State;
 
     public bool HasEnded => Observed.State.IsTerminal();
@@ -111,6 +126,7 @@ public sealed record ServiceTask(
     public string StateWord =>
         this is { IsLost: true, HasEnded: false } ? "lost"
         : this is { IsCrashLooping: true, IsLive: true } ? CrashLoop
+        : this is { IsLive: true, Observed: { HasExited: true, RestartRequestedAt: not null } } ? Restarting
         : State.ToDisplayString();
 
     /// <summary>Whether the task has ended, or its node is lost: nothing waits for it any more.</summary>
@@ -131,9 +147,7 @@ public sealed record ServiceTask(
     public bool HoldsResources => NodeId is not null && State >= TaskState.Assigned && !HasEnded;
 
     /// <summary>May be sent traffic.</summary>
-    public bool IsInService =>
-        IsLive
-        && Observed is { State: TaskState.Running, HasExited: false, Health: TaskHealth.None or TaskHealth.Healthy };
+    public bool IsInService => IsLive && Observed.IsReady;
 
     /// <summary>Whether the task receives traffic.</summary>
     /// <param name="onlyRevision">The service's <see cref="Services.Service.ServingRevision"/>.</param>
@@ -161,3 +175,8 @@ public sealed record ServiceTask(
 /// </summary>
 /// <param name="Since">The time at which the move began, on the manager's clock.</param>
 public sealed record TaskMove(NodeId To, DateTimeOffset Since);
+
+/// <summary>A restart of a task's container in place.</summary>
+/// <param name="At">When the manager learned of it, on the manager's clock.</param>
+/// <param name="TimeInService">That of the process before it.</param>
+public sealed record RecordedRestart(DateTimeOffset At, TimeSpan TimeInService);

@@ -16,7 +16,35 @@ public static class TaskStabilityCheck
     {
         /// <summary>Whether the task was in service and did not fail shortly afterwards.</summary>
         public bool HasWorked =>
-            task.InServiceSince is { } since && !(task.HasFailed && task.EndedAt - since < MinStableTime);
+            (task.InServiceSince is { } since && !(task.HasFailed && task.EndedAt - since < MinStableTime))
+            || task.Restarts?.Any(restart => restart.TimeInService >= MinStableTime) == true;
+
+        /// <summary>The restarts of its slot, in place or by new tasks, since a container was last in service for a minute.</summary>
+        public int RestartsInARow => task.Observed.LocalRestarts?.InARow ?? task.RestartCount;
+
+        public DateTimeOffset? RestartedAt => task.Restarts is [.., var last] ? last.At : null;
+
+        /// <summary>How long its latest process was in service. Zero if it never was, or still is.</summary>
+        public TimeSpan TimeInService =>
+            task.RestartedAt > task.InServiceSince
+                ? TimeSpan.Zero
+                : (task.OutOfServiceSince ?? task.EndedAt) - task.InServiceSince ?? TimeSpan.Zero;
+
+        /// <summary>The process before the last restart in place, as if the task had ended with it. Null: there was none.</summary>
+        public ServiceTask? PreviousRun =>
+            task.Observed.LocalRestarts is { } last
+                ? task with
+                {
+                    EndedAt = task.RestartedAt,
+                    Observed = task.Observed with
+                    {
+                        State = TaskState.Failed,
+                        Message = last.LastExit,
+                        ExitCode = last.ExitCode,
+                        OomKilled = last.OomKilled,
+                    },
+                }
+                : null;
 
         /// <summary>
         /// Whether the task failed by itself or by its health check, and not because its node was lost.

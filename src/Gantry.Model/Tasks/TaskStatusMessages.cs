@@ -14,6 +14,10 @@ public static class TaskStatusMessages
 
     extension(ObservedTaskStatus observed)
     {
+        /// <summary>Whether its process runs, and passes its health check if it has one.</summary>
+        public bool IsReady =>
+            observed is { State: TaskState.Running, HasExited: false, Health: TaskHealth.None or TaskHealth.Healthy };
+
         /// <summary>Whether the scheduler has yet to look for a node.</summary>
         public bool IsQueued => observed is { State: TaskState.Pending, IsUnschedulable: false };
 
@@ -29,7 +33,8 @@ public static class TaskStatusMessages
         /// restarted worker reports every task again.
         /// </summary>
         public DateTimeOffset StateSince =>
-            (observed.State == TaskState.Running ? observed.StartedAt : observed.FinishedAt) ?? observed.At;
+            (observed is { State: TaskState.Running, HasExited: false } ? observed.StartedAt : observed.FinishedAt)
+            ?? observed.At;
 
         /// <summary>
         /// One or two sentences. For a task that was stopped as unhealthy, the failed check is named before the stop.

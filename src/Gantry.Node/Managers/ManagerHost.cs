@@ -107,13 +107,22 @@ internal sealed partial class ManagerHost(NodeContext node) : IAsyncDisposable
             DecryptionCheck.ThrowIfWrongKeys(state, cipher, Keys);
             cipher ??= Keys.CreateKeys();
             if (passphrase is not null && !Keys.HasPassphrase)
-                Keys.SetPassphrase(cipher, passphrase);
+                SetPassphrase(state, cipher, passphrase);
             return cipher;
         }
         catch (CryptographicException ex)
         {
             throw new StoreOpenException($"{ex.Message} Nothing was changed.", ex);
         }
+    }
+
+    private void SetPassphrase(Snapshot state, DataKeyCipher cipher, string passphrase)
+    {
+        if (state.Tables.Settings.Values.Any(settings => settings.SecretsOnDisk))
+            throw new CryptographicException(
+                "A passphrase would not protect the secrets that nodes have saved. Start without it, and run 'gantry cluster update --secrets-on-disk=false' first."
+            );
+        Keys.SetPassphrase(cipher, passphrase);
     }
 
     public async ValueTask DisposeAsync()

@@ -5,6 +5,7 @@ using Gantry.Worker.Dns;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;
+using Gantry.Worker.Probes;
 using Gantry.Worker.Tasks;
 using Microsoft.Extensions.Logging;
 
@@ -35,7 +36,10 @@ internal sealed class LinuxHostNetwork(TimeProvider time, ILoggerFactory logs) :
 
     public int CountConnections(int pid) => InboundConnectionCounter.Count(pid);
 
-    public bool IsListening(int pid) => InboundConnectionCounter.IsListening(pid);
+    public bool IsListening(int pid) => InboundConnectionCounter.ListPorts(pid).Count > 0;
+
+    public Task<bool> AnswersHttpAsync(int pid, string address, CancellationToken ct) =>
+        HttpLivenessProbe.AnswersAsync(address, InboundConnectionCounter.ListPorts(pid), time, ct);
 
     public bool ForgetEndedConnections(IEnumerable<TaskAddress> container) => ConntrackTable.ForgetEnded(container);
 

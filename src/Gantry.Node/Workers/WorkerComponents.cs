@@ -35,7 +35,6 @@ internal sealed class WorkerComponents : IDisposable
     // often waits for disk and kernel.
     private const int StartsPerCore = 3;
 
-    /// <summary>These folders also contain private keys.</summary>
     private readonly TaskRunnerContext _context;
 
     /// <param name="meshKey">Null if WireGuard is not installed.</param>
@@ -64,6 +63,13 @@ internal sealed class WorkerComponents : IDisposable
             machineFolder,
             time,
             logs.CreateLogger<WorkerStateFiles>()
+        );
+        Contact = new ManagerContactTracker(time) { SilenceBeforeStart = stateFiles.LoadSilence() };
+        var secrets = new SavedSecretStore(
+            stateFiles.Secrets,
+            (kind, name, version, ct) => managerClient.GetSecretAsync(Identity.Id, kind, name, version, ct),
+            Contact,
+            time
         );
         var dns = new DnsServer(
             DnsSettings.Default with
@@ -138,10 +144,7 @@ internal sealed class WorkerComponents : IDisposable
             Identity
         )
         {
-            Files = new TaskSecretFiles(
-                platform.GetPath(TaskSecretFiles.GetFolder(firstId)),
-                (kind, name, version, ct) => managerClient.GetSecretAsync(Identity.Id, kind, name, version, ct)
-            ),
+            Files = new TaskSecretFiles(platform.GetPath(TaskSecretFiles.GetFolder(firstId)), secrets.GetAsync),
             ProjectMounts = new ProjectMountProvisioner(
                 engine,
                 volumes,
@@ -164,6 +167,9 @@ internal sealed class WorkerComponents : IDisposable
                 settings.DataDirectory,
                 time
             ),
+            Contact = Contact,
+            SavedTasks = stateFiles.Tasks,
+            AnswersHttpAsync = network.AnswersHttpAsync,
             Published = published,
             StartOnSeveralNetworks = dns.Starting.TrackAsync,
             HasProcess = container => usageReader.IsRunning(container.Pid, container.Id),
@@ -193,9 +199,7 @@ internal sealed class WorkerComponents : IDisposable
             settings.Ingress,
             new IngressRuntimeFolder(platform.GetPath($"{IngressRuntimeFolder.Parent}/{firstId}")),
             settings.DataDirectory,
-            new IngressSecretResolver(
-                (kind, name, version, ct) => managerClient.GetSecretAsync(Identity.Id, kind, name, version, ct)
-            ),
+            new IngressSecretResolver(secrets.GetAsync),
             time,
             logs.CreateLogger<IngressProcessSupervisor>()
         )
@@ -226,7 +230,6 @@ internal sealed class WorkerComponents : IDisposable
         new ImportCommands(engine, engine.Json, volumes, time).AddTo(commands);
         platform.Process.CreateUpgrader(Ingress.IsCurrentAsync).AddTo(commands);
         commands.ThrowIfIncomplete();
-        Contact = new ManagerContactTracker(time);
         Session = new WorkerSession(
             managerClient,
             Identity,
@@ -246,6 +249,7 @@ internal sealed class WorkerComponents : IDisposable
             ),
             Contact,
             stateFiles,
+            secrets,
             time,
             logs.CreateLogger<WorkerSession>()
         );
@@ -262,6 +266,8 @@ internal sealed class WorkerComponents : IDisposable
             imageCollector,
             imageWatch,
             provisioned,
+            secrets,
+            new SavedRouteRestorer(stateFiles, Routes, Ingress, Contact, time),
             new ManagerDisconnectMonitor(Contact, Tasks, time),
             Session,
         ];

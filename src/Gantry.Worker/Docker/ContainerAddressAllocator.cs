@@ -21,7 +21,7 @@ internal sealed class ContainerAddressAllocator(IEngine engine)
     private readonly SlotAddressSelector _slots = new();
 
     /// <returns>
-    /// The attachment with addresses of its own where the network has fixed ones or blocks, or the slot has data;
+    /// The attachment with addresses of its own where the network has fixed ones or reserved ones or blocks, or the slot has data;
     /// otherwise unchanged.
     /// </returns>
     /// <exception cref="SubnetUnavailableException">All addresses of the node's blocks are in use.</exception>
@@ -29,12 +29,14 @@ internal sealed class ContainerAddressAllocator(IEngine engine)
         AssignedTask task,
         NetworkAttachment attachment,
         AssignedNetwork network,
+        IReadOnlyList<string> reserved,
         CancellationToken ct
     )
     {
         if (
             network.Spec.External
-            || (network is { FixedAddresses: [], Blocks: [], Ipv6Subnet: null } && !task.NeedsExclusiveStorage)
+            || (network, task.NeedsExclusiveStorage, reserved)
+                is ({ FixedAddresses: [], Blocks: [], Ipv6Subnet: null }, false, [])
         )
             return attachment;
         var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
@@ -45,6 +47,7 @@ internal sealed class ContainerAddressAllocator(IEngine engine)
         var taken = endpoints
             .SelectMany(e => new[] { e.IpAddress, e.Ipv6Address, e.Addresses?.Ipv4Address, e.Addresses?.Ipv6Address })
             .Concat(network.FixedAddresses)
+            .Concat(reserved)
             .Select(text => IPAddress.TryParse(text, out var address) ? address : null)
             .OfType<IPAddress>()
             .ToList();
@@ -52,21 +55,34 @@ internal sealed class ContainerAddressAllocator(IEngine engine)
         {
             Ipv4Address = attachment.Ipv4Address
                 ?? (task.NeedsExclusiveStorage ? _slots.Select(task, network, containers) : null)
-                ?? AllocateIpv4(network, taken),
+                ?? AllocateIpv4(network, taken, reserved.Count > 0),
             Ipv6Address = attachment.Ipv6Address ?? await AllocateIpv6Async(network, taken, ct),
         };
     }
 
-    private string? AllocateIpv4(AssignedNetwork network, List<IPAddress> taken)
+    private string? AllocateIpv4(AssignedNetwork network, List<IPAddress> taken, bool hasReserved)
     {
         var ipam = network.Spec.Addresses;
         return network switch
         {
+            // The engine would choose the reserved address. It fills the lower half first, so it will not want this one.
+            { Subnet: { } subnet, Blocks: [], FixedAddresses: [] } when hasReserved => FindFreeAddress(
+                subnet,
+                [GetUpperHalf(ipam?.IpRange ?? subnet)],
+                ipam,
+                taken
+            ),
             { Subnet: null } or { Blocks: [], FixedAddresses: [] } => null,
             { Blocks: [] } => FindFreeAddress(network.Subnet, [ipam?.IpRange ?? network.Subnet], ipam, taken),
             _ => FindFreeAddress(network.Subnet, network.Blocks, ipam, taken)
                 ?? throw SubnetUnavailableException.CreateExhausted(network.Spec.Name, network.Problem),
         };
+    }
+
+    private static string GetUpperHalf(string cidr)
+    {
+        var range = IPNetwork.Parse(cidr);
+        return $"{range.Split(Math.Max(0, range.GetHostBits() - 1)).Last()}";
     }
 
     private async Task<string?> AllocateIpv6Async(AssignedNetwork network, List<IPAddress> taken, CancellationToken ct)

@@ -189,13 +189,18 @@ internal sealed class NodeNetworkProvisioner(
     }
 
     /// <returns>The task's networks, with the addresses that the engine must not choose.</returns>
-    public async Task<IReadOnlyList<NetworkAttachment>> AssignAddressesAsync(AssignedTask task, CancellationToken ct)
+    /// <param name="reserved">The addresses of containers that are about to be restarted, by network.</param>
+    public async Task<IReadOnlyList<NetworkAttachment>> AssignAddressesAsync(
+        AssignedTask task,
+        ILookup<string, string> reserved,
+        CancellationToken ct
+    )
     {
         var addressed = new List<NetworkAttachment>();
         foreach (var attachment in task.Container.Networks)
             addressed.Add(
                 _assigned.GetValueOrDefault(attachment.Network) is { } network
-                    ? await _addresses.ChooseAsync(task, attachment, network, ct)
+                    ? await _addresses.ChooseAsync(task, attachment, network, [.. reserved[attachment.Network]], ct)
                     : attachment
             );
         return addressed;

@@ -24,6 +24,9 @@ internal sealed class IngressControlClient(IngressRuntimeFolder folder) : IDispo
         Timeout = RequestTimeout,
     };
 
+    /// <summary>The requests in a row that a process has accepted, and not answered in time.</summary>
+    public int Timeouts { get; private set; }
+
     /// <returns>Null if no process answers.</returns>
     public Task<IngressStatus?> TryStatusAsync(CancellationToken ct) =>
         TrySendAsync(new HttpRequestMessage(HttpMethod.Get, ""), ct);
@@ -41,6 +44,7 @@ internal sealed class IngressControlClient(IngressRuntimeFolder folder) : IDispo
             try
             {
                 using var response = await _http.SendAsync(request, ct);
+                Timeouts = 0;
                 return response.IsSuccessStatusCode
                     ? JsonWithoutDefaults.Read<IngressStatus>(await response.Content.ReadAsByteArrayAsync(ct))
                     : null;
@@ -50,6 +54,7 @@ internal sealed class IngressControlClient(IngressRuntimeFolder folder) : IDispo
                     || (ex is OperationCanceledException && !ct.IsCancellationRequested)
                 )
             {
+                Timeouts = ex is OperationCanceledException ? Timeouts + 1 : 0;
                 return null;
             }
         }

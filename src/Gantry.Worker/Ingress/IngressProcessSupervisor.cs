@@ -27,6 +27,9 @@ internal sealed partial class IngressProcessSupervisor(
 {
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
+    /// <summary>One timeout may only mean that this process was frozen itself.</summary>
+    private const int FrozenAfterTimeouts = 2;
+
     private static readonly TimeSpan CheckInterval = TimeSpan.FromSeconds(1);
 
     /// <summary>The retry interval while the ingress is starting.</summary>
@@ -83,6 +86,19 @@ internal sealed partial class IngressProcessSupervisor(
                     : (version, time.GetTimestamp());
         }
 
+        _changed.Release();
+    }
+
+    /// <summary>
+    /// Uses a saved configuration, unless a manager has sent one. An ingress that still runs keeps its own, which has keys
+    /// that this process may lack.
+    /// </summary>
+    public void Restore(IngressConfig saved)
+    {
+        if (Directory.Exists(folder.Path) && folder.IsKept)
+            return;
+        lock (_lock)
+            _desired ??= saved;
         _changed.Release();
     }
 
@@ -225,8 +241,7 @@ internal sealed partial class IngressProcessSupervisor(
     {
         if (await _control.TryStatusAsync(ct) is not { } status)
         {
-            if (_supervisor is null or { HasExited: true } && !folder.IsKept)
-                Start(desired);
+            Revive(desired);
             return false;
         }
 
@@ -245,6 +260,21 @@ internal sealed partial class IngressProcessSupervisor(
         Traffic = status.Traffic;
         UpdateProgram(status);
         return status.Config == _sentHash;
+    }
+
+    private void Revive(byte[] config)
+    {
+        if (_supervisor is null or { HasExited: true } && !folder.IsKept)
+        {
+            Start(config);
+        }
+        else if (_control.Timeouts >= FrozenAfterTimeouts && folder is { Proxy: { } proxy, Keeper: { } supervisorPid })
+        {
+            // The supervisor keeps the sockets, and starts the next proxy. It may have been stopped together with this one.
+            LogFrozen(proxy);
+            _ = Signal(proxy, SigKill);
+            _ = Signal(supervisorPid, SigCont);
+        }
     }
 
     /// <summary>Saves the configuration for the next proxy process, which may start while no worker runs.</summary>
@@ -346,7 +376,9 @@ internal sealed partial class IngressProcessSupervisor(
     }
 
     private const int SigHup = 1;
+    private const int SigKill = 9;
     private const int SigTerm = 15;
+    private const int SigCont = 18;
 
     [DllImport("libc", EntryPoint = "kill")]
     private static extern int Signal(int process, int signal);
@@ -359,6 +391,9 @@ internal sealed partial class IngressProcessSupervisor(
         "The ingress runs a different version of Gantry; replacing it without closing open connections"
     )]
     private partial void LogReplaced();
+
+    [LoggerMessage(LogLevel.Warning, "The ingress (process {Id}) does not respond; restarting it")]
+    private partial void LogFrozen(int id);
 
     [LoggerMessage(LogLevel.Warning, "{Reason}")]
     private partial void LogMissing(string reason);

@@ -36,6 +36,9 @@ internal interface IHostNetwork
     /// <summary>Whether the container of this process listens on a TCP port.</summary>
     bool IsListening(int pid);
 
+    /// <summary>Whether the container with this first process and address is a web server that still answers.</summary>
+    Task<bool> AnswersHttpAsync(int pid, string address, CancellationToken ct);
+
     /// <inheritdoc cref="ConntrackTable.ForgetEnded"/>
     bool ForgetEndedConnections(IEnumerable<TaskAddress> container);
 

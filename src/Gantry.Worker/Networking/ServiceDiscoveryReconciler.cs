@@ -44,7 +44,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
     private AppliedMeshConfig? _mesh;
     private volatile ServiceDiscoveryState? _state;
     private volatile string? _problem;
-    private volatile bool _isSetByManager;
+    private volatile bool _ownsRules;
     private volatile IReadOnlyList<ConflictingPort>? _conflicts;
     private readonly ChangeSignal _heldChanged = new();
     private readonly ChangeSignal _applied = new();
@@ -81,6 +81,15 @@ internal sealed partial class ServiceDiscoveryReconciler(
     /// </summary>
     public void Restore(ServiceDiscoveryState state) => Become(state, isNews: false);
 
+    /// <summary>Gives the kernel the routes of <see cref="Restore"/>, because no manager will send newer ones soon.</summary>
+    public void ApplyRestored()
+    {
+        if (_state is null)
+            return;
+        _ownsRules = true;
+        _changed.Writer.TryWrite(true);
+    }
+
     /// <summary>The newest version of the manager's assignments whose names and routes are in effect.</summary>
     public long AppliedVersion => Interlocked.Read(ref _appliedVersion);
 
@@ -102,7 +111,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
                 return;
             }
 
-            _isSetByManager = true;
+            _ownsRules = true;
             var state = _state ?? ServiceDiscoveryState.None;
             Become(
                 new ServiceDiscoveryState(
@@ -174,8 +183,8 @@ internal sealed partial class ServiceDiscoveryReconciler(
         while (!stoppingToken.IsCancellationRequested)
         {
             // The kernel still has the previous process's rules, which are newer than its stored state if it was
-            // killed. Do not change them until the manager has sent an update.
-            if (_isSetByManager)
+            // killed. Do not change them while the manager may still send an update.
+            if (_ownsRules)
             {
                 var (state, version) = GetLatest();
                 await ApplyAsync(state, isDue, ipv6, stoppingToken);

@@ -19,23 +19,7 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
     private static readonly TimeSpan StartInterval = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan ListenPollInterval = TimeSpan.FromMilliseconds(100);
 
-    // A new connection each time: an open one does not prove that the server still accepts connections. No proxy, and
-    // redirects are not followed, because they may lead to something other than this container.
-    private readonly HttpClient _http = new(
-        new SocketsHttpHandler
-        {
-            AllowAutoRedirect = false,
-            UseProxy = false,
-            UseCookies = false,
-            PooledConnectionLifetime = TimeSpan.Zero,
-            MaxResponseHeadersLength = 16,
-            ActivityHeadersPropagator = null,
-        }
-    )
-    {
-        Timeout = Timeout.InfiniteTimeSpan,
-    };
-
+    private readonly HttpClient _http = CreateHttpClient();
     private readonly CommandProbe _commands = new(engine, time);
 
     /// <inheritdoc cref="Networking.IHostNetwork.IsListening"/>
@@ -104,6 +88,25 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
         }
     }
 
+    // A new connection each time: an open one does not prove that the server still accepts connections. No proxy, and
+    // redirects are not followed, because they may lead to something other than this container.
+    public static HttpClient CreateHttpClient() =>
+        new(
+            new SocketsHttpHandler
+            {
+                AllowAutoRedirect = false,
+                UseProxy = false,
+                UseCookies = false,
+                PooledConnectionLifetime = TimeSpan.Zero,
+                MaxResponseHeadersLength = 16,
+                ActivityHeadersPropagator = null,
+            }
+        )
+        {
+            Timeout = Timeout.InfiniteTimeSpan,
+            DefaultRequestHeaders = { { "User-Agent", "gantry-probe" }, { "Connection", "close" } },
+        };
+
     public void Dispose() => _http.Dispose();
 
     private async Task<ProbeResult> ProbeHttpAsync(HealthProbe probe, string address, CancellationToken ct)
@@ -112,8 +115,6 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
             HttpMethod.Get,
             new Uri($"http://{address}:{probe.Port}{probe.Path}")
         );
-        request.Headers.ConnectionClose = true;
-        request.Headers.UserAgent.ParseAdd("gantry-probe");
         using var response = await _http.SendAsync(request, HttpCompletionOption.ResponseHeadersRead, ct);
         if ((int)response.StatusCode is >= 200 and < 400)
             return ProbeResult.Passed;

@@ -70,14 +70,19 @@ internal sealed class TaskHealthMonitor(ProbeRunner probeRunner, TimeProvider ti
         }
     }
 
+    /// <summary>Whether a failed check counts at once.</summary>
+    public bool HasStarted { private get; set; }
+
     /// <summary>Whether <see cref="ApplyStartTimeout"/> will change with time alone.</summary>
     public bool IsDeferringFailure { get; private set; }
 
     /// <summary>Returns the health to report, given <see cref="AssignedTask.StartTimeout"/>.</summary>
     public TaskHealth ApplyStartTimeout(TaskHealth found, AssignedTask task, ObservedTaskContainer container)
     {
+        HasStarted |= found == TaskHealth.Healthy;
         IsDeferringFailure =
             found == TaskHealth.Unhealthy
+            && !HasStarted
             && container.Phase == ContainerPhase.Running
             && time.GetUtcNow() - container.StartedAt < task.StartTimeout;
         return IsDeferringFailure ? TaskHealth.Starting : found;

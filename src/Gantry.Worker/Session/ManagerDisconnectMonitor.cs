@@ -3,10 +3,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace Gantry.Worker.Session;
 
-/// <summary>
-/// Notifies the node's tasks how long the manager has been unreachable: some must stop after a timeout, and
-/// crashed containers are restarted.
-/// </summary>
+/// <summary>Notifies the node's tasks how long the manager has been unreachable: some must stop after a timeout.</summary>
 internal sealed class ManagerDisconnectMonitor(
     ManagerContactTracker contact,
     NodeTaskReconciler tasks,
@@ -22,7 +19,7 @@ internal sealed class ManagerDisconnectMonitor(
         {
             if (contact.IsCutOff)
                 await tasks.PostAsync(
-                    new NodeTaskReconcilerMessage.ManagerUnreachable(contact.Silence, contact.IsRefused),
+                    new NodeTaskReconcilerMessage.ManagerUnreachable(contact.TotalSilence),
                     stoppingToken
                 );
         }

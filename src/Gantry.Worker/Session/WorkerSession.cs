@@ -1,4 +1,5 @@
 using Gantry.Host.Processes;
+using Gantry.Model.Ingress;
 using Gantry.Model.Nodes;
 using Gantry.Model.Threading;
 using Gantry.Wire;
@@ -30,6 +31,7 @@ internal sealed partial class WorkerSession(
     NodeCommandServer commands,
     ManagerContactTracker contact,
     WorkerStateFiles stateFiles,
+    SavedSecretStore secrets,
     TimeProvider time,
     ILogger<WorkerSession> log
 ) : BackgroundService
@@ -123,13 +125,12 @@ internal sealed partial class WorkerSession(
         // WireGuard sends a node's traffic to whichever machine last used its key.
         if (failure.IsClone)
             await mesh.FollowAsync(new AssignedMesh(IsEncrypted: false, Nodes: []), ct);
-        if (failure.IsRevoked)
-            await tasks.PostAsync(
-                new NodeTaskReconcilerMessage.AssignmentsReceived(
-                    new Assignments(_term, Version: 0, IsFull: true, Tasks: [], Gone: [])
-                ),
-                ct
-            );
+        if (!failure.IsRevoked)
+            return;
+        var nothing = new Assignments(_term, Version: 0, IsFull: true, Tasks: [], Gone: []);
+        secrets.Follow(nothing);
+        stateFiles.Save(IngressConfig.None);
+        await tasks.PostAsync(new NodeTaskReconcilerMessage.AssignmentsReceived(nothing), ct);
     }
 
     private async Task RunAsync(CancellationTokenSource session, CancellationToken stopping)
@@ -192,7 +193,12 @@ internal sealed partial class WorkerSession(
         _volumesToRemove = assignments.VolumesToRemove ?? _volumesToRemove;
         _removalsAssigned.Raise();
         if (assignments.Ingress is { } routed)
+        {
             ingress.Follow(routed, overall);
+            stateFiles.Save(routed);
+        }
+
+        secrets.Follow(assignments);
         await tasks.PostAsync(new NodeTaskReconcilerMessage.AssignmentsReceived(assignments), ct);
         await mesh.FollowAsync(assignments.Mesh, ct);
 
@@ -232,6 +238,8 @@ internal sealed partial class WorkerSession(
                 ct
             );
             contact.RecordContact();
+            if (tasks.Current.Any(runner => runner.Wanted.StopAfter is not null))
+                stateFiles.SaveContact();
             if (response.HeartbeatEvery is { } interval && interval > TimeSpan.Zero && interval != timer.Period)
                 contact.HeartbeatEvery = timer.Period = interval;
             if (await Task.WhenAny(tick, applied, routed) != tick)

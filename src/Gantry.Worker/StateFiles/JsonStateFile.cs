@@ -26,6 +26,8 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> type
     private volatile T? _newest;
     private byte[] _written = [];
 
+    public bool CreatesFolder { private get; init; }
+
     /// <returns>Null if the file is missing or invalid.</returns>
     /// <param name="checkedForm">
     /// Converts the content; throws <see cref="FormatException"/> if it is well-formed but wrong.
@@ -73,6 +75,28 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> type
     /// <summary>Writes pending content at once. Do not call while <see cref="RunAsync"/> runs.</summary>
     public void Flush() => TryWrite();
 
+    /// <summary>Writes the content before it returns, unless the file has it. Not for use with <see cref="RunAsync"/>.</summary>
+    public bool TryWrite(T content)
+    {
+        _newest = content;
+        return TryWrite();
+    }
+
+    /// <summary>Deletes the file before it returns. Not for use with <see cref="RunAsync"/>.</summary>
+    public void Delete()
+    {
+        try
+        {
+            if (File.Exists(path))
+                DurableFile.Delete(path);
+            _written = [];
+        }
+        catch (Exception ex) when (ex is IOException or UnauthorizedAccessException)
+        {
+            LogNotWritten(path, ex.Message);
+        }
+    }
+
     private bool TryWrite()
     {
         if (_newest is not { } content)
@@ -82,6 +106,8 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> type
             return true;
         try
         {
+            if (CreatesFolder)
+                Directory.CreateDirectory(Path.GetDirectoryName(path)!);
             DurableFile.Write(path, bytes);
             _written = bytes;
             return true;

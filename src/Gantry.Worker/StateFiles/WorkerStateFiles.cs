@@ -1,3 +1,4 @@
+using Gantry.Model.Ingress;
 using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Networking;
@@ -43,6 +44,46 @@ internal sealed class WorkerStateFiles(
             )),
     ];
 
+    private readonly JsonStateFile<IngressConfig> _ingress = new(
+        Path.Combine(folder, "ingress.json"),
+        JsonWithoutDefaults.GetTypeInfo<IngressConfig>(),
+        time,
+        log
+    );
+
+    // It changes every second, and no container survives a boot.
+    private readonly JsonStateFile<LastContact> _contact = new(
+        Path.Combine(machineFolder ?? folder, "contact.json"),
+        WorkerStateJsonContext.Default.LastContact,
+        time,
+        log
+    );
+
+    public SavedTaskStore Tasks { get; } = new(Path.Combine(folder, "tasks"), time, log);
+
+    /// <summary>Its owner writes it at once, so it is not flushed here.</summary>
+    public JsonStateFile<IReadOnlyList<SavedSecret>> Secrets { get; } =
+        new(
+            Path.Combine(folder, "saved-secrets.json"),
+            WorkerStateJsonContext.Default.IReadOnlyListSavedSecret,
+            time,
+            log
+        );
+
+    /// <summary>Whether the data folder is older than what this machine has followed since its boot.</summary>
+    public bool IsSetBack() => LoadRevision() != _revisions[^1].Load(revision => revision);
+
+    /// <summary>Returns the routes of the ingress, without keys and passwords; null if none are stored.</summary>
+    public IngressConfig? LoadIngress() => _ingress.Load(config => config);
+
+    public void Save(IngressConfig config) => _ingress.Put(config);
+
+    /// <summary>Returns the time since the saved contact with a manager; zero if there is none.</summary>
+    public TimeSpan LoadSilence() =>
+        time.GetUtcNow() - _contact.Load(contact => contact)?.At is { Ticks: > 0 } silence ? silence : TimeSpan.Zero;
+
+    public void SaveContact() => _contact.TryWrite(new LastContact(time.GetUtcNow()));
+
     /// <inheritdoc cref="WorkerHello.Followed"/>
     public FollowedRevision? LoadRevision() =>
         _revisions.Select(file => file.Load(revision => revision)).FirstOrDefault(revision => revision is not null);
@@ -63,6 +104,7 @@ internal sealed class WorkerStateFiles(
         await base.StopAsync(cancellationToken);
         _routes.Flush();
         _images.Flush();
+        _ingress.Flush();
         _revisions.ForEach(file => file.Flush());
     }
 
@@ -73,6 +115,10 @@ internal sealed class WorkerStateFiles(
         Task.WhenAll([
             _routes.RunAsync(stoppingToken),
             _images.RunAsync(stoppingToken),
+            _ingress.RunAsync(stoppingToken),
             .. _revisions.Select(file => file.RunAsync(stoppingToken)),
         ]);
 }
+
+/// <summary>When a manager last answered, by the clock of this machine.</summary>
+internal sealed record LastContact(DateTimeOffset At);

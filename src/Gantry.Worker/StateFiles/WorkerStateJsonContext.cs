@@ -13,6 +13,9 @@ namespace Gantry.Worker.StateFiles;
     RespectNullableAnnotations = true,
     RespectRequiredConstructorParameters = true
 )]
+[JsonSerializable(typeof(SavedTask))]
+[JsonSerializable(typeof(LastContact))]
+[JsonSerializable(typeof(IReadOnlyList<SavedSecret>))]
 [JsonSerializable(typeof(FollowedRevision))]
 [JsonSerializable(typeof(StoredServiceDiscoveryState))]
 [JsonSerializable(typeof(IReadOnlyList<PulledImage>))]

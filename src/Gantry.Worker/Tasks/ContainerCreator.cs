@@ -22,7 +22,11 @@ internal sealed partial class ContainerCreator(TaskRunnerContext context, ILogge
         CancellationToken ct
     )
     {
-        var networks = await context.Networks.AssignAddressesAsync(task, ct);
+        var reserved = context
+            .GetRunners()
+            .SelectMany(runner => runner.ReservedAddresses)
+            .ToLookup(a => a.Network, a => a.Address);
+        var networks = await context.Networks.AssignAddressesAsync(task, reserved, ct);
         task = task with { Container = task.Container with { Networks = networks } };
         var engine = context.EngineInfo ??= await context.Engine.GetInfoAsync(ct);
         if (

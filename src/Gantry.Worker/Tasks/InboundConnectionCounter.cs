@@ -25,9 +25,9 @@ internal static class InboundConnectionCounter
     /// <returns>0 if the process cannot be seen.</returns>
     public static int Count(int pid) => CountInTable(ReadTables(pid));
 
-    /// <summary>Whether others can connect to some TCP port of the container. The engine's resolver does not count.</summary>
-    public static bool IsListening(int pid) =>
-        Parse(ReadTables(pid)).Exists(s => s[3] == Listening && !IsLoopback(s[1]));
+    /// <summary>Returns the TCP ports of the container to which others can connect. The engine's resolver does not count.</summary>
+    public static HashSet<int> ListPorts(int pid) =>
+        [.. Parse(ReadTables(pid)).Where(s => s[3] == Listening && !IsLoopback(s[1])).Select(s => ParsePort(s[1]))];
 
     /// <param name="table">Lines such as <c>0: 0100007F:1F90 00000000:0000 0A …</c>; the heading is ignored.</param>
     public static int CountInTable(IEnumerable<string> table)

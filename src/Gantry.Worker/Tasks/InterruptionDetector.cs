@@ -18,7 +18,11 @@ internal sealed class InterruptionDetector(IEngine engine, TimeProvider time)
 
     public async Task<bool> IsInterruptedAsync(ObservedTaskContainer container, CancellationToken ct) =>
         container is { Phase: ContainerPhase.Exited, ExitCode: 0 }
-        && (_isSignalled || await FindEngineStartAsync(ct) > container.StartedAt);
+        && (_isSignalled || await HasEngineRestartedAsync(container, ct));
+
+    /// <summary>Whether the engine has stopped all its containers since the start of this one, as at a reboot.</summary>
+    public async Task<bool> HasEngineRestartedAsync(ObservedTaskContainer container, CancellationToken ct) =>
+        await FindEngineStartAsync(ct) > container.StartedAt;
 
     // Events do not survive a restart of the engine. It creates its default network anew, unless containers kept running.
     private async Task<DateTimeOffset?> FindEngineStartAsync(CancellationToken ct)

@@ -1,117 +1,410 @@
-using Gantry.Model.Networks;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Wire;
-using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
+using Gantry.Worker.StateFiles;
+using Microsoft.Extensions.Logging;
 
 namespace Gantry.Worker.Tasks;
 
-/// <summary>
-/// Prepares the restart of one task's container while no manager is reachable (decision 0044). Owned by the task's
-/// runner.
-/// </summary>
-internal sealed class LocalRestarter(IEngine engine, TimeProvider time)
+/// <summary>Decides whether and when one task's container is restarted in place (decision 0066). Owned by the task's runner.</summary>
+/// <remarks>
+/// <list type="number">
+/// <item>The restart policy sets the delay and the attempts. An interruption, such as a reboot, needs neither.</item>
+/// <item>The manager is asked, and its answer counts.</item>
+/// <item>Without an answer, the container is restarted unless its data could have a second writer.</item>
+/// </list>
+/// </remarks>
+internal sealed partial class LocalRestarter
 {
-    private IReadOnlyList<TaskAddress>? _addresses;
-    private LocalRestartHistory? _history;
-    private long? _exitSeenAt;
+    /// <summary>Docker starts all containers at once after a boot, so waiting longer could be worse than not waiting.</summary>
+    private static readonly TimeSpan DependencyTimeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>Remembers the addresses of the running container: the engine forgets them when it exits.</summary>
+    private readonly TaskRunnerContext _context;
+    private readonly TimeProvider _time;
+    private readonly RestartPreparer _preparer;
+    private readonly JsonStateFile<SavedTask> _file;
+    private readonly ILogger _log;
+    private RestartRequest? _request;
+    private RestartStop? _stop;
+    private PlannedRestart? _plan;
+    private SavedTask? _saved;
+    private LocalRestartHistory? _history;
+    private bool _hasSeenRunning;
+
+    /// <summary>How long the process took to be in service; null until it is.</summary>
+    private TimeSpan? _startupTime;
+
+    public LocalRestarter(AssignedTask task, TaskRunnerContext context, TimeProvider time, ILogger log)
+    {
+        (_log, Interruption) = (log, new(context.Engine, time));
+        (_context, _time, _preparer, _file) = (context, time, new(context), context.SavedTasks.Open(task.Id));
+        Status = task.LocalRestarts;
+        if (task.Observed < TaskState.Running)
+            return;
+        _startupTime = TimeSpan.Zero;
+        if ((_saved = _file.Load(saved => saved)) is null)
+            return;
+        (Addresses, _history, _stop) = (_saved.Addresses, _saved.History, _saved.Stop);
+        Status = new[] { Status, _saved.Task.LocalRestarts }.MaxBy(status => status?.Count);
+    }
+
+    public LocalRestartStatus? Status { get; private set; }
+
+    /// <summary>The addresses that the container had when it last ran.</summary>
+    public IReadOnlyList<TaskAddress> Addresses { get; private set; } = [];
+
+    public InterruptionDetector Interruption { get; }
+
+    public bool IsRequested => _request is not null;
+
+    /// <summary>Whether the container has exited, and its policy allows a restart.</summary>
+    public bool IsPlanned => _plan is not null;
+
+    /// <summary>What the restart has last waited for, for display; null if nothing.</summary>
+    public string? WaitReason { get; private set; }
+
+    /// <summary>Whether the restart waits for something that may take long.</summary>
+    public bool IsBlocked { get; private set; }
+
+    /// <summary>The rest of the policy's delay. Not positive when the restart is due.</summary>
+    public TimeSpan RemainingDelay => _plan is { } plan ? plan.Delay - _time.GetElapsedTime(plan.Since) : TimeSpan.Zero;
+
+    private bool ExpectsAnswer =>
+        (!_hasSeenRunning && _context.Contact.IsBooting)
+        || !(_context.Contact.IsCutOff || _request is { IsOverdue: true });
+
     public void RecordRunning(ObservedTaskContainer container)
     {
-        _exitSeenAt = null;
-        if (_addresses is null or [])
-            _addresses = container.Addresses;
+        _hasSeenRunning = true;
+        if (container.Addresses.Count > 0 && !container.Addresses.SequenceEqual(Addresses))
+            Addresses = container.Addresses;
     }
 
-    /// <summary>Whether the restart condition covers this exit, of a container that this process saw running.</summary>
-    public bool Covers(AssignedTask task, ObservedTaskContainer container) =>
-        _addresses is not null
-        && container.Phase == ContainerPhase.Exited
-        && task is { Desired: DesiredTaskState.Running, LocalRestartPolicy: { } policy }
-        && (policy.Condition == RestartCondition.Any || container.ExitCode != 0 || container.IsInterrupted);
-
-    /// <returns>Whether the policy's delay is over; null if it allows no further attempt.</returns>
-    public bool? IsDue(AssignedTask task, ObservedTaskContainer exited)
+    public void RecordStatus(ObservedTaskStatus status)
     {
-        _exitSeenAt ??= time.GetTimestamp();
-        return FindNextHistory(task, exited) is { } next
-            ? time.GetElapsedTime(_exitSeenAt.Value)
-                >= task.LocalRestartPolicy!.GetDelay(next.Consecutive, GetUptime(exited))
-            : null;
+        if (status.IsReady || status is { AnswersHttp: true, Health: TaskHealth.Unhealthy })
+            _startupTime ??= _time.GetUtcNow() - status.StartedAt;
     }
 
-    /// <summary>Whether a replacement of the task on another node could be writing to the same files.</summary>
-    public async Task<bool> HasSharedStorageAsync(AssignedTask task, string container, CancellationToken ct)
+    /// <summary>Counts the planned restart, now that the container has started.</summary>
+    public void RecordRestart(AssignedTask task)
     {
-        // The task of a global service is never replaced on another node.
-        if (task.Slot == 0)
+        (_history, Status) = (_plan!.History, _plan.Status);
+        (_plan, _request, _stop, _startupTime, WaitReason) = (null, null, null, null, null);
+        (_hasSeenRunning, IsBlocked) = (true, false);
+        Interruption.RecordRestart();
+        LogRestarted(task.ContainerName, Status.LastExit);
+    }
+
+    /// <summary>Saves what a worker without a manager would need, or deletes it if the task must not run on. Idempotent.</summary>
+    public void Save(AssignedTask task, TaskState state)
+    {
+        if (
+            task.Desired > DesiredTaskState.Running
+            || state.IsTerminal()
+            || task is { LocalRestartPolicy: null, StopAfter: null }
+        )
+        {
+            _file.Delete();
+            _saved = null;
+            return;
+        }
+
+        var next = new SavedTask(
+            task with
+            {
+                Observed = state,
+                LocalRestarts = Status,
+                RestartVerdict = null,
+            },
+            Addresses,
+            _history,
+            _stop
+        );
+        if (state != TaskState.Running || next == _saved)
+            return;
+        if (_file.TryWrite(next))
+            _saved = next;
+        else if (task.RestartRules is { WaitsAtBoot: true })
+            _file.Delete();
+    }
+
+    /// <summary>Begins a new request.</summary>
+    /// <returns>The value for <see cref="ObservedTaskStatus.RestartRequestedAt"/>.</returns>
+    public DateTimeOffset Ask(AssignedTask task)
+    {
+        // The time identifies the request, so it must differ from that of the last answer.
+        var now = _time.GetUtcNow();
+        _request = new RestartRequest(now == task.RestartVerdict?.RequestedAt ? now.AddMilliseconds(1) : now, _time);
+        return _request.At;
+    }
+
+    /// <summary>Like <see cref="Ask"/>, if the restart is due and the last request has expired. Otherwise returns null.</summary>
+    public DateTimeOffset? RenewRequest(AssignedTask task) =>
+        IsPlanned && RemainingDelay <= TimeSpan.Zero && _request is not { IsExpired: false } ? Ask(task) : null;
+
+    public bool IsAnswered(AssignedTask task) => _request?.FindAnswer(task) is not null;
+
+    /// <summary>Adds a request to the status while the container is unhealthy, and whether it still answers.</summary>
+    public async Task<ObservedTaskStatus> FollowHealthAsync(
+        AssignedTask task,
+        ObservedTaskContainer? container,
+        ObservedTaskStatus status,
+        CancellationToken ct
+    )
+    {
+        if (status.HasExited)
+            return status;
+        if (
+            status is not { State: TaskState.Running, Health: TaskHealth.Unhealthy }
+            || task.RestartRules is not { } rules
+        )
+        {
+            (_request, _stop) = (null, null);
+            return status with { RestartRequestedAt = null, AnswersHttp = status.AnswersHttp && !status.IsReady };
+        }
+
+        if (_request is { IsExpired: false })
+            return status;
+        var answers =
+            rules.MayServeWhileUnhealthy
+            && container is { Addresses: [var own, ..] }
+            && await _context.AnswersHttpAsync(container.Pid, own.Address, ct);
+        return status with { AnswersHttp = answers, RestartRequestedAt = Ask(task) };
+    }
+
+    /// <returns>Whether the caller must stop the running container now, so that it can be restarted.</returns>
+    public async Task<bool> TryBeginStopAsync(
+        AssignedTask task,
+        ObservedTaskContainer running,
+        ObservedTaskStatus status,
+        CancellationToken ct
+    )
+    {
+        if (running.IsPaused)
             return false;
-        foreach (var mount in (await engine.Containers.InspectAsync(container, ct)).Mounts.Where(m => m.Writable))
-        {
-            // Any folder of the host may be on a network file system.
-            var isShared = mount is { Type: "volume", Name: { } name }
-                ? await engine.Volumes.InspectAsync(name, ct) is not { Driver: "local", Options.Count: 0 }
-                : mount.Type != "tmpfs" && Path.GetExtension(mount.Source) != ".sock";
-            if (isShared)
-                return true;
-        }
+        if (IsBehindHost(task, running))
+            _stop = new RestartStop("The container that it shares was restarted.", IsFailure: false);
+        else if (IsRequested && await MayStopUnhealthyAsync(task, running, status, ct))
+            _stop = new RestartStop(status.Reason, IsFailure: true);
+        else
+            return false;
 
-        return false;
+        // Otherwise the next worker would take an exit with code 0 for a completion.
+        Save(task, status.State);
+        return true;
     }
 
-    /// <summary>
-    /// Counts the attempt, and gives the container its previous addresses. Names, ports and ingress routes on all nodes
-    /// point to them, and the engine would choose the lowest free ones, which may be those of another service.
-    /// </summary>
-    public async Task PrepareAsync(AssignedTask task, ObservedTaskContainer exited, CancellationToken ct)
+    /// <summary>Plans the restart of the exited container, if its policy allows one.</summary>
+    /// <param name="exit">The description of the exit.</param>
+    /// <returns>Why it is restarted, for display; null if it is not.</returns>
+    public async Task<string?> PlanAsync(
+        AssignedTask task,
+        ObservedTaskContainer exited,
+        string exit,
+        CancellationToken ct
+    )
     {
-        var connected = (await engine.Containers.InspectAsync(exited.Id, ct)).NetworkSettings.Networks;
-        foreach (var attachment in task.Container.Networks)
-        {
-            if (connected.ContainsKey(attachment.Network))
-                await engine.Networks.DisconnectAsync(attachment.Network, exited.Id, force: false, ct);
-            await ConnectAsync(exited.Id, attachment, ct);
-        }
-
-        (_history, _exitSeenAt) = (FindNextHistory(task, exited), null);
+        if (!Covers(task, exited))
+            return null;
+        var hasEngineRestarted = await Interruption.HasEngineRestartedAsync(exited, ct);
+        var reason = hasEngineRestarted ? "Docker or the machine was restarted." : _stop?.Reason ?? exit;
+        var isFailure = !hasEngineRestarted && (_stop?.IsFailure ?? !exited.IsInterrupted);
+        Plan(task, exited, reason, isFailure);
+        return IsPlanned ? reason : null;
     }
 
-    private static TimeSpan GetUptime(ObservedTaskContainer exited) =>
-        exited.FinishedAt - exited.StartedAt ?? TimeSpan.Zero;
+    /// <summary>Decides what to do now with the exited container.</summary>
+    /// <param name="onChanged">May be called when it is time to decide again.</param>
+    public async Task<RestartAction> DecideAsync(
+        AssignedTask task,
+        ObservedTaskContainer exited,
+        Action onChanged,
+        CancellationToken ct
+    )
+    {
+        // A manager of an earlier version replaces every task whose exit it has stored.
+        if (
+            !IsPlanned
+            || !Covers(task, exited)
+            || (task.RestartRules is null && _context.Outbox.IsStored(task.Id, onChanged))
+        )
+            return RestartAction.Replace;
+        var action = _request?.FindAnswer(task) ?? await DecideAloneAsync(task, exited, ct);
+        if (action != RestartAction.Restart)
+            return action;
+        if (RemainingDelay > TimeSpan.Zero)
+            return RestartAction.Wait;
+        if (FindAwaitedTask(task) is not { } awaited)
+            return RestartAction.Restart;
+        WaitReason = $"Waiting for {awaited.Wanted.Service} to start.";
+        return RestartAction.Wait;
+    }
 
-    private LocalRestartHistory? FindNextHistory(AssignedTask task, ObservedTaskContainer exited) =>
-        (_history ?? LocalRestartHistory.FromManager(task.RestartCount, exited.StartedAt.GetValueOrDefault())).TryAdd(
-            task.LocalRestartPolicy!,
-            GetUptime(exited),
-            exited.FinishedAt.GetValueOrDefault()
+    /// <summary>Makes the container ready to start. The caller must end the start of its project mounts.</summary>
+    /// <returns>False if it has to wait.</returns>
+    public async Task<bool> TryPrepareAsync(AssignedTask task, CancellationToken ct)
+    {
+        if (
+            (await _preparer.FindBlockerAsync(task, ct) ?? await _preparer.PrepareAsync(task, Addresses, ct)) is
+            { } blocker
+        )
+        {
+            Block(task, blocker);
+            return false;
+        }
+
+        await _context.ProjectMounts.BeginStartAsync(task, isRestart: true, ct);
+        return true;
+    }
+
+    /// <summary>Returns how the task ends if it is not restarted. A container that this worker has stopped has not completed.</summary>
+    public TaskRunnerStep.ReportState GetFinalState(TaskRunnerStep.ReportState exit, ObservedTaskContainer exited) =>
+        _stop is null ? exit : new(TaskState.Shutdown, $"Stopped with exit code {exited.ExitCode}.");
+
+    private bool Covers(AssignedTask task, ObservedTaskContainer exited) =>
+        task.LocalRestartPolicy is { } policy
+        && (
+            policy.Condition == RestartCondition.Any
+            || exited.ExitCode != 0
+            || exited.IsInterrupted
+            || _stop is not null
         );
 
-    private async Task ConnectAsync(string container, NetworkAttachment attachment, CancellationToken ct)
+    private void Plan(AssignedTask task, ObservedTaskContainer exited, string reason, bool isFailure)
     {
-        var addresses = _addresses!.Where(a => a.Network == attachment.Network).Select(a => a.Address).ToList();
-        var pinned = attachment with
-        {
-            Ipv4Address = addresses.Find(a => !NetworkSubnetCalculator.IsIpv6(a)) ?? attachment.Ipv4Address,
-            Ipv6Address = addresses.Find(NetworkSubnetCalculator.IsIpv6) ?? attachment.Ipv6Address,
-        };
-        try
-        {
-            await ConnectWithAsync(pinned);
-        }
-        catch (EngineException ex) when (ex.Failure == EngineFailureReason.Refused)
-        {
-            // An external network that was created without a subnet accepts no fixed address.
-            await ConnectWithAsync(attachment);
-        }
-
-        Task ConnectWithAsync(NetworkAttachment settings) =>
-            engine.Networks.ConnectAsync(
-                settings.Network,
-                container,
-                ContainerCreateRequestBuilder.BuildAdditionalEndpoint(settings),
-                ct
+        var status = new LocalRestartStatus((Status?.Count ?? 0) + 1, reason);
+        if (!isFailure)
+            _plan = new(status, GetHistory(task, exited) with { Consecutive = 0 }, TimeSpan.Zero, _time.GetTimestamp());
+        else if (TryCountAttempt(task, exited) is { } history)
+            _plan = new(
+                status with
+                {
+                    InARow = history.Consecutive,
+                    ExitCode = _stop is null ? exited.ExitCode : null,
+                    OomKilled = exited.OomKilled,
+                },
+                history,
+                task.LocalRestartPolicy!.GetDelay(history.Consecutive, GetTimeInService(exited)),
+                _time.GetTimestamp()
             );
+        else if (Status is not null)
+            Status = Status with { IsExhausted = true };
     }
+
+    // Without a manager, a stop is only better than nothing if a restart follows.
+    private async Task<bool> MayStopUnhealthyAsync(
+        AssignedTask task,
+        ObservedTaskContainer running,
+        ObservedTaskStatus status,
+        CancellationToken ct
+    ) =>
+        _request!.FindAnswer(task) is { } answer
+            ? answer == RestartAction.Restart
+            : !status.AnswersHttp
+                && TryCountAttempt(task, running) is not null
+                && await DecideAloneAsync(task, running, ct) == RestartAction.Restart;
+
+    private async Task<RestartAction> DecideAloneAsync(
+        AssignedTask task,
+        ObservedTaskContainer container,
+        CancellationToken ct
+    )
+    {
+        if (RemainingDelay > TimeSpan.Zero || ExpectsAnswer)
+            return RestartAction.Wait;
+        if (await FindNeedForManagerAsync(task, container, ct) is not { } reason)
+            return RestartAction.Restart;
+        Block(task, $"Waiting for a manager, because {reason}.");
+        return RestartAction.Wait;
+    }
+
+    private void Block(AssignedTask task, string reason)
+    {
+        if (reason != WaitReason)
+            LogBlocked(task.ContainerName, reason);
+        (WaitReason, IsBlocked) = (reason, true);
+    }
+
+    /// <returns>Why only a manager can allow the restart, worded to follow "because"; null if none is needed.</returns>
+    private async Task<string?> FindNeedForManagerAsync(
+        AssignedTask task,
+        ObservedTaskContainer container,
+        CancellationToken ct
+    )
+    {
+        if (_context.Contact.IsRefused)
+            return "the cluster refuses this node";
+        if (_context.Contact.TotalSilence >= task.StopAfter)
+            return "its stop_after has passed";
+        if (
+            !_hasSeenRunning
+            && (
+                task.RestartRules is not { WaitsAtBoot: false }
+                || await _preparer.IsSupersededAsync(task, container, ct)
+            )
+        )
+            return "the task may have been replaced meanwhile";
+        return await _preparer.HasSharedStorageAsync(task, ct) ? "another node may write to its storage" : null;
+    }
+
+    /// <summary>Whether the task is a sidecar that is still in the namespaces of its host's previous process.</summary>
+    private bool IsBehindHost(AssignedTask task, ObservedTaskContainer container) =>
+        FindHost(task)?.Status
+            is { LocalRestarts: not null, HasExited: false, State: TaskState.Running, StartedAt: { } startedAt }
+        && startedAt > container.StartedAt
+        && startedAt <= _time.GetUtcNow();
+
+    /// <summary>Returns the task of this node that must start first; null if there is none.</summary>
+    private TaskRunner? FindAwaitedTask(AssignedTask task)
+    {
+        if (FindHost(task) is { Container: not { Phase: ContainerPhase.Running } } host)
+            return host;
+        if (_plan!.Status.InARow > 0 || _time.GetElapsedTime(_plan.Since) > DependencyTimeout)
+            return null;
+        return (
+            from dependency in task.RestartRules?.DependsOn ?? []
+            from runner in _context.GetRunners()
+            where (runner.Wanted.Stack, runner.Wanted.Service) == (task.Stack, dependency.Service)
+            where runner.IsAboutToReach(dependency.Condition)
+            select runner
+        ).FirstOrDefault();
+    }
+
+    private TaskRunner? FindHost(AssignedTask task) =>
+        task.HostContainer is { } name
+            ? _context.GetRunners().FirstOrDefault(runner => runner.Wanted.ContainerName == name)
+            : null;
+
+    private DateTimeOffset GetEnd(ObservedTaskContainer container) =>
+        container is { Phase: ContainerPhase.Exited, FinishedAt: { } end } ? end : _time.GetUtcNow();
+
+    private TimeSpan GetTimeInService(ObservedTaskContainer container) =>
+        GetEnd(container) - container.StartedAt - _startupTime ?? TimeSpan.Zero;
+
+    private LocalRestartHistory GetHistory(AssignedTask task, ObservedTaskContainer container) =>
+        _history
+        ?? LocalRestartHistory.FromManager(
+            Status?.InARow ?? task.RestartCount,
+            container.StartedAt.GetValueOrDefault()
+        );
+
+    private LocalRestartHistory? TryCountAttempt(AssignedTask task, ObservedTaskContainer container) =>
+        GetHistory(task, container).TryAdd(task.LocalRestartPolicy!, GetTimeInService(container), GetEnd(container));
+
+    [LoggerMessage(LogLevel.Warning, "Restarted container {Container}: {Reason}")]
+    private partial void LogRestarted(string container, string reason);
+
+    [LoggerMessage(LogLevel.Warning, "Container {Container} is not restarted yet: {Reason}")]
+    private partial void LogBlocked(string container, string reason);
 }
+
+/// <summary>A restart that the policy allows, with the counts as they will be after it.</summary>
+/// <param name="Since">The timestamp at which the exit was seen.</param>
+internal sealed record PlannedRestart(
+    LocalRestartStatus Status,
+    LocalRestartHistory History,
+    TimeSpan Delay,
+    long Since
+);

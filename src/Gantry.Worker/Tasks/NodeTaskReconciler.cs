@@ -41,6 +41,7 @@ internal sealed partial class NodeTaskReconciler(
     private readonly Dictionary<TaskId, RunningTask> _runners = [];
     private readonly OrphanContainerRemover _orphans = new(context, log);
     private bool _hasFullSet;
+    private bool _isRestored;
     private volatile IReadOnlyList<TaskRunner> _current = [];
 
     /// <summary>The current runners, for streams and usage.</summary>
@@ -55,6 +56,7 @@ internal sealed partial class NodeTaskReconciler(
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         context.Handover.FindDesired = id => Find(id)?.Wanted.Desired;
+        context.GetRunners = () => _current;
         var (ticking, published) = (RunResyncTimerAsync(stoppingToken), FollowPublishedAsync(stoppingToken));
         await foreach (var input in _inputs.Reader.ReadAllAsync(stoppingToken))
         {
@@ -122,9 +124,9 @@ internal sealed partial class NodeTaskReconciler(
             case NodeTaskReconcilerMessage.Resync:
                 await CompareAsync(ct);
                 break;
-            case NodeTaskReconcilerMessage.ManagerUnreachable(var since, var isRefused):
+            case NodeTaskReconcilerMessage.ManagerUnreachable(var since):
+                await RestoreAsync(ct);
                 StopCutOff(since);
-                AllowLocalRestarts(isRefused);
                 break;
             case NodeTaskReconcilerMessage.RunnerCompleted(var task)
                 when _runners.TryGetValue(task, out var ended) && ended.Runner.IsFinished:
@@ -139,12 +141,15 @@ internal sealed partial class NodeTaskReconciler(
 
         DropFinished();
         _current = [.. _runners.Values.Select(r => r.Runner)];
+
+        // Until then the saved DNS clients are right, because restarted containers keep their addresses.
+        if (!_hasFullSet)
+            return;
         if (input is NodeTaskReconcilerMessage.ContainerStarted or NodeTaskReconcilerMessage.RunnerCompleted)
             onMoved(GetResolverClients());
 
         // Any input may have ended the last container of a network.
-        if (_hasFullSet)
-            await context.Networks.RemoveDroppedAsync(GetNetworksInUse, ct);
+        await context.Networks.RemoveDroppedAsync(GetNetworksInUse, ct);
     }
 
     // A stopped container is still attached to its networks until it is removed.
@@ -195,6 +200,7 @@ internal sealed partial class NodeTaskReconciler(
             foreach (var id in _desired.Keys.Where(id => !named.Contains(id)).ToList())
                 Forget(id);
             context.Files.RemoveExcept(named);
+            context.SavedTasks.RemoveExcept(named);
         }
 
         foreach (var id in assignments.Gone)
@@ -266,14 +272,19 @@ internal sealed partial class NodeTaskReconciler(
         }
     }
 
-    // A sidecar would stay in the namespaces of its host's old process. Only the manager can replace both.
-    private void AllowLocalRestarts(bool isRefused)
+    // Only the containers that were saved are looked after. Nothing is created or removed until a manager sends the full set.
+    private async Task RestoreAsync(CancellationToken ct)
     {
-        if (isRefused)
+        if (_hasFullSet || _isRestored)
             return;
-        var hosts = _current.Select(r => r.Wanted.HostContainer).ToHashSet();
-        foreach (var runner in _current.Where(r => !hosts.Contains(r.Wanted.ContainerName)))
-            runner.AllowLocalRestart();
+        var containers = await ListAsync(ct);
+        foreach (var id in containers.Keys)
+        {
+            if (context.SavedTasks.Open(id).Load(saved => saved.Task) is { } task)
+                SetDesired(task, containers, ct);
+        }
+
+        _isRestored = true;
     }
 
     // The manager has deleted the task: remove its container, then its runner.
@@ -299,7 +310,7 @@ internal sealed partial class NodeTaskReconciler(
 
     private async Task CompareAsync(CancellationToken ct)
     {
-        if (!_hasFullSet)
+        if (!_hasFullSet && _runners.Count == 0)
             return;
 
         var containers = await ListAsync(ct);
@@ -311,6 +322,8 @@ internal sealed partial class NodeTaskReconciler(
                 running.Runner.MarkStale();
         }
 
+        if (!_hasFullSet)
+            return;
         RemoveOrphans(containers, ct);
         await context.Networks.InspectExternalNetworksAsync(ct);
         await context.Networks.RemoveUnusedAsync(GetNetworksInUse(), ct);

@@ -20,8 +20,7 @@ internal abstract record NodeTaskReconcilerMessage
     public sealed record RunnerCompleted(TaskId Task) : NodeTaskReconcilerMessage;
 
     /// <summary>The manager has been unreachable for this long.</summary>
-    /// <param name="IsRefused">A manager has answered, but does not accept this node.</param>
-    public sealed record ManagerUnreachable(TimeSpan Since, bool IsRefused) : NodeTaskReconcilerMessage;
+    public sealed record ManagerUnreachable(TimeSpan Since) : NodeTaskReconcilerMessage;
 
     /// <summary>Reconcile everything, because the interval has passed or the engine was down.</summary>
     public sealed record Resync : NodeTaskReconcilerMessage;

@@ -1,5 +1,6 @@
 using Gantry.Host.Processes;
 using Gantry.Model.Ids;
+using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Threading;
 using Gantry.Wire;
@@ -31,7 +32,7 @@ internal sealed partial class TaskRunner(
     private readonly LifecycleHookRunner _hooks = new(context, time);
     private readonly InitContainerRunner _init = new(context, () => onStarted(task.Id), time, log);
     private readonly InterruptibleStep _longStep = new();
-    private readonly LocalRestarter _restarter = new(context.Engine, time);
+    private readonly LocalRestarter _restarter = new(task, context, time, log);
     private TaskHealthMonitor _probes = new(
         context.Probes,
         time,
@@ -43,7 +44,7 @@ internal sealed partial class TaskRunner(
     private volatile bool _isProcessUnsure;
     private volatile bool _isMissed;
     private ObservedTaskContainer? _container = container;
-    private ObservedTaskStatus _observed = new(task.Observed, time.GetUtcNow()) { LocalRestarts = task.LocalRestarts };
+    private ObservedTaskStatus _observed = new(task.Observed, time.GetUtcNow());
     private string? _lastOutput;
     private bool _hadProcess;
     private int _watchedPid;
@@ -51,14 +52,16 @@ internal sealed partial class TaskRunner(
     private bool _isReported;
     private bool _isStarted;
     private bool _needsPostStart;
-    private bool _mayRestart;
     private volatile bool _isExitReported;
 
     public TaskId Id => _desired.Id;
 
-    public InterruptionDetector Interruption { get; } = new(context.Engine, time);
+    public InterruptionDetector Interruption => _restarter.Interruption;
 
     public AssignedTask Wanted => _desired;
+
+    /// <summary>What the runner has last reported.</summary>
+    public ObservedTaskStatus Status => _observed;
 
     /// <summary>The last known state of the container. Written only by the runner's own loop.</summary>
     public ObservedTaskContainer? Container => _container;
@@ -72,13 +75,30 @@ internal sealed partial class TaskRunner(
     /// <summary>Whether the task has ended and its container is removed.</summary>
     public bool IsFinished => _observed.State.IsTerminal() && _observed.IsContainerGone;
 
+    /// <summary>Whether the task has started and is to run on, even if its container has exited.</summary>
+    public bool IsActive => _observed.State == TaskState.Running && _desired.Desired == DesiredTaskState.Running;
+
+    /// <summary>The addresses that its exited container will need again.</summary>
+    public IReadOnlyList<TaskAddress> ReservedAddresses =>
+        IsActive && _container is { Addresses: [] } ? _restarter.Addresses : [];
+
+    /// <summary>Whether a task that depends on this one has reason to wait for it.</summary>
+    public bool IsAboutToReach(DependencyCondition condition) =>
+        IsActive
+        && !_restarter.IsBlocked
+        && (
+            !_isReported
+            || _isStale
+            || _observed.HasExited
+            || (condition, _observed.Health) is (DependencyCondition.Healthy, TaskHealth.Starting)
+        );
+
     public void SetDesired(AssignedTask desired)
     {
         var before = _desired;
         _desired = desired;
-        if (desired.Desired == before.Desired && desired.AwaitsStartApproval == before.AwaitsStartApproval)
-            return;
-        _longStep.SetStopping(desired.Desired >= DesiredTaskState.Shutdown);
+        if (desired.Desired != before.Desired)
+            _longStep.SetStopping(desired.Desired >= DesiredTaskState.Shutdown);
         _wake.Signal();
     }
 
@@ -89,15 +109,6 @@ internal sealed partial class TaskRunner(
     public void MarkStale()
     {
         _isStale = true;
-        _wake.Signal();
-    }
-
-    /// <summary>Tells the runner that no manager is reachable right now.</summary>
-    public void AllowLocalRestart()
-    {
-        if (!_isExitReported)
-            return;
-        Volatile.Write(ref _mayRestart, true);
         _wake.Signal();
     }
 
@@ -126,6 +137,7 @@ internal sealed partial class TaskRunner(
 
     public async Task RunAsync(CancellationToken ct)
     {
+        _observed = _observed with { LocalRestarts = _restarter.Status };
         await RunLoopAsync(ct);
         await _probes.StopAsync();
     }
@@ -140,11 +152,7 @@ internal sealed partial class TaskRunner(
                 while (await AdvanceAsync(lease: null, ct))
                     retries = 0;
                 if (!IsFinished)
-                    await (
-                        _client.IsHolding || (_probes.IsDeferringFailure && _observed.State == TaskState.Running)
-                            ? _wake.ConsumeAsync(RetryBackoff.Initial, time, ct)
-                            : _wake.ConsumeAsync(ct)
-                    );
+                    await WaitAsync(ct);
             }
             catch (Exception) when (ct.IsCancellationRequested)
             {
@@ -166,10 +174,20 @@ internal sealed partial class TaskRunner(
         }
     }
 
+    private Task WaitAsync(CancellationToken ct)
+    {
+        if (IsActive && _restarter.RemainingDelay is { Ticks: > 0 } delay && delay < RetryBackoff.Initial)
+            return _wake.ConsumeAsync(delay + TimeSpan.FromMilliseconds(1), time, ct);
+        var changesWithTime = _client.IsHolding || (IsActive && (_probes.IsDeferringFailure || _restarter.IsRequested));
+        return changesWithTime ? _wake.ConsumeAsync(RetryBackoff.Initial, time, ct) : _wake.ConsumeAsync(ct);
+    }
+
     /// <param name="lease">The start turn of a container that was just created; null if none is held.</param>
     /// <returns>True if a step was done and the next should be decided; false if there is nothing to do.</returns>
     private async Task<bool> AdvanceAsync(IDisposable? lease, CancellationToken ct)
     {
+        // Also while the engine is down.
+        _restarter.Save(_desired, _observed.State);
         if (_isProcessUnsure)
             FindProcess();
         if (_isStale)
@@ -177,6 +195,7 @@ internal sealed partial class TaskRunner(
         await _probes.FollowAsync(_desired, _container, _wake.Signal, ct);
 
         var desired = _desired;
+        _restarter.Save(desired, _observed.State);
         switch (TaskRunnerStep.Decide(_client.GetDesiredState(desired, _container), _observed.State, _container))
         {
             case TaskRunnerStep.Prepare:
@@ -190,80 +209,91 @@ internal sealed partial class TaskRunner(
                 return true;
             case TaskRunnerStep.Stop:
                 await _drain.RunAsync(() => _desired, _container, ct);
-                await _hooks.RunBeforeStopAsync(_desired.Container, _container, ct);
-                await context.Engine.Containers.StopAsync(
-                    ContainerKey,
-                    _desired.Container.EffectiveStopGracePeriod,
-                    ct
-                );
-                Failpoint.Hit("worker.after-stop");
-                _isStale = true;
+                await StopContainerAsync(ct);
                 return true;
             case TaskRunnerStep.Remove:
                 await RemoveAsync(ct);
                 return true;
             case TaskRunnerStep.ReportState report:
-                return await HoldExitAsync(report, ct) ?? await ApplyStateAsync(report, ct);
+                return await FollowContainerAsync(report, ct);
             default:
                 throw new InvalidOperationException("Unexpected task step.");
         }
     }
 
-    /// <summary>
-    /// A final state cannot be taken back. So a container's exit ends its task only once a manager, which can replace
-    /// the task, has stored that it has no addresses any more. Until then the worker may restart the container.
-    /// </summary>
-    /// <returns>Null if the state is to be reported; otherwise whether a step was done.</returns>
-    private async Task<bool?> HoldExitAsync(TaskRunnerStep.ReportState exit, CancellationToken ct)
+    private async Task StopContainerAsync(CancellationToken ct)
     {
-        var (desired, mayRestart) = (_desired, Interlocked.Exchange(ref _mayRestart, false));
-        if (_observed.State != TaskState.Running || _container is not { } exited || !_restarter.Covers(desired, exited))
-            return null;
-        if (_restarter.IsDue(desired, exited) is not { } isDue)
-        {
-            if (_observed.LocalRestarts is { } restarts)
-                _observed = _observed with { LocalRestarts = restarts with { IsExhausted = true } };
-            return null;
-        }
-
-        if (!_isExitReported)
-            ReportExit();
-        if (context.Outbox.IsStored(Id, _wake.Signal))
-            return null;
-        return isDue && mayRestart ? await RestartAsync(desired, exited, exit.Message, ct) : false;
+        await _hooks.RunBeforeStopAsync(_desired.Container, _container, ct);
+        await context.Engine.Containers.StopAsync(ContainerKey, _desired.Container.EffectiveStopGracePeriod, ct);
+        Failpoint.Hit("worker.after-stop");
+        _isStale = true;
     }
 
-    /// <inheritdoc cref="HoldExitAsync" path="/returns"/>
-    private async Task<bool?> RestartAsync(
-        AssignedTask desired,
-        ObservedTaskContainer exited,
-        string reason,
+    private Task<bool> FollowContainerAsync(TaskRunnerStep.ReportState report, CancellationToken ct) =>
+        (IsActive ? _container : null) switch
+        {
+            { Phase: ContainerPhase.Running } running => FollowRunningAsync(report, running, ct),
+            { Phase: ContainerPhase.Exited } exited => FollowExitAsync(report, exited, ct),
+            _ => ApplyStateAsync(report, ct),
+        };
+
+    private async Task<bool> FollowRunningAsync(
+        TaskRunnerStep.ReportState report,
+        ObservedTaskContainer running,
         CancellationToken ct
     )
+    {
+        if (await ApplyStateAsync(report, ct))
+            return true;
+        if (_isExitReported || !await _restarter.TryBeginStopAsync(_desired, running, _observed, ct))
+            return false;
+        await StopContainerAsync(ct);
+        return true;
+    }
+
+    private async Task<bool> FollowExitAsync(
+        TaskRunnerStep.ReportState exit,
+        ObservedTaskContainer exited,
+        CancellationToken ct
+    )
+    {
+        if (!_restarter.IsPlanned)
+        {
+            var reason = await _restarter.PlanAsync(_desired, exited, exit.Message, ct);
+            _observed = exited.Describe(_observed) with { LocalRestarts = _restarter.Status };
+            if (reason is not null)
+                ReportExit(reason);
+        }
+
+        if (_restarter.RenewRequest(_desired) is { } requestedAt)
+            Report(_observed with { RestartRequestedAt = requestedAt }, isUrgent: true);
+        var action = await _restarter.DecideAsync(_desired, exited, _wake.Signal, ct);
+        if (action == RestartAction.Restart)
+            action = await RestartAsync(ct);
+        if (action == RestartAction.Replace)
+            return await ApplyStateAsync(_restarter.GetFinalState(exit, exited), ct);
+        if (_restarter.WaitReason is { } waitReason)
+            ReportProblem(waitReason);
+        return action == RestartAction.Restart;
+    }
+
+    private async Task<RestartAction> RestartAsync(CancellationToken ct)
     {
         using var turn = await context.Turns.AcquireAsync(ct);
         try
         {
-            if (await _restarter.HasSharedStorageAsync(desired, exited.Id, ct))
-                return null;
-            if (await context.Handover.FindBlockerAsync(desired, ct) is not null)
-                return false;
-            await context.ProjectMounts.BeginStartAsync(desired, isRestart: true, ct);
-            await _restarter.PrepareAsync(desired, exited, ct);
-            LogRestarting(desired.ContainerName, reason);
-            Interruption.RecordRestart();
-
-            // Set before the start, which can succeed although its request fails.
-            _observed = _observed with { LocalRestarts = new((_observed.LocalRestarts?.Count ?? 0) + 1, reason) };
-            _probes = new TaskHealthMonitor(context.Probes, time, isAdopted: false);
-            (_isStarted, _isExitReported, _needsPostStart, _lastOutput, _isStale) = (false, false, true, null, true);
+            if (!await _restarter.TryPrepareAsync(_desired, ct) || !IsActive)
+                return RestartAction.Wait;
+            _isStale = true;
             await StartContainerAsync(ct);
-            return true;
+            RecordRestart();
+            return RestartAction.Restart;
         }
-        catch (EngineException ex) when (ex.Failure == EngineFailureReason.Refused)
+        // Without a manager nobody could replace the task, so the start is retried like any other step.
+        catch (EngineException ex) when (ex.Failure == EngineFailureReason.Refused && _restarter.IsAnswered(_desired))
         {
-            LogNotRestarted(desired.ContainerName, ex.Message);
-            return null;
+            LogNotRestarted(_desired.ContainerName, ex.Message);
+            return RestartAction.Replace;
         }
         finally
         {
@@ -271,10 +301,39 @@ internal sealed partial class TaskRunner(
         }
     }
 
-    private void ReportExit()
+    private void RecordRestart()
     {
+        _restarter.RecordRestart(_desired);
+        _observed = _observed with { LocalRestarts = _restarter.Status };
+        _probes = new TaskHealthMonitor(context.Probes, time, isAdopted: false) { HasStarted = _observed.AnswersHttp };
+        (_isStarted, _isExitReported, _needsPostStart) = (false, false, true);
+        (_lastOutput, _watchedPid, _endedPid) = (null, 0, 0);
+    }
+
+    private void ReportExit(string message)
+    {
+        var mustAsk = !_isExitReported && _desired.LocalRestartPolicy is not null;
         _isExitReported = true;
-        Report(_observed with { Addresses = [], HasExited = true, At = time.GetUtcNow() }, isUrgent: true);
+        Report(
+            _observed with
+            {
+                Addresses = [],
+                HasExited = true,
+                Message = message,
+                RestartRequestedAt = mustAsk ? _restarter.Ask(_desired) : _observed.RestartRequestedAt,
+                At = time.GetUtcNow(),
+            },
+            isUrgent: true
+        );
+    }
+
+    private void WakeFollowers()
+    {
+        foreach (var other in context.GetRunners())
+        {
+            if (other != this && (other._isExitReported || other._desired.HostContainer is not null))
+                other._wake.Signal();
+        }
     }
 
     private async Task<bool> ApplyStateAsync(TaskRunnerStep.ReportState report, CancellationToken ct)
@@ -291,7 +350,7 @@ internal sealed partial class TaskRunner(
 
         _needsPostStart = false;
         await ReadOutputAsync(report, ct);
-        return ApplyState(report);
+        return await ReportStateAsync(report, ct);
     }
 
     private Task<string?> RunPostStartAsync(CancellationToken ct) =>
@@ -345,7 +404,7 @@ internal sealed partial class TaskRunner(
             return;
         (_hadProcess, _isMissed) = (false, true);
         _container = observed with { Addresses = [] };
-        ReportExit();
+        ReportExit("The process has ended.");
     }
 
     private async Task InspectAsync(CancellationToken ct)
@@ -372,6 +431,9 @@ internal sealed partial class TaskRunner(
     private void Observe(ObservedTaskContainer found)
     {
         var isRunning = found.Phase == ContainerPhase.Running;
+        // A start can succeed although its request fails, and a user may have started the container.
+        if (isRunning && _restarter.IsPlanned)
+            RecordRestart();
         _hadProcess = isRunning && HasProcess(found);
         if (isRunning)
             _restarter.RecordRunning(found);
@@ -551,12 +613,14 @@ internal sealed partial class TaskRunner(
         );
 
     /// <returns>True if the state changed, so that another step may follow (stopped, then removed).</returns>
-    private bool ApplyState(TaskRunnerStep.ReportState report)
+    private async Task<bool> ReportStateAsync(TaskRunnerStep.ReportState report, CancellationToken ct)
     {
         if (report.State == TaskState.Running && AreProbesUnsure)
             return false;
 
-        var observed = _observed.State.IsTerminal() ? _observed : BuildStatus(report);
+        var observed = _observed.State.IsTerminal()
+            ? _observed
+            : await _restarter.FollowHealthAsync(_desired, _container, BuildStatus(report), ct);
         observed = observed with { IsContainerGone = observed.IsContainerGone || report.IsContainerGone };
 
         if (IsKnown(observed))
@@ -576,7 +640,7 @@ internal sealed partial class TaskRunner(
         var observed = _observed with
         {
             State = report.State,
-            Message = report.Message,
+            Message = _isExitReported && report.State == TaskState.Running ? _observed.Message : report.Message,
             LastOutput = _lastOutput,
             HasExited = _isExitReported && report.State == TaskState.Running,
         };
@@ -633,15 +697,19 @@ internal sealed partial class TaskRunner(
     {
         _isReported = true;
         _observed = observed;
+        _restarter.RecordStatus(observed);
         if (observed.State.IsTerminal())
+        {
+            _restarter.Save(_desired, observed.State);
             context.Files.Remove(Id);
+        }
+
         context.Outbox.Put(new ReportedTaskStatus(Id, observed), isUrgent);
+        if (observed is { LocalRestarts: not null, HasExited: false })
+            WakeFollowers();
     }
 
-    [LoggerMessage(LogLevel.Warning, "Restarting container {Container} because no manager is reachable: {Reason}")]
-    private partial void LogRestarting(string container, string reason);
-
-    [LoggerMessage(LogLevel.Error, "Could not restart container {Container}; a manager has to replace it: {Reason}")]
+    [LoggerMessage(LogLevel.Warning, "Could not restart container {Container}, so a new task replaces it: {Reason}")]
     private partial void LogNotRestarted(string container, string reason);
 
     [LoggerMessage(LogLevel.Warning, "Handling container {Container} failed; retrying")]

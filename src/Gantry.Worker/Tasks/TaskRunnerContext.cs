@@ -7,6 +7,7 @@ using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Probes;
 using Gantry.Worker.ProjectFiles;
+using Gantry.Worker.StateFiles;
 using Gantry.Worker.Volumes;
 
 namespace Gantry.Worker.Tasks;
@@ -36,6 +37,17 @@ internal sealed record TaskRunnerContext(
     public required ProjectMountProvisioner ProjectMounts { get; init; }
 
     public required VolumeArchiver VolumeContents { get; init; }
+
+    public required ManagerContactTracker Contact { get; init; }
+
+    public required SavedTaskStore SavedTasks { get; init; }
+
+    /// <summary>Returns the runners of all tasks of the node. Set by their reconciler.</summary>
+    public Func<IReadOnlyList<TaskRunner>> GetRunners { get; set; } = static () => [];
+
+    /// <inheritdoc cref="IHostNetwork.AnswersHttpAsync"/>
+    public Func<int, string, CancellationToken, Task<bool>> AnswersHttpAsync { get; init; } =
+        static (_, _, _) => Task.FromResult(false);
 
     /// <summary>Set by the session. Null until this process has received assignments.</summary>
     public FollowedRevision? Followed { get; set; }

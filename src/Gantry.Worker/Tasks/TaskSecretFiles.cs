@@ -66,11 +66,7 @@ internal sealed partial class TaskSecretFiles(
     {
         var values = new TaskValueReader(task, identity, engine, getValue);
         var spec = await AddVariablesAsync(task.Container, values, ct);
-        List<(SecretKind Kind, SecretOrConfigMount Grant)> grants =
-        [
-            .. spec.Secrets.Where(g => !g.IsVariable).Select(g => (SecretKind.Secret, g)),
-            .. spec.Configs.Select(g => (SecretKind.Config, g)),
-        ];
+        var grants = ListFileGrants(spec);
         if (grants.Count == 0)
             return spec;
 
@@ -90,6 +86,33 @@ internal sealed partial class TaskSecretFiles(
         {
             Mounts = mounts,
         };
+    }
+
+    /// <summary>Writes those files of an existing container again that a reboot has removed. Idempotent.</summary>
+    /// <inheritdoc cref="MountAsync" path="/exception"/>
+    /// <exception cref="WorkerConnectionException">Only a manager has a value, and none has answered.</exception>
+    public async Task RestoreAsync(
+        AssignedTask task,
+        Docker.Wire.ContainerDetails container,
+        WorkerIdentity identity,
+        IEngine engine,
+        CancellationToken ct
+    )
+    {
+        task = task with { Container = await TaskPlaceholderExpander.FillAsync(task, identity, engine, ct) };
+        var values = new TaskValueReader(task, identity, engine, getValue);
+        var place = Path.Combine(folder, task.Id.ToString());
+        foreach (var (kind, grant) in ListFileGrants(task.Container))
+        {
+            var path = container.HostConfig.Mounts?.FirstOrDefault(mount => mount.Target == grant.Target)?.Source;
+            if (path is null || Path.GetDirectoryName(path) != place || File.Exists(path))
+                continue;
+            var value = await values.ReadExpandedAsync(kind, grant, ct);
+            EnsureInMemory();
+            Directory.CreateDirectory(place, OwnerOnly);
+            await WriteAsync($"{path}.new", value, grant, ct);
+            File.Move($"{path}.new", path);
+        }
     }
 
     /// <summary>Gives an init container the secret variables of its spec. It has the files from the task's container.</summary>
@@ -121,6 +144,12 @@ internal sealed partial class TaskSecretFiles(
         )
             Directory.Delete(gone, recursive: true);
     }
+
+    private static List<(SecretKind Kind, SecretOrConfigMount Grant)> ListFileGrants(ContainerSpec spec) =>
+        [
+            .. spec.Secrets.Where(g => !g.IsVariable).Select(g => (SecretKind.Secret, g)),
+            .. spec.Configs.Select(g => (SecretKind.Config, g)),
+        ];
 
     private static async Task<ContainerSpec> AddVariablesAsync(
         ContainerSpec spec,

@@ -110,6 +110,9 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
             _ => throw new ArgumentOutOfRangeException(nameof(volume)),
         };
 
+    /// <returns>Why a container that mounts the volume must not be started again now, for display; null if it may.</returns>
+    public string? FindWaitReason(VolumeDetails volume) => GetAssigned(volume.Name).WaitReason ?? FindProblem(volume);
+
     /// <exception cref="EngineException">The engine has no such volume.</exception>
     /// <exception cref="InvalidDataException">No task may use this copy.</exception>
     public async Task<VolumeDetails> GetCurrentAsync(string volume, CancellationToken ct)

@@ -153,6 +153,7 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
                     fix: null
                 );
             await CheckNodesAsync(ct);
+            await CheckBootAsync(ct);
             await CheckManagersAndBackupsAsync(ct);
         }
         catch (CliException ex) when (ex.Code == "forbidden")
@@ -207,6 +208,18 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
                 "Upgrade the server."
             );
         }
+    }
+
+    // A single server boots with its manager.
+    private async Task CheckBootAsync(CancellationToken ct)
+    {
+        if (await context.Api.CallAsync(ClusterApi.Get, ct) is { Nodes.Count: > 1, NeedSecretsAtBoot: { } services })
+            Add(
+                "boot",
+                DoctorCheckResult.Warn,
+                $"On a node that boots while no manager is reachable, these services wait for their secrets or TLS keys: {string.Join(", ", services)}.",
+                "To let nodes save them on their disks: gantry cluster update --secrets-on-disk"
+            );
     }
 
     private async Task CheckNodesAsync(CancellationToken ct)

@@ -54,6 +54,7 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
         var stack = RandomStack.CreateName("blind");
         await _server.DeployAndWaitAsync(stack, Composes.Sleeper(replicas: 3), ct);
         var victims = await _server.Cluster.GetRunningAsync(stack, ct);
+        var starts = await _server.Cluster.GetStartTimesAsync(stack, ct);
 
         // Kill a different container during each engine outage.
         foreach (var victim in victims)
@@ -65,10 +66,10 @@ public sealed class EngineTroubleTests(LocalEngine engine) : IAsyncLifetime
 
         await _server.WaitUntilAsync(
             async token =>
-                (await _server.Cluster.GetRunningAsync(stack, token)) is { Count: 3 } running
-                && !running.Any(r => victims.Any(v => v.Id == r.Id)),
+                (await _server.Cluster.GetRunningAsync(stack, token)) is { Count: 3 }
+                && !(await _server.Cluster.GetStartTimesAsync(stack, token)).Intersect(starts).Any(),
             Eventually.WaitTimeout,
-            "all three are replaced",
+            "all three are restarted",
             ct
         );
     }

@@ -68,7 +68,7 @@ public sealed class ComposeKeyTests(SharedServer shared) : IClassFixture<SharedS
             (container.Slot, container.TaskId, container.Name)
         );
 
-        await _server.Cluster.KillAsync(container.Id, Ct);
+        await _server.Cluster.RemoveAsync(container.Id, Ct);
         var next = await _server.TaskAsync(stack, t => t.Id != task.Id && t.InService, Ct);
 
         Assert.Equal((0, "here"), (next.Slot, next.Node));

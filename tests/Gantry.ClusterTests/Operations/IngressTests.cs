@@ -58,6 +58,18 @@ public sealed class IngressTests(SharedServer shared) : IClassFixture<SharedServ
     }
 
     [Fact]
+    public async Task A_frozen_ingress_is_restarted_and_answers_the_requests_that_have_waited()
+    {
+        (await DeployAsync("v1")).ExpectSuccess();
+        await WaitUntilAnsweredAsync("v1");
+        var folder = await FolderAsync();
+
+        await HostTool.RunAsync(Ct, "kill", "-STOP", $"{folder.Proxy}", $"{folder.Keeper}");
+
+        Assert.Equal("v1", await GetAsync("/"));
+    }
+
+    [Fact]
     public async Task A_process_that_is_replaced_answers_the_connections_that_it_has_accepted()
     {
         (await DeployAsync("v1")).ExpectSuccess();

@@ -75,7 +75,12 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
     {
         await cluster.WaitUntilReadyAsync(Deadline, ct);
         await WaitAsync(HasAllReplicasAsync, () => "all replicas are in service", ct);
+        await WaitForOrdersAsync(ct);
+    }
 
+    /// <summary>Waits until every customer has placed new orders. It needs no manager.</summary>
+    public async Task WaitForOrdersAsync(CancellationToken ct)
+    {
         // The first order may already have been in flight.
         var desired = _writers.ToDictionary(w => w, w => w.Acknowledged.Count + 3);
         await WaitAsync(

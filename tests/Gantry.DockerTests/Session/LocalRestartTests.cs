@@ -44,20 +44,23 @@ public sealed class LocalRestartTests(LocalEngine local) : IAsyncDisposable
         var task = CreateTask(3, new RestartPolicy(MaxAttempts: 1), isReadOnly: false);
         await RunAndExitAsync(task);
 
-        Assert.Null((await WaitForEndWithoutManagerAsync(task)).LocalRestarts);
+        var status = await WaitWithoutManagerAsync(task, s =>
+            s.Message.StartsWith("Waiting for a manager", StringComparison.Ordinal)
+        );
+        Assert.Equal((true, null), (status.HasExited, status.LocalRestarts));
     }
 
     [Fact]
     public async Task A_container_is_not_restarted_after_its_disconnect_timeout()
     {
-        var task = CreateTask(3, new RestartPolicy(MaxAttempts: 1)) with { StopAfter = TimeSpan.FromSeconds(5) };
+        var task = CreateTask(3, new RestartPolicy(MaxAttempts: 1)) with { StopAfter = TimeSpan.FromMilliseconds(1) };
         await RunAndExitAsync(task);
 
         Assert.Null((await WaitForEndWithoutManagerAsync(task)).LocalRestarts);
     }
 
     [Fact]
-    public async Task The_task_ends_when_a_manager_has_stored_the_exit()
+    public async Task The_task_ends_when_a_manager_of_an_earlier_version_has_stored_the_exit()
     {
         var task = CreateTask(3, new RestartPolicy(Delay: TimeSpan.FromHours(1)));
         await RunAndExitAsync(task);
@@ -105,19 +108,25 @@ public sealed class LocalRestartTests(LocalEngine local) : IAsyncDisposable
         );
     }
 
-    private async Task<ObservedTaskStatus> WaitForEndWithoutManagerAsync(AssignedTask task)
+    private Task<ObservedTaskStatus> WaitForEndWithoutManagerAsync(AssignedTask task) =>
+        WaitWithoutManagerAsync(task, status => status.State.IsTerminal());
+
+    private async Task<ObservedTaskStatus> WaitWithoutManagerAsync(
+        AssignedTask task,
+        Func<ObservedTaskStatus, bool> isDone
+    )
     {
         await Eventually.HoldsAsync(
             async () =>
             {
                 await _worker.Tasks.PostAsync(new NodeTaskReconcilerMessage.ContainerChanged(task.Id), Ct);
                 await _worker.Tasks.PostAsync(
-                    new NodeTaskReconcilerMessage.ManagerUnreachable(TimeSpan.FromMinutes(1), IsRefused: false),
+                    new NodeTaskReconcilerMessage.ManagerUnreachable(TimeSpan.FromMinutes(1)),
                     Ct
                 );
-                return _worker.FindStatus(task)!.State.IsTerminal();
+                return isDone(_worker.FindStatus(task)!);
             },
-            "the task has ended",
+            "the task has the expected status",
             Ct
         );
         return _worker.FindStatus(task)!;

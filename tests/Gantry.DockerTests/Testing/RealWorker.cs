@@ -9,6 +9,7 @@ using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Probes;
 using Gantry.Worker.ProjectFiles;
+using Gantry.Worker.StateFiles;
 using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -61,6 +62,8 @@ internal sealed class RealWorker : IAsyncDisposable
                     TimeProvider.System
                 )
             ),
+            Contact = new ManagerContactTracker(TimeProvider.System),
+            SavedTasks = new SavedTaskStore($"/run/gantry/tasks/{_cluster}", TimeProvider.System, NullLogger.Instance),
             VolumeContents = new VolumeArchiver(
                 engine,
                 volumes,

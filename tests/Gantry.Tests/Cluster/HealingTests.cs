@@ -11,21 +11,6 @@ public sealed class HealingTests
     private const string Shop = "services: {web: {image: 'sim:runs', deploy: {replicas: 2}}}";
 
     [Fact]
-    public async Task A_killed_replica_is_replaced_by_a_serving_task()
-    {
-        await using var cluster = await TestCluster.StartAsync();
-        await cluster.DeployAsync("shop", Shop);
-        var before = await ListServingAsync(cluster);
-
-        cluster.RunningContainers()[0].Exit(137);
-        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
-
-        var after = await ListServingAsync(cluster);
-        Assert.Equal(2, after.Count);
-        Assert.Single(after.Except(before));
-    }
-
-    [Fact]
     public async Task A_container_that_exits_immediately_is_restarted_after_each_exit()
     {
         await using var cluster = await TestCluster.StartAsync();
@@ -95,9 +80,6 @@ public sealed class HealingTests
         foreach (var command in (string[])["ps shop", "stack ls", "explain shop_web"])
             Assert.Contains("crash loop", (await cluster.TryRunAsync(command)).Out, StringComparison.OrdinalIgnoreCase);
     }
-
-    private static async Task<List<string>> ListServingAsync(TestCluster cluster) =>
-        [.. (await cluster.ListAsync<TaskItem>("ps shop")).Where(task => task.InService).Select(task => $"{task.Id}")];
 
     private static async Task AssertNodeBecomesAsync(TestCluster cluster, NodeState state)
     {

@@ -15,6 +15,7 @@ using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Probes;
 using Gantry.Worker.ProjectFiles;
+using Gantry.Worker.StateFiles;
 using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes;
 using Microsoft.Extensions.Logging.Abstractions;
@@ -64,6 +65,8 @@ internal sealed class WorkerNode : IAsyncDisposable
                 volumes,
                 new ProjectTreeCache($"{_files}-trees", _ => Task.FromResult(Stream.Null), TimeProvider.System)
             ),
+            Contact = new ManagerContactTracker(Time),
+            SavedTasks = new SavedTaskStore(Path.Combine(_pauses.Path, "tasks"), Time, NullLogger.Instance),
             VolumeContents = CreateArchiver(volumes),
             Files = new TaskSecretFiles(_files, (kind, name, version, _) =>
                 Task.FromResult(

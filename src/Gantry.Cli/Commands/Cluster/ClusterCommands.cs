@@ -106,6 +106,11 @@ internal static class ClusterCommands
             Description =
                 "Require the role operator or an allow rule to run containers and commands as root (default false). Deployers must set a numeric user and no-new-privileges",
         };
+        var secretsOnDisk = new Option<bool?>("--secrets-on-disk")
+        {
+            Description =
+                "Let nodes save the secrets and TLS keys that they use, unencrypted, so that they can serve after a boot without a manager (default false)",
+        };
         var name = new Option<string?>("--name")
         {
             Description = "Name of the cluster in notifications (default: its ID)",
@@ -135,6 +140,7 @@ internal static class ClusterCommands
                 imageRate,
                 registrySize,
                 nonRoot,
+                secretsOnDisk,
                 typeAdd,
                 typeRemove,
                 shared.Common.DryRun
@@ -156,7 +162,8 @@ internal static class ClusterCommands
                     context.IsGiven(typeAdd) ? [.. context.GetAll(typeAdd).Select(ParseType)] : null,
                     context.IsGiven(typeRemove) ? context.GetAll(typeRemove) : null,
                     ParseRegistrySize(context.Get(registrySize)),
-                    context.Get(name)
+                    context.Get(name),
+                    context.Get(secretsOnDisk)
                 );
                 if (request == new ClusterUpdateRequest())
                     throw CliException.CreateUsageError(
@@ -231,6 +238,8 @@ internal static class ClusterCommands
             printer.WriteLine($"registry size at most {ByteSizeFormatter.Format(cluster.RegistryMaxBytes)}");
         if (cluster.RunAsNonRoot)
             printer.WriteLine("run as non-root required");
+        if (cluster.SecretsOnDisk)
+            printer.WriteLine("secrets on disk allowed");
         foreach (var type in cluster.Types ?? [])
             printer.WriteLine($"type {type}");
         printer.WriteLine();

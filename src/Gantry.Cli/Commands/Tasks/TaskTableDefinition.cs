@@ -78,7 +78,9 @@ internal static class TaskTableDefinition
     {
         var state = char.ToUpperInvariant(task.State[0]) + task.State[1..];
         var health =
-            task.Observed.State != TaskState.Running || task is { LostAt: not null } or { State: TaskItem.Unknown } ? ""
+            task.Observed.State != TaskState.Running
+            || task is { LostAt: not null } or { State: TaskItem.Unknown } or { Observed.HasExited: true }
+                ? ""
             : task.Observed.IsPaused ? " (paused)"
             : task.Observed.Health switch
             {
@@ -104,10 +106,14 @@ internal static class TaskTableDefinition
         if (task.NodeProblem is { } problem)
             return $"{task.Node}: {problem}";
         var isWell =
-            task.Observed.State is TaskState.Ready or TaskState.Complete or TaskState.Shutdown or TaskState.Running
+            task.Observed
+                is { State: TaskState.Ready or TaskState.Complete or TaskState.Shutdown }
+                    or { State: TaskState.Running, HasExited: false }
             && !task.Observed.FailedItsCheck;
         if (isWell)
-            return "";
+            return task.Observed.LocalRestarts is { } restarts
+                ? $"Restart {restarts.Count} after: {restarts.LastExit}"
+                : "";
         if (task.Observed.Reason is { Length: > 0 } reason)
             return reason;
         return task.Observed.OomKilled ? "killed: out of memory"

@@ -2,6 +2,7 @@ using Gantry.Manager.Orchestration.Allocate;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
+using Gantry.Model.Services;
 using Gantry.Model.Settings;
 
 namespace Gantry.Manager.Features.Cluster;
@@ -30,9 +31,24 @@ internal static class ClusterItemMapper
             ImageRateMbits = settings.ImageRateMbits,
             RegistryMaxBytes = settings.RegistryMaxBytes,
             RunAsNonRoot = settings.RunAsNonRoot,
+            SecretsOnDisk = settings.SecretsOnDisk,
+            NeedSecretsAtBoot = !settings.SecretsOnDisk && ListSecretUsers(state) is [_, ..] users ? users : null,
             Types = settings.Types,
         };
     }
+
+    // A secret in a variable is part of the container.
+    private static List<string> ListSecretUsers(Snapshot state) =>
+        [
+            .. state
+                .Services.Where(service => service is { WantedReplicas: > 0, FileSpec.Mode.IsJob: false })
+                .Where(service =>
+                    service.Container.Secrets.Any(secret => !secret.IsVariable)
+                    || service.Spec.Ingress.Any(route => route is { Tls: not null } or { BasicAuth: not null })
+                )
+                .Select(service => service.FullName)
+                .Order(StringComparer.Ordinal),
+        ];
 
     private static NodeAddressPool ToAddressPool(Node node, string addressPool, IReadOnlyList<string> taken)
     {

@@ -1,4 +1,5 @@
 using Gantry.Manager.Changes;
+using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.Orchestration.Allocate;
 using Gantry.Manager.State;
@@ -13,7 +14,7 @@ namespace Gantry.Manager.Features.Cluster;
 /// <summary>
 /// Changes the cluster-wide settings. They apply from now on: tasks stay where they are, networks keep their subnets.
 /// </summary>
-internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvider time)
+internal sealed class UpdateClusterSettingsOperation(StateStore store, EncryptionKeyStore keys, TimeProvider time)
 {
     private static readonly TimeSpan MinLifetime = TimeSpan.FromHours(1);
 
@@ -27,7 +28,12 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
         ClusterEtagPrecondition condition,
         RequestContext call,
         CancellationToken ct
-    ) => store.UpdateAsync(tx => Apply(tx, request, condition, call.Actor, time.GetUtcNow()), call.IsDryRun, ct);
+    ) =>
+        request.SecretsOnDisk == true && keys.HasPassphrase
+            ? throw ApiProblemFactory.CreateRefused(
+                "The secrets have a passphrase, which would not protect their copies on the nodes. To remove it: gantry unlock --remove-passphrase"
+            )
+            : store.UpdateAsync(tx => Apply(tx, request, condition, call.Actor, time.GetUtcNow()), call.IsDryRun, ct);
 
     internal static ClusterSettings Apply(
         Transaction tx,
@@ -82,6 +88,7 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
             ImageRateMbits = request.ImageRateMbits ?? settings.ImageRateMbits,
             RegistryMaxBytes = request.RegistryMaxBytes ?? settings.RegistryMaxBytes,
             RunAsNonRoot = request.RunAsNonRoot ?? settings.RunAsNonRoot,
+            SecretsOnDisk = request.SecretsOnDisk ?? settings.SecretsOnDisk,
             Types = InstanceTypeChanges.Merge(settings.Types, request),
         };
 
@@ -144,10 +151,16 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, TimeProvi
             yield return $"mesh {after.Mesh.ToString().ToLowerInvariant()}";
         if (before.NodeCertificateLife != after.NodeCertificateLife)
             yield return $"node certificate lifetime {after.NodeCertificateLife.TotalHours:0.##} h";
-        foreach (var change in ListImageChanges(before, after))
+        foreach (var change in ListImageChanges(before, after).Concat(ListSecurityChanges(before, after)))
             yield return change;
+    }
+
+    private static IEnumerable<string> ListSecurityChanges(ClusterSettings before, ClusterSettings after)
+    {
         if (before.RunAsNonRoot != after.RunAsNonRoot)
             yield return $"run as non-root {(after.RunAsNonRoot ? "required" : "not required")}";
+        if (before.SecretsOnDisk != after.SecretsOnDisk)
+            yield return $"secrets on disk {(after.SecretsOnDisk ? "allowed" : "not allowed")}";
     }
 
     private static IEnumerable<string> ListImageChanges(ClusterSettings before, ClusterSettings after)

@@ -6,25 +6,12 @@ namespace Gantry.Manager.Features.Stacks;
 /// <summary>Finds the usual ports of databases that a stack publishes on every address. Pure.</summary>
 internal static class OpenDatabasePortFinder
 {
-    private static readonly Dictionary<int, string> Databases = new()
-    {
-        [1433] = "SQL Server",
-        [3306] = "MySQL",
-        [5432] = "PostgreSQL",
-        [5984] = "CouchDB",
-        [6379] = "Redis",
-        [9042] = "Cassandra",
-        [9200] = "Elasticsearch",
-        [11211] = "Memcached",
-        [27017] = "MongoDB",
-    };
-
     public static IEnumerable<string> FindWarnings(StackSpec stack) =>
         from service in stack.Services
         from port in service
             .GetAllPorts()
             .Where(port => PublishedPort.IsEveryAddress(port.HostIp))
             .DistinctBy(port => port.Target)
-        where Databases.ContainsKey(port.Target)
-        select $"{stack.Name}_{service.Name} opens port {port.Target} of {Databases[port.Target]} to everyone who reaches a node, and ufw does not guard it. Other services need no published port. Publish it on 127.0.0.1, or use: gantry port-forward {stack.Name}_{service.Name} {port.Target}";
+        where DatabasePorts.FindName(port.Target) is not null
+        select $"{stack.Name}_{service.Name} opens port {port.Target} of {DatabasePorts.FindName(port.Target)} to everyone who reaches a node, and ufw does not guard it. Other services need no published port. Publish it on 127.0.0.1, or use: gantry port-forward {stack.Name}_{service.Name} {port.Target}";
 }

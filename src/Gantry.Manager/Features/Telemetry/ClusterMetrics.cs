@@ -32,6 +32,7 @@ internal sealed class ClusterMetrics : IDisposable
         "lost",
         TaskItem.Unknown,
         ServiceTask.CrashLoop,
+        ServiceTask.Restarting,
     ];
 
     private readonly Meter _meter = new(ManagerMetrics.SourceName);

@@ -53,6 +53,8 @@ internal sealed class TelemetryLoop(
     {
         if (old is null && task.RestartCount > 0)
             metrics.CountRestart(task.ServiceId);
+        for (var count = RestartRecorder.CountNew(old ?? task, task); count > 0; count--)
+            metrics.CountRestart(task.ServiceId);
         var dueAt = task.NotBefore ?? task.CreatedAt;
         if (old is not { State: >= TaskState.Assigned } && task.State == TaskState.Assigned)
             ManagerMetrics.SchedulerWait.Record(Math.Max(0, (now - dueAt).TotalSeconds));

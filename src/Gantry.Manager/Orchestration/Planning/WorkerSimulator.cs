@@ -72,7 +72,13 @@ internal static class WorkerSimulator
             ? task
             : task with
             {
-                Observed = task.Observed with { State = TaskState.Running, Health = health, HasExited = false },
+                Observed = task.Observed with
+                {
+                    State = TaskState.Running,
+                    Health = health,
+                    HasExited = false,
+                    RestartRequestedAt = null,
+                },
                 InServiceSince = task.InServiceSince ?? now - SimulatedUptime,
             };
     }

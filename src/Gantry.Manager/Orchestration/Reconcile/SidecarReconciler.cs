@@ -26,7 +26,7 @@ internal static class SidecarReconciler
             ? context
                 .Tx.State.GetTasks(host.Id)
                 .Where(t =>
-                    t is { IsLive: true, State: TaskState.Running }
+                    t is { IsLive: true, State: TaskState.Running, Observed.HasExited: false }
                     && t.Slot == slot.Slot
                     && (slot.Node is null || t.NodeId == slot.Node)
                 )

@@ -5,6 +5,7 @@ using System.Text;
 using System.Text.Json;
 using Gantry.Model.Managers;
 using Gantry.Wire;
+using Gantry.Worker.Tasks;
 
 namespace Gantry.Worker.Session.Https;
 

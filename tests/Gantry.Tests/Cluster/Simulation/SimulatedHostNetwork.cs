@@ -23,6 +23,8 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
 
     public bool AreContainersListening { get; set; } = true;
 
+    public bool DoContainersAnswerHttp { get; set; }
+
     /// <summary>Why the mesh cannot be set up; null if it can.</summary>
     public string? MeshFault { get; set; }
 
@@ -63,6 +65,9 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
     public int CountConnections(int pid) => Connections;
 
     public bool IsListening(int pid) => AreContainersListening;
+
+    public Task<bool> AnswersHttpAsync(int pid, string container, CancellationToken ct) =>
+        Task.FromResult(DoContainersAnswerHttp);
 
     public bool ForgetEndedConnections(IEnumerable<TaskAddress> container) => false;
 

@@ -15,6 +15,9 @@ internal sealed record TestContainer(TestNode Node, ContainerDetails Details)
 
     public string? Slot => GetLabel(GantryObjectLabels.Slot);
 
+    /// <summary>Its address on its only network.</summary>
+    public string? Address => Details.NetworkSettings.Networks.Values.Single().IpAddress;
+
     public bool IsRunning => Details.State.Running;
 
     public bool IsHealthy => Details.State is { Running: true, Health: null or { Status: "healthy" } };
@@ -47,6 +50,8 @@ internal sealed record TestContainer(TestNode Node, ContainerDetails Details)
 
     /// <summary>Lets its process end by itself.</summary>
     public void Exit(int code) => Node.Engine.EndContainer(Id, code);
+
+    public void SetHealth(bool isHealthy) => Node.Engine.SetHealth(Id, isHealthy);
 
     public override string ToString() => $"{Details.Name} on {Node}";
 }

@@ -15,7 +15,7 @@ public sealed class ManagerDisconnectMonitorTests : IAsyncDisposable
 
     public ManagerDisconnectMonitorTests()
     {
-        _contact = new ManagerContactTracker(_worker.Time);
+        _contact = _worker.Node.Contact;
         _watch = new ManagerDisconnectMonitor(_contact, _worker.Tasks, _worker.Time);
     }
 

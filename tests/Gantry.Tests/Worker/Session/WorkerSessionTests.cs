@@ -51,7 +51,7 @@ public sealed class WorkerSessionTests : IAsyncDisposable
 
     public WorkerSessionTests()
     {
-        _contact = new ManagerContactTracker(_worker.Time);
+        _contact = _worker.Node.Contact;
         var identity = new WorkerIdentity(IdGenerator.CreateSeeded(5).CreateNodeId(), "n1", "127.0.0.1")
         {
             Process = "this process",
@@ -128,6 +128,12 @@ public sealed class WorkerSessionTests : IAsyncDisposable
             ),
             _contact,
             _stateFiles,
+            new SavedSecretStore(
+                _stateFiles.Secrets,
+                (_, _, _, _) => Task.FromResult<SecretValue?>(null),
+                _contact,
+                _worker.Time
+            ),
             _worker.Time,
             NullLogger<WorkerSession>.Instance
         );

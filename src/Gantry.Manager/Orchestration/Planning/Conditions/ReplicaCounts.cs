@@ -25,7 +25,10 @@ internal readonly record struct ReplicaCounts(int Wanted, int Running, int InSer
         foreach (var task in state.GetTasks(service.Id))
         {
             var slot = (task.Slot, task.Slot > 0 ? null : task.NodeId);
-            if (task is { State: TaskState.Running, IsLost: false } && !state.IsUnknown(task))
+            if (
+                task is { State: TaskState.Running, IsLost: false, Observed.HasExited: false }
+                && !state.IsUnknown(task)
+            )
                 running.Add(slot);
             if (state.IsKnownInService(task))
                 inService.Add(slot);

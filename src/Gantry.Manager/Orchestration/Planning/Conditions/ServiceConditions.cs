@@ -64,12 +64,12 @@ internal static class ServiceConditions
         var first = state
             .GetTasks(service.Id)
             .Where(other => other.Slot == task.Slot && other.IsCrashLooping)
-            .Min(other => other.CreatedAt);
+            .Min(other => other.RestartCount >= RestartPolicy.CrashLoopRestarts ? other.CreatedAt : other.RestartedAt);
         return Create(
             service,
             ConditionType.CrashLoop,
             ConditionReason.BackOff,
-            $"{task.Name} was restarted {task.RestartCount} times in a row. {last?.Observed.Reason}".Trim(),
+            $"{task.Name} was restarted {task.RestartsInARow} times in a row. {last?.Observed.Reason}".Trim(),
             first
         );
     }
@@ -102,7 +102,7 @@ internal static class ServiceConditions
                 ConditionType.ServiceDegraded,
                 reason,
                 $"{task.Name}: {DescribeStatus(task)}",
-                task.EndedAt ?? task.CreatedAt
+                task.EndedAt ?? task.OutOfServiceSince ?? task.CreatedAt
             );
     }
 
@@ -127,7 +127,7 @@ internal static class ServiceConditions
         task switch
         {
             { NotBefore: { } due, Observed.IsQueued: true } => TaskStatusMessages.FormatRestart(due),
-            { State: TaskState.Running, Observed.Health: TaskHealth.Starting } =>
+            { State: TaskState.Running, Observed: { Health: TaskHealth.Starting, HasExited: false } } =>
                 "Its health check has not passed yet.",
             _ => task.Observed.Reason,
         };

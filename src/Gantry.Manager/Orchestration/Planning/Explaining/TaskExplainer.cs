@@ -72,9 +72,24 @@ internal static class TaskExplainer
             return ("The task is waiting to be scheduled.", null);
         if (task.State < TaskState.Running)
             return ExplainStarting(state, task);
+        return ExplainStarted(state, task);
+    }
+
+    private static (string, string?) ExplainStarted(Snapshot state, ServiceTask task)
+    {
+        if (task.Observed.HasExited)
+            return (
+                $"The container is not running: {ToSentence(task.Observed.Reason)}",
+                TaskExitAdvisor.Suggest(state, task)
+            );
+        if (task.RestartVerdict is { Action: RestartAction.Wait })
+            return (
+                $"The task is unhealthy, but answers HTTP. It keeps its traffic while no replica is healthy, and is restarted after {RestartRequestReconciler.UnhealthyGracePeriod.TotalMinutes:0} minutes. {ToSentence(task.Observed.Reason)}",
+                "Check the services that its health check depends on, such as a database."
+            );
         return task.IsCrashLooping && state.FindPredecessor(task) is { } last
             ? (
-                $"The task is running, but it was restarted {task.RestartCount} times in a row. The previous task ended: {ToSentence(last.Observed.Reason)}",
+                $"The task is running, but it was restarted {task.RestartsInARow} times in a row. The previous task ended: {ToSentence(last.Observed.Reason)}",
                 TaskExitAdvisor.Suggest(state, last)
             )
             : ExplainRunning(state, task);
@@ -233,7 +248,7 @@ internal static class TaskExplainer
             TaskHealth.None => ("The task is running; it has no health check.", null),
             TaskHealth.Starting => ExplainNotHealthyYet(state, task),
             TaskHealth.Unhealthy => (
-                $"The task is unhealthy and about to be replaced. {ToSentence(task.Observed.Reason)}",
+                $"The task is unhealthy and about to be restarted. {ToSentence(task.Observed.Reason)}",
                 HealthCheckAdvisor.Suggest(state, task)
             ),
             TaskHealth.Unrecognized => (

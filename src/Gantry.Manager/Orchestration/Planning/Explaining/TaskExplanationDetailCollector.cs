@@ -41,9 +41,9 @@ internal static class TaskExplanationDetailCollector
         if (task is { IsInService: true, InServiceSince: { } since })
             yield return ("ready", $"for {FormatDuration(now - since)}");
         if (task.Observed.LocalRestarts is { } local)
-            yield return ("restarts without a manager", $"{local.Count}");
-        if (task.RestartCount > 0)
-            yield return ("restarts in a row", $"{task.RestartCount}");
+            yield return ("restarts in place", $"{local.Count}");
+        if (task.RestartsInARow > 0)
+            yield return ("restarts in a row", $"{task.RestartsInARow}");
         if (task.NotBefore is { } due && due > now)
             yield return ("not before", $"{due:yyyy-MM-ddTHH:mm:ssZ}");
     }

@@ -13,15 +13,13 @@ internal static class FrequentRestartTracker
     /// <summary>The mark stays until no task has failed for a whole window, or the service is updated.</summary>
     public static void Apply(ReconcileContext context, Service service)
     {
-        var failures = context
-            .Tx.State.GetTasks(service.Id)
-            .Where(task =>
-                task is { HasFailed: true, IsStopRequested: false }
-                && task.Revision == service.Revision
-                && task.EndedAt > context.Now - Window
-                && task.EndedAt - task.InServiceSince >= RestartPolicy.BackoffResetUptime
-            )
-            .ToList();
+        var failures = (
+            from task in context.Tx.State.GetTasks(service.Id)
+            where !task.IsStopRequested && task.Revision == service.Revision
+            from failure in ListFailures(task)
+            where failure.At > context.Now - Window && failure.TimeInService >= RestartPolicy.BackoffResetUptime
+            select (task.Slot, task.NodeId, EndedAt: (DateTimeOffset?)failure.At)
+        ).ToList();
         var since =
             failures.Count == 0
                 ? null
@@ -33,4 +31,9 @@ internal static class FrequentRestartTracker
         if (since != service.RestartsOftenSince && context.Tx.State.Find(service.Id) is { } current)
             context.Tx.Put(current with { RestartsOftenSince = since });
     }
+
+    private static IReadOnlyList<RecordedRestart> ListFailures(ServiceTask task) =>
+        task is { HasFailed: true, EndedAt: { } end }
+            ? [.. task.Restarts ?? [], new(end, task.TimeInService)]
+            : task.Restarts ?? [];
 }

@@ -10,19 +10,16 @@ namespace Gantry.Manager.Orchestration.Reconcile.Restarts;
 /// </summary>
 internal abstract record RestartDecision
 {
-    /// <summary>This many restarts in a row are a crash loop.</summary>
-    private const int CrashLoopRestarts = 3;
-
     private RestartDecision() { }
 
     /// <param name="NotBefore">The earliest restart time, or null to restart immediately.</param>
     /// <param name="RestartCount">The number of consecutive restarts, including this one.</param>
     public sealed record Restart(DateTimeOffset? NotBefore, int RestartCount) : RestartDecision
     {
-        public bool IsCrashLoop => RestartCount >= CrashLoopRestarts;
+        public bool IsCrashLoop => RestartCount >= RestartPolicy.CrashLoopRestarts;
 
         /// <summary>Whether the crash loop begins with this restart.</summary>
-        public bool BeginsCrashLoop => RestartCount == CrashLoopRestarts;
+        public bool BeginsCrashLoop => RestartCount == RestartPolicy.CrashLoopRestarts;
     }
 
     /// <summary>The task finished successfully.</summary>
@@ -108,7 +105,7 @@ internal abstract record RestartDecision
     private static Restart ScheduleRestart(ServiceTask ended, RestartPolicy policy, DateTimeOffset now)
     {
         var count = CountConsecutiveRestarts(ended) + 1;
-        var delay = policy.GetDelay(count, GetTimeInService(ended));
+        var delay = policy.GetDelay(count, ended.TimeInService);
         return new Restart(delay == TimeSpan.Zero ? null : GetDueTime(ended.EndedAt ?? now, delay, now), count);
     }
 
@@ -136,8 +133,11 @@ internal abstract record RestartDecision
     public static bool IsInWindow(ServiceTask restarted, RestartPolicy policy, DateTimeOffset ended) =>
         policy.MaxAttempts is not null
         && policy.Window > TimeSpan.Zero
-        && restarted.RestartCount > 0
-        && restarted.CreatedAt >= ended - policy.Window;
+        && CountRestartsSince(restarted, ended - policy.Window) > 0;
+
+    private static int CountRestartsSince(ServiceTask task, DateTimeOffset since) =>
+        (task.RestartCount > 0 && task.CreatedAt >= since ? 1 : 0)
+        + (task.Restarts ?? []).Count(restart => restart.At >= since);
 
     // Counted back from the end, not from now: a decision to give up must not change when it is evaluated again later.
     private static bool IsSpent(
@@ -152,13 +152,10 @@ internal abstract record RestartDecision
         if (ended.Observed.LocalRestarts is { IsExhausted: true })
             return true;
         return policy.Window > TimeSpan.Zero
-            ? history.Count(t => IsInWindow(t, policy, ended.EndedAt ?? now)) >= max
+            ? history.Sum(t => CountRestartsSince(t, (ended.EndedAt ?? now) - policy.Window)) >= max
             : CountConsecutiveRestarts(ended) >= max;
     }
 
     private static int CountConsecutiveRestarts(ServiceTask ended) =>
-        GetTimeInService(ended) >= RestartPolicy.BackoffResetUptime ? 0 : ended.RestartCount;
-
-    private static TimeSpan GetTimeInService(ServiceTask ended) =>
-        ended is { InServiceSince: { } since, EndedAt: { } end } ? end - since : TimeSpan.Zero;
+        ended.TimeInService >= RestartPolicy.BackoffResetUptime ? 0 : ended.RestartsInARow;
 }

@@ -98,12 +98,14 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
 
     // Earlier failures do not count: the revision may have run before, or is being retried.
     private static ServiceTask? FindFailedTask(Service service, SlotTasks slot, StartupFailureJudge judge) =>
-        slot.Tasks.FirstOrDefault(t =>
-            t.Revision == service.Revision
-            && t.CreatedAt >= service.UpdatedAt
-            && (t.HasFailed || HasEndedEarly(service, t))
-            && !judge.IsExcused(t)
-        );
+        slot
+            .Tasks.Select(t => t.HasFailed ? t : t.PreviousRun ?? t)
+            .FirstOrDefault(t =>
+                t.Revision == service.Revision
+                && t.CreatedAt >= service.UpdatedAt
+                && (t.HasFailed || HasEndedEarly(service, t))
+                && !judge.IsExcused(t)
+            );
 
     /// <summary>
     /// As in Swarm, a task that always restarts is expected to keep running, so even a successful exit is a failure

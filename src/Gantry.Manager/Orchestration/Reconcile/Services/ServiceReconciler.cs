@@ -28,6 +28,7 @@ internal static class ServiceReconciler
         }
         else
         {
+            RestartRequestReconciler.Apply(context, service);
             Reconcile(context, service);
         }
 
@@ -185,7 +186,7 @@ internal static class ServiceReconciler
 
     private static bool StopIfHarmful(ReconcileContext context, ServiceTask task, TasksLeavingNode leaving)
     {
-        if (task is { Observed.Health: TaskHealth.Unhealthy, State: TaskState.Running })
+        if (RestartRequestReconciler.MustStop(task))
             context.SetDesired(task, DesiredTaskState.Shutdown);
         else if (leaving.HasAddressOfAnother(task))
             context.Stop(task);
@@ -240,7 +241,7 @@ internal static class ServiceReconciler
         context.RecordEvent(
             task,
             EventType.TaskCrashLoopOver,
-            $"{task.Name} is stable again after {task.RestartCount} restarts."
+            $"{task.Name} is stable again after {task.RestartsInARow} restarts."
         );
         return next;
     }

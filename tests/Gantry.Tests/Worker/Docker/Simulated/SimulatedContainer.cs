@@ -257,7 +257,7 @@ internal sealed class SimulatedContainer(
             Plan(_startedAt + span, () => Become("unhealthy"));
     }
 
-    private void Become(string health)
+    public void Become(string health)
     {
         _health = health;
         _failingStreak =

@@ -170,6 +170,19 @@ internal sealed class SimulatedEngine : IEngine
             _state.Containers.Single(container => container.Id == id).End(exitCode, isOutOfMemory: false);
     }
 
+    /// <summary>Lets all pulls fail, until the fault of the gate is reset.</summary>
+    public void CutOffRegistries() =>
+        Gate.Fault = call =>
+            $"{call}".Contains("pull image", StringComparison.Ordinal)
+                ? SimulatedErrorFactory.ServerError(call, "connection refused")
+                : null;
+
+    public void SetHealth(string id, bool isHealthy)
+    {
+        lock (_state.Lock)
+            _state.Containers.Single(container => container.Id == id).Become(isHealthy ? "healthy" : "unhealthy");
+    }
+
     public async Task<EngineApiVersion> PingAsync(CancellationToken ct)
     {
         await Gate.EnterAsync(new EngineCallDescription("answer a ping"), ct, Gate.Deadlines.Ping);

@@ -1,6 +1,6 @@
 using Gantry.Model.Services;
 
-namespace Gantry.Worker.Tasks;
+namespace Gantry.Worker.StateFiles;
 
 /// <summary>The restarts of a task that count towards its restart policy. Pure.</summary>
 /// <param name="Consecutive">The restarts since a container of the slot last ran for a minute.</param>

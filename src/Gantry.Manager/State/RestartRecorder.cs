@@ -1,0 +1,39 @@
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+
+namespace Gantry.Manager.State;
+
+/// <summary>Derives from a worker's report when a task went in and out of service, and when it was restarted. Pure.</summary>
+internal static class RestartRecorder
+{
+    private const int MaxRecorded = 10;
+
+    /// <summary>Returns how many restarts in place lie between two states of a task.</summary>
+    public static int CountNew(ServiceTask before, ServiceTask after) =>
+        Math.Max(0, (after.Observed.LocalRestarts?.Count ?? 0) - (before.Observed.LocalRestarts?.Count ?? 0));
+
+    /// <param name="task">The task with its new status.</param>
+    public static ServiceTask Apply(ServiceTask before, ServiceTask task, DateTimeOffset now)
+    {
+        if (CountNew(before, task) > 0)
+        {
+            var restart = new RecordedRestart(now, (before with { EndedAt = now }).TimeInService);
+            task = task with
+            {
+                Restarts = [.. (task.Restarts ?? []).Append(restart).TakeLast(MaxRecorded)],
+                IsCrashLooping = task.RestartsInARow >= RestartPolicy.CrashLoopRestarts,
+            };
+        }
+
+        if (task.Observed.RestartRequestedAt is null)
+            task = task with { RestartVerdict = null };
+        if (
+            (task.IsInService && task.InServiceSince is null)
+            || (task.Observed.IsReady && task.RestartedAt > task.InServiceSince)
+        )
+            task = task with { InServiceSince = now };
+        if (task.Observed.IsReady)
+            return task with { OutOfServiceSince = null };
+        return before.Observed.IsReady && !task.HasEnded ? task with { OutOfServiceSince = now } : task;
+    }
+}

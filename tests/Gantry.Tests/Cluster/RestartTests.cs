@@ -1,0 +1,210 @@
+using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Tests.Cluster.Simulation;
+
+namespace Gantry.Tests.Cluster;
+
+/// <summary>A node restarts a container in place, and the manager replaces a task only if that does not help.</summary>
+[Collection(nameof(InProcess))]
+public sealed class RestartTests
+{
+    private const string Web = "services: {web: {image: 'sim:healthy-after-3s', ports: ['8080:80']}}";
+
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_container_that_crashes_or_hangs_is_started_again_and_gets_traffic_when_it_is_ready(bool crashes)
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        var before = await DeployAsync(cluster, Web);
+
+        if (crashes)
+            before.Exit(1);
+        else
+            before.SetHealth(false);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        Assert.Equal([before.Id], cluster.ListContainerIds());
+        Assert.All(cluster.Nodes, node => Assert.Empty(node.GetBackends(8080)));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(4));
+        Assert.All(cluster.Nodes, node => Assert.Equal(before.Id, Assert.Single(node.GetBackends(8080))?.Id));
+        Assert.Equal(1, Assert.Single(await cluster.ListAsync<TaskItem>("ps shop --all")).RestartCount);
+        foreach (var command in (string[])["ps shop", "explain shop_web.1", "events"])
+            Assert.Contains(
+                crashes ? "Exited with code 1" : "health check failed",
+                (await cluster.TryRunAsync(command)).Out,
+                StringComparison.Ordinal
+            );
+    }
+
+    [Fact]
+    public async Task A_new_task_replaces_a_container_that_three_restarts_have_not_helped()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var stale = await DeployAsync(cluster, Web);
+
+        cluster.Stepped += () => stale.Exit(1);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(4, cluster.History.Count(container => container.IsRunning && container.Id == stale.Id));
+        Assert.NotEqual(stale.Id, Assert.Single(cluster["one"].GetBackends(8080))!.Id);
+        Assert.Equal(
+            4,
+            Assert.Single(await cluster.ListAsync<TaskItem>("ps shop"), task => task.InService).RestartCount
+        );
+    }
+
+    [Theory]
+    [InlineData("max_attempts: 2", 3)]
+    [InlineData("max_attempts: 5", 6)]
+    [InlineData("max_attempts: 5, window: 1h", 6)]
+    public async Task Restarts_in_place_and_new_tasks_use_the_same_attempts(string policy, int starts)
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await DeployAsync(cluster, "services: {web: {image: 'sim:runs', deploy: {restart_policy: {" + policy + "}}}}");
+
+        cluster.Stepped += () => cluster.RunningContainers().ForEach(container => container.Exit(1));
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(2));
+
+        Assert.Equal(starts, cluster.History.Count(container => container.IsRunning));
+    }
+
+    [Fact]
+    public async Task A_restart_of_Docker_uses_no_attempt_and_has_no_delay()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var before = await DeployAsync(
+            cluster,
+            "services: {web: {image: 'sim:runs', deploy: {restart_policy: {max_attempts: 1, delay: 1h}}}}"
+        );
+
+        for (var round = 0; round < 2; round++)
+        {
+            await cluster["one"].RestartEngineAsync();
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(3));
+            Assert.Equal([before.Id], cluster.ListContainerIds());
+        }
+    }
+
+    [Fact]
+    public async Task A_container_that_waits_for_its_restart_is_shown_as_down_and_keeps_its_address()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var before = await DeployAsync(
+            cluster,
+            "services: {web: {image: 'sim:runs', deploy: {restart_policy: {delay: 30s}}}}"
+        );
+
+        before.Exit(1);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+        Assert.Equal("restarting", Assert.Single(await cluster.ListAsync<TaskItem>("ps shop")).State);
+        Assert.Single(await cluster.ListConditionsAsync());
+        await cluster.RunAsync("service scale shop_web=3");
+
+        Assert.Contains(
+            (before.Id, before.Address),
+            cluster.RunningContainers().Select(container => (container.Id, container.Address))
+        );
+    }
+
+    [Fact]
+    public async Task A_sidecar_is_restarted_after_its_host()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var host = await DeployAsync(
+            cluster,
+            "services: {web: {image: 'sim:runs'}, agent: {image: 'sim:runs', restart: on-failure, network_mode: 'service:web'}}"
+        );
+        var before = cluster.ListContainerIds();
+        cluster.History.Clear();
+
+        host.Exit(1);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(["shop_web", "shop_agent"], cluster.History.Where(c => c.IsRunning).Select(c => c.Service));
+        Assert.Equal(before, cluster.ListContainerIds());
+    }
+
+    [Fact]
+    public async Task A_new_task_needs_no_registry_for_an_image_that_the_node_has()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var before = await DeployAsync(cluster, "services: {web: {image: 'sim:runs', pull_policy: always}}");
+        before.Node.Engine.CutOffRegistries();
+
+        await before.Node.Engine.Containers.RemoveAsync(before.Id, force: true, volumes: false, Ct);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+
+        Assert.Single(cluster.RunningContainers());
+    }
+
+    [Fact]
+    public async Task The_last_replicas_that_answer_keep_their_traffic_and_are_restarted_late_and_one_at_a_time()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await DeployAsync(cluster, Web);
+        await cluster.RunAsync("service scale shop_web=2");
+        var (node, before) = (cluster["one"], cluster.ListContainerIds());
+        node.Kernel.DoContainersAnswerHttp = true;
+
+        // The check fails wherever it runs.
+        cluster.Stepped += () => cluster.RunningContainers().FindAll(c => c.IsHealthy).ForEach(c => c.SetHealth(false));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+        cluster.History.Clear();
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(4));
+
+        Assert.Empty(cluster.History);
+        Assert.Equal(before.Order(), node.GetBackends(8080).Select(backend => backend?.Id).Order());
+        Assert.NotEmpty(await cluster.ListConditionsAsync());
+        await cluster.AdvanceUntilAsync(() => cluster.History.Count == 4);
+        var starts = cluster.History.Where(c => c.IsRunning).ToList();
+        Assert.Equal(before.Order(), starts.Select(c => c.Id).Order());
+        Assert.True(starts[1].Details.State.StartedAt - starts[0].Details.State.StartedAt >= TimeSpan.FromSeconds(3));
+    }
+
+    [Theory]
+    [InlineData("", 1)]
+    [InlineData(", volumes: [/data]", 2)]
+    public async Task Answering_spares_neither_one_replica_among_healthy_ones_nor_the_members_of_a_quorum(
+        string keys,
+        int unhealthy
+    )
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await DeployAsync(
+            cluster,
+            "services: {web: {image: 'sim:healthy-after-3s', deploy: {replicas: 2}" + keys + "}}"
+        );
+        cluster["one"].Kernel.DoContainersAnswerHttp = true;
+        cluster.History.Clear();
+
+        cluster.RunningContainers()[..unhealthy].ForEach(container => container.SetHealth(false));
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
+
+        Assert.Equal(unhealthy, cluster.History.Count(container => container.IsRunning));
+    }
+
+    [Fact]
+    public async Task A_release_fails_if_its_task_turns_unhealthy_although_it_answers()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await DeployAsync(cluster, Web);
+        cluster["one"].Kernel.DoContainersAnswerHttp = true;
+
+        await cluster.DeployAsync(
+            "shop",
+            "services: {web: {image: 'sim:healthy-after-1s.unhealthy-after-5s', deploy: {update_config: {monitor: 30s}}}}",
+            exitCode: ExitCode.DeploymentFailed
+        );
+    }
+
+    /// <returns>The first container of <c>web</c>, when it has run long enough to be restarted at once.</returns>
+    private static async Task<TestContainer> DeployAsync(TestCluster cluster, string compose)
+    {
+        await cluster.DeployAsync("shop", compose);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
+        return cluster.RunningContainers("shop_web")[0];
+    }
+}
