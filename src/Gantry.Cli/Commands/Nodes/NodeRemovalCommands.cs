@@ -1,6 +1,8 @@
 using System.CommandLine;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
+using Gantry.Model.Nodes;
+using Gantry.Model.Volumes;
 
 namespace Gantry.Cli.Commands.Nodes;
 
@@ -31,6 +33,8 @@ internal static class NodeRemovalCommands
                         ct
                     );
                     NodeCommands.Print(context, removed, "removed");
+                    if (context.Get(force) && removed.State != NodeState.Ready)
+                        context.Printer.WriteWarning(OldHomeWarning.Text);
                     return ExitCode.Ok;
                 },
                 ct

@@ -3,6 +3,8 @@ using Gantry.Cli.Output;
 using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
+using Gantry.Model.Nodes;
+using Gantry.Model.Volumes;
 
 namespace Gantry.Cli.Commands.Volumes;
 
@@ -121,6 +123,8 @@ internal static class VolumeHomeCommands
             context.Printer.WriteWarning(
                 $"Node {node} has a standby copy from {volume.StandbySyncedAt:u}, which will be kept under another name. To use it instead: gantry volume failover {volume.Name}"
             );
+        if ((await context.Api.CallAsync(NodeApi.List, ct)).Items.Any(other => other.State != NodeState.Ready))
+            context.Printer.WriteWarning(OldHomeWarning.Text);
         if (!context.IsDryRun)
         {
             if (

@@ -10,6 +10,7 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
+using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.Backups.Restores;
 
@@ -46,7 +47,9 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
             volumes.AddRange(
                 selection.Targets.Select(name => new RestoredVolume(name, node.Name, backup.Id, backup.CreatedAt))
             );
-            warnings.AddRange(FindWarnings(state, selection, request));
+            warnings.AddRange(FindWarnings(selection));
+            if (request is { As: null, Path: null })
+                warnings.AddRange(FindReplacementWarnings(state, selection));
         }
 
         if (
@@ -73,7 +76,7 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
             $"{change.Actor} started to restore {string.Join(", ", volumes.Select(v => $"{v.Name} from backup {v.Backup}"))}.",
             selections[0].Backup.Stack
         );
-        return new RestorePlan(batch.Id, volumes, warnings);
+        return new RestorePlan(batch.Id, volumes, [.. warnings.Distinct()]);
     }
 
     private static Node SelectNode(
@@ -154,22 +157,24 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
             : $"Volume {name} is in use, and is restored together with others. Stop its stack first: gantry stack stop STACK";
     }
 
-    private static IEnumerable<string> FindWarnings(
-        Snapshot state,
-        BackupSelection selection,
-        RestoreBackupRequest request
-    )
+    private static IEnumerable<string> FindWarnings(BackupSelection selection)
     {
         var backup = selection.Backup;
-        var service = state.Services.FirstOrDefault(candidate => candidate.FullName == backup.Service);
         if (backup.Drill is { Problem: { } problem })
             yield return $"Backup {backup.Id} has failed its drill. {problem}";
         foreach (var snapshot in selection.Snapshots.Where(snapshot => snapshot.Files == 0))
             yield return $"Volume {snapshot.Volume} has no files in backup {backup.Id}. To use an earlier one: gantry backup restore {snapshot.Volume} --at TIME";
         if (selection.Snapshots.Exists(snapshot => snapshot.IsDump))
             yield return $"A dump becomes a volume with one file, and is not loaded. To load it, pipe 'gantry backup cat {backup.Id}' into the database's client.";
-        if (request is not { As: null, Path: null })
-            yield break;
+    }
+
+    private static IEnumerable<string> FindReplacementWarnings(Snapshot state, BackupSelection selection)
+    {
+        var backup = selection.Backup;
+        var service = state.Services.FirstOrDefault(candidate => candidate.FullName == backup.Service);
+        var homes = selection.Targets.SelectMany(name => state.FindVolume(name)?.Homes ?? []);
+        if (homes.Any(home => state.Find(home.Node) is not { State: NodeState.Ready }))
+            yield return OldHomeWarning.Text;
         if (backup.Snapshots.Except(selection.Snapshots).Any(other => !other.IsDump))
             yield return $"Backup {backup.Id} has more volumes, which may belong with this data. To restore all: gantry backup restore {backup.Id}";
         if (service is not null && service.Revision != backup.Revision)

@@ -1,0 +1,8 @@
+namespace Gantry.Model.Volumes;
+
+/// <summary>What every command says that gives up the data of a node which cannot be told (decision 0066).</summary>
+public static class OldHomeWarning
+{
+    public const string Text =
+        "A node that is down does not learn of this. If it boots while it reaches no manager, it starts its services again with the old data. Keep it off, or make sure that it reaches a manager.";
+}
