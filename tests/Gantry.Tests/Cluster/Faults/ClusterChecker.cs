@@ -108,6 +108,17 @@ internal sealed class ClusterChecker(TestCluster cluster, Workload workload, Ale
             );
     }
 
+    /// <summary>What could run safely on a living node does run.</summary>
+    /// <param name="before">The containers whose slots must be filled.</param>
+    public void CheckAvailability(IEnumerable<TestContainer> before)
+    {
+        foreach (var container in before)
+            workload.Check(
+                cluster.RunningContainers(container.Service).Exists(other => other.Slot == container.Slot),
+                $"Availability: nothing runs in the place of {container}"
+            );
+    }
+
     private void CheckService(ServiceItem service)
     {
         var healthy = cluster.RunningContainers(service.FullName).Count(container => container.IsHealthy);

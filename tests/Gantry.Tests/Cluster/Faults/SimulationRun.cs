@@ -152,11 +152,62 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
             Break(node, step);
         else if (step.Kind == StepKind.Blackout)
             await BlackOutAsync();
+        else if (step.Kind == StepKind.BootAlone)
+            await BootAloneAsync();
         else if (await RepairAsync())
-            await (
-                step.Kind == StepKind.Clone ? CloneAsync(node) : SetBackAsync(isRestore: step.Kind == StepKind.Restore)
-            );
+            await DisturbRepairedAsync(node, step);
         workload.DisturbedAt = cluster.Time.Clock.GetUtcNow();
+    }
+
+    private Task DisturbRepairedAsync(TestNode node, Step step) =>
+        step switch
+        {
+            { Kind: StepKind.Clone } => CloneAsync(node),
+            { Kind: StepKind.LoseRegistry } => LoseRegistryAsync(step),
+            _ => SetBackAsync(isRestore: step.Kind == StepKind.Restore),
+        };
+
+    private async Task BootAloneAsync()
+    {
+        foreach (var manager in Nodes.Where(node => node.IsRunningManager))
+            manager.PowerOff();
+        // The workers finish the stops that they were given.
+        await AdvanceDisturbedAsync(seconds: 45);
+        var workers = Nodes.Where(node => node is { IsRunning: true, Engine.Gate.IsDown: false }).ToList();
+        var safe = cluster
+            .RunningContainers()
+            .FindAll(container => workers.Contains(container.Node) && workload.MayBootAlone(container));
+
+        workers.ForEach(worker => worker.PowerOff());
+        foreach (var worker in workers)
+            await worker.StartAsync();
+        await AdvanceDisturbedAsync(seconds: 20);
+        checker.CheckAvailability(safe);
+    }
+
+    private async Task LoseRegistryAsync(Step step)
+    {
+        if (cluster.RunningContainers($"{Workload.Stacks[step.Choice]}_app") is not [var victim, ..])
+            return;
+        workload.DisturbedAt = cluster.Time.Clock.GetUtcNow();
+        foreach (var node in Nodes)
+            node.Engine.CutOffRegistries();
+        await victim.Node.Engine.Containers.RemoveAsync(
+            victim.Id,
+            force: true,
+            volumes: false,
+            TestContext.Current.CancellationToken
+        );
+        await AdvanceDisturbedAsync(seconds: 70);
+        checker.CheckAvailability([victim]);
+        foreach (var node in Nodes)
+            node.Engine.Gate.Fault = _ => null;
+    }
+
+    private Task AdvanceDisturbedAsync(int seconds)
+    {
+        workload.DisturbedAt = cluster.Time.Clock.GetUtcNow().AddSeconds(seconds);
+        return cluster.AdvanceAsync(TimeSpan.FromSeconds(seconds));
     }
 
     private void Break(TestNode node, Step step)

@@ -81,7 +81,9 @@ internal enum StepKind
     Crash,
     StopContainer,
     Blackout,
+    BootAlone,
     SetBack,
     Restore,
     Clone,
+    LoseRegistry,
 }

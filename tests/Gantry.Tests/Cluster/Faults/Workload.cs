@@ -53,7 +53,7 @@ internal sealed class Workload
     private static TimeSpan StartTime => TimeSpan.FromSeconds(3);
 
     public string Compose(string stack, string version) =>
-        $"services:\n  app:\n    image: app\n    environment: [V={version}]\n    "
+        $"services:\n  app:\n    image: app\n    pull_policy: always\n    environment: [V={version}]\n    "
         + stack switch
         {
             "web" =>
@@ -66,6 +66,12 @@ internal sealed class Workload
             _ =>
                 $"restart: on-failure\n    depends_on: {{job: {{condition: service_completed_successfully}}}}\n  job: {{image: migration, environment: [V={version}]}}",
         };
+
+    /// <summary>Whether it is a working service without a standby copy.</summary>
+    public bool MayBootAlone(TestContainer container) =>
+        container.IsHealthy
+        && container.Service.EndsWith("_app", StringComparison.Ordinal)
+        && !(ProtectsData && container.Service == "db_app");
 
     public void Check(bool holds, string violation)
     {
