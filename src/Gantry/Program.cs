@@ -42,6 +42,11 @@ internal static class Program
                 containers,
                 ct
             ),
+            [DnsFallback.Argument, var folder, var socket, var node] => await new DnsFallback(
+                folder,
+                socket,
+                node
+            ).RunAsync(ct),
             _ => await CommandLineRunner.RunAsync(args, environment, MachineCommands.AddTo, ct),
         };
         return ProcessLifetime.Finish(exitCode);

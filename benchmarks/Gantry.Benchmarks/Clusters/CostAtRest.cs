@@ -79,9 +79,9 @@ internal static class CostAtRest
     private static double SumPrivateMegabytes(LabMachine machine)
     {
         var processes = Read(machine).FindAll(usage => usage.Name == "gantry");
-        if (processes.Count != 3)
+        if (processes.Count != 4)
             throw new InvalidOperationException(
-                $"Found {processes.Count} processes instead of the server and two of the ingress."
+                $"Found {processes.Count} processes instead of the server, its DNS fallback and two of the ingress."
             );
         return processes.Sum(usage => ReadPrivateBytes(usage.Pid)) / (double)(1 << 20);
     }

@@ -1,3 +1,4 @@
+using Gantry.Model.Ids;
 using Gantry.Worker.Tasks;
 using Gantry.Worker.Upgrades;
 using Microsoft.AspNetCore.Http;
@@ -30,6 +31,11 @@ internal interface INodeProcess
     /// <summary>Starts a process that resumes the containers after this time, or when this process dies.</summary>
     /// <returns>Stops that process.</returns>
     IDisposable? StartPauseWatchdog(IReadOnlyList<string> containers, TimeSpan timeout);
+
+    /// <summary>Keeps a process ready that answers the DNS queries of containers while this one is stopped or frozen.</summary>
+    /// <param name="isNeeded">Whether the node has a network yet.</param>
+    /// <returns>Completes after the cancellation, when that process has taken over.</returns>
+    Task KeepDnsFallbackAsync(NodeId node, Func<bool> isNeeded, CancellationToken stopping);
 
     /// <inheritdoc cref="ContainerExitWatcher.Watch"/>
     void WatchExit(int pid, Action onEnded);

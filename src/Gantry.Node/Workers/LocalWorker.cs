@@ -130,7 +130,14 @@ internal sealed partial class LocalWorker(ServerSettings settings, NodePlatform 
     {
         using var socket = new WorkerSocketListener(WorkerSocket.GetPath(settings.SocketPath), api, platform.Logs);
         await using (new ComponentGroup([.. worker.Parts, socket], [], platform.Time, platform.Logs))
-            await Task.Delay(Timeout.InfiniteTimeSpan, platform.Time, _stopping.Token)
+            await Task.WhenAll(
+                    platform.Process.KeepDnsFallbackAsync(
+                        worker.Identity.Id,
+                        () => worker.Routes.Networks.Count > 0,
+                        _stopping.Token
+                    ),
+                    Task.Delay(Timeout.InfiniteTimeSpan, platform.Time, _stopping.Token)
+                )
                 .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
         using var timeout = new CancellationTokenSource(AnnounceTimeout, platform.Time);

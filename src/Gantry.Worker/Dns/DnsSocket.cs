@@ -8,6 +8,8 @@ internal sealed class DnsSocket : IDisposable
 {
     private const int SolSocket = 1;
     private const int SoReuseAddr = 2;
+    private const int SoReusePort = 15;
+    private const int DnsPort = 53;
     private const int SolIp = 0;
     private const int IpFreebind = 15;
     private const int TcpBacklog = 64;
@@ -67,6 +69,15 @@ internal sealed class DnsSocket : IDisposable
             // ReuseAddress also sets SO_REUSEPORT, which would silently let two servers share a port. UDP has no
             // TIME_WAIT, and there SO_REUSEADDR would allow just that sharing.
             Set(tcp, SolSocket, SoReuseAddr);
+
+            // The worker and its fallback overlap on the addresses of containers. The UDP socket that was bound last gets all
+            // queries. Another resolver on the port is still noticed, by TCP.
+            if (endpoint.Port == DnsPort && !IPAddress.IsLoopback(endpoint.Address))
+            {
+                Set(udp, SolSocket, SoReuseAddr);
+                Set(tcp, SolSocket, SoReusePort);
+            }
+
             udp.Bind(endpoint);
             tcp.Bind(udp.LocalEndPoint!);
             tcp.Listen(TcpBacklog);

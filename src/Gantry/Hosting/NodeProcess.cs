@@ -1,6 +1,8 @@
 using Gantry.Backup.Archive;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Nodes;
 using Gantry.Nodes.Components;
@@ -121,6 +123,13 @@ internal sealed partial class NodeProcess(ServerSettings settings, CliEnvironmen
 
     public IDisposable StartPauseWatchdog(IReadOnlyList<string> containers, TimeSpan timeout) =>
         PauseWatchdog.Start(settings.Engine, containers, timeout);
+
+    public Task KeepDnsFallbackAsync(NodeId node, Func<bool> isNeeded, CancellationToken stopping) =>
+        new DnsFallbackSupervisor(
+            [DnsFallback.Argument, settings.DataDirectory, WorkerSocket.GetPath(settings.SocketPath), $"{node}"],
+            _time,
+            _logs.CreateLogger<DnsFallbackSupervisor>()
+        ).RunAsync(isNeeded, stopping);
 
     public void WatchExit(int pid, Action onEnded) => _exits.Watch(pid, onEnded);
 

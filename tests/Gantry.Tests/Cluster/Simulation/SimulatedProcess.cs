@@ -1,4 +1,5 @@
 using Gantry.Cli.Client;
+using Gantry.Model.Ids;
 using Gantry.Nodes.Platform;
 using Gantry.Nodes.Roles;
 using Gantry.Worker.Upgrades;
@@ -63,6 +64,9 @@ internal sealed class SimulatedProcess(
         );
 
     // A simulated node that is killed still stops in order, and so ends its pauses.
+    public Task KeepDnsFallbackAsync(NodeId node, Func<bool> isNeeded, CancellationToken stopping) =>
+        Task.CompletedTask;
+
     public IDisposable? StartPauseWatchdog(IReadOnlyList<string> containers, TimeSpan timeout) => null;
 
     // Simulated containers have no processes. The engine's events report their exits.
