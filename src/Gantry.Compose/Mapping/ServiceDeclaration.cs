@@ -80,6 +80,9 @@ internal sealed class ServiceDeclaration(string name, YamlValue value, DeclaredS
 
     public NodeLossPolicy? NodeLoss { get; set; }
 
+    /// <summary>The items of <c>x-gantry.shared_folders</c>.</summary>
+    public List<YamlValue> SharedFolders { get; } = [];
+
     /// <summary>The value of <c>x-gantry.job</c>.</summary>
     public ComposeJobDeclaration? Job { get; set; }
 

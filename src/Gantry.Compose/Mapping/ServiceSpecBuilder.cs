@@ -74,7 +74,10 @@ internal sealed class ServiceSpecBuilder(
             Rollback = declaration.Rollback,
             Release = declaration.Release,
             Restart = ResolveRestartPolicy(),
-            Placement = new AffinityResolver(declaration, all, active).BuildPlacement(),
+            Placement = new AffinityResolver(declaration, all, active).BuildPlacement() with
+            {
+                SharedFolders = SharedFolderMapper.Resolve(declaration, mounts),
+            },
             Ports = [.. BuildPorts().Where(p => p.Mode is not PublishMode.Host)],
             Ingress = IngressRouteMapper.Complete(
                 declaration,

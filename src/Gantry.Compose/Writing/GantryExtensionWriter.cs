@@ -47,6 +47,9 @@ internal static class GantryExtensionWriter
                         .Select(s => CreateMember(s.Target, GetSecretKey(s.Source, stack)))
                 )
             )
+            .Add("shared_folders", service.Placement.SharedFolders is not null, () =>
+                WriteTexts(service.Placement.SharedFolders!)
+            )
             .Add("strategy", service.Placement.Strategy is not null, () =>
                 service.Placement.Strategy!.Value.ToString().ToLowerInvariant()
             );

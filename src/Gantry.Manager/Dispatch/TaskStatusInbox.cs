@@ -177,16 +177,15 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
                 },
             };
 
-        // The engine returns warnings only once, and a restarted worker no longer knows them.
+        // A restarted worker no longer knows the engine's warnings, or the folders of a container that is gone.
         var next = task with
         {
-            Observed =
-                observed.EngineWarnings.Count > 0
-                    ? observed
-                    : observed with
-                    {
-                        EngineWarnings = task.Observed.EngineWarnings,
-                    },
+            Observed = observed with
+            {
+                EngineWarnings =
+                    observed.EngineWarnings.Count > 0 ? observed.EngineWarnings : task.Observed.EngineWarnings,
+                LocalFolders = observed.LocalFolders ?? task.Observed.LocalFolders,
+            },
         };
         next = RestartRecorder.Apply(task, next, now);
         return next is { HasEnded: true, EndedAt: null } ? next with { EndedAt = now } : next;

@@ -35,9 +35,18 @@ internal static class ServiceRevisionExtensions
 
             if (!service.IsSkipped)
                 service = service with { SkippedRevision = null };
+            service = service with { PinningPaths = FindPinningPaths(tx.State.Find(service.Id), service) };
             tx.Put(service);
             return service;
         }
+    }
+
+    // The owner of a service that an earlier version deployed may rely on its failover, so only new mounts pin it.
+    private static IReadOnlyList<string>? FindPinningPaths(Service? before, Service next)
+    {
+        var known = before is null ? [] : HostPaths.GetUnshared(before.Spec);
+        var added = HostPaths.GetUnshared(next.Spec).Except(known).ToList();
+        return added.Count == 0 ? before?.PinningPaths : [.. added.Union(before?.PinningPaths ?? [])];
     }
 
     // A rollback keeps the number of replicas, so scaling is no update that it could undo.

@@ -30,6 +30,7 @@ public static class ConditionReason
     public const string SetBack = nameof(SetBack);
     public const string StoreProblem = nameof(StoreProblem);
     public const string Suspected = nameof(Suspected);
+    public const string TaskMoved = nameof(TaskMoved);
     public const string TasksNotReady = nameof(TasksNotReady);
     public const string Unreachable = nameof(Unreachable);
     public const string Unschedulable = nameof(Unschedulable);

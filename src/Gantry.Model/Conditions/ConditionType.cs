@@ -10,6 +10,7 @@ public static class ConditionType
     public const string CrashLoop = "crash_loop";
     public const string DiskFilling = "disk_filling";
     public const string DrillFailed = "drill_failed";
+    public const string FolderLeftBehind = "folder_left_behind";
     public const string FrequentRestarts = "frequent_restarts";
     public const string ImageOutdated = "image_outdated";
     public const string IngressBlocked = "ingress_blocked";

@@ -71,6 +71,7 @@ public static class EventType
     public const string JoinTokenCreated = "join_token.created";
     public const string JoinTokenRevoked = "join_token.revoked";
     public const string ServiceCreated = "service.created";
+    public const string ServiceFolderLeft = "service.folder_left";
     public const string ServicePortHeld = "service.port_held";
     public const string ServicePortReleased = "service.port_released";
     public const string ServiceRemoving = "service.removing";

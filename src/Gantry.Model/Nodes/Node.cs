@@ -2,6 +2,7 @@ using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
+using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;
 
@@ -172,6 +173,10 @@ public sealed record Node(
 
     /// <summary>The disk of its engine is too full for another image.</summary>
     public bool IsDiskFull { get; init; }
+
+    /// <summary>The folders that removed services have written to, oldest first.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<RetainedHostFolder>? RetainedFolders { get; init; }
 
     /// <summary>It is suspected, and not marked as down, because most nodes are silent at the same time.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]

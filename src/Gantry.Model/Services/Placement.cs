@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.Services;
 
 /// <summary>Where tasks may run, and which nodes they prefer.</summary>
@@ -17,6 +19,10 @@ public sealed record Placement(
 )
 {
     public static readonly Placement Anywhere = new([], []);
+
+    /// <summary>The sources of the bind mounts that do not keep a task on its node. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<string>? SharedFolders { get; init; }
 
     /// <summary>Scored on every node that fits: the highest sum of weights wins.</summary>
     public IReadOnlyList<NodePreference> Preferences

@@ -101,6 +101,14 @@ public sealed record Service(
     /// </summary>
     public int? AutoscaledReplicas { get; init; }
 
+    /// <summary>The folders of nodes that its slots use or have left. Null: none are known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<HostFolder>? HostFolders { get; init; }
+
+    /// <summary>The host paths for which a single replica waits: all but those mounted before decision 0067.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<string>? PinningPaths { get; init; }
+
     /// <summary>Round robin continues with the node after this name.</summary>
     public string? RoundRobinCursor { get; init; }
 

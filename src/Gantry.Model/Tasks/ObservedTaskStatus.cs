@@ -108,6 +108,13 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
         init => field = value ?? [];
     } = [];
 
+    /// <summary>
+    /// The sources of its writable bind mounts that are folders on the node's own disks. Null before the container has
+    /// started, and if it has no mount that could be one.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<string>? LocalFolders { get; init; }
+
     /// <summary>Whether both have the same content, regardless of their timestamps.</summary>
     public bool HasSameContent(ObservedTaskStatus other) =>
         this with
@@ -115,7 +122,9 @@ public sealed record ObservedTaskStatus(TaskState State, DateTimeOffset At, stri
             At = default,
             Addresses = [],
             EngineWarnings = [],
-        } == other with { At = default, Addresses = [], EngineWarnings = [] }
+            LocalFolders = null,
+        } == other with { At = default, Addresses = [], EngineWarnings = [], LocalFolders = null }
         && Addresses.SequenceEqual(other.Addresses)
-        && EngineWarnings.SequenceEqual(other.EngineWarnings);
+        && EngineWarnings.SequenceEqual(other.EngineWarnings)
+        && (LocalFolders ?? []).SequenceEqual(other.LocalFolders ?? []);
 }

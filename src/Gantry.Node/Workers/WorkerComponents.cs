@@ -170,6 +170,7 @@ internal sealed class WorkerComponents : IDisposable
             Contact = Contact,
             SavedTasks = stateFiles.Tasks,
             AnswersHttpAsync = network.AnswersHttpAsync,
+            HostFolders = new HostFolderInspector(platform.Root, time),
             Published = published,
             StartOnSeveralNetworks = dns.Starting.TrackAsync,
             HasProcess = container => usageReader.IsRunning(container.Pid, container.Id),

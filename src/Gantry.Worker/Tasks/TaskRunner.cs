@@ -350,6 +350,7 @@ internal sealed partial class TaskRunner(
 
         _needsPostStart = false;
         await ReadOutputAsync(report, ct);
+        _observed = await context.HostFolders.DescribeAsync(_observed, _desired.Container, _container, ct);
         return await ReportStateAsync(report, ct);
     }
 

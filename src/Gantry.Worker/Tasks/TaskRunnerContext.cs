@@ -49,6 +49,8 @@ internal sealed record TaskRunnerContext(
     public Func<int, string, CancellationToken, Task<bool>> AnswersHttpAsync { get; init; } =
         static (_, _, _) => Task.FromResult(false);
 
+    public HostFolderInspector HostFolders { get; init; } = new("/", TimeProvider.System);
+
     /// <summary>Set by the session. Null until this process has received assignments.</summary>
     public FollowedRevision? Followed { get; set; }
 

@@ -239,7 +239,7 @@ public sealed class ProjectVolumeTests
     }
 
     [Fact]
-    public async Task A_plan_warns_that_a_folder_of_the_node_would_be_empty_on_another()
+    public async Task A_plan_warns_that_a_folder_of_the_node_keeps_the_service_there()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 2);
 

@@ -644,6 +644,11 @@ internal static class ComposeKeyRows
             "\"preferences\":[{\"constraint\":\"node.labels.a == b\",\"weight\":-7}]"
         ),
         ("services.*.x-gantry.disk", "x-gantry: {disk: 1k}", "\"diskBytes\":1024"),
+        (
+            "services.*.x-gantry.shared_folders",
+            "<<: {volumes: ['/a:/b'], x-gantry: {shared_folders: [/a]}}",
+            "\"sharedFolders\":[\"/a\"]"
+        ),
         ("services.*.x-gantry.strategy", "x-gantry: {strategy: binpack}", "\"strategy\":\"binpack\""),
         (
             "services.*.x-gantry.probe.command",

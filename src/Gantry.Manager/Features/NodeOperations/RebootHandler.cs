@@ -1,6 +1,7 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Nodes;
 using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
@@ -45,6 +46,7 @@ internal sealed class RebootHandler(TimeProvider time) : INodeOperationHandler
         List<string> volumes =
         [
             .. DrainPlanBuilder.FindVolumes(state, node, change.Now).Select(volume => volume.Name),
+            .. HostFolderRules.FindPinned(state, node.Id).Select(pinned => pinned.Folder.ExpandPath()).Distinct(),
             .. state.Volumes.Where(volume => volume.Spec.SharedOn == node.Name).Select(volume => volume.Name),
         ];
         if (volumes.Count > 0 && !force)

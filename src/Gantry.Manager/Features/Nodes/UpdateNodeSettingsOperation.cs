@@ -1,5 +1,6 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -98,7 +99,12 @@ internal sealed class UpdateNodeSettingsOperation(StateStore store, TimeProvider
         var stopsTasks =
             request is { Availability: NodeAvailability.Drain, Force: false }
             && node is { Availability: not NodeAvailability.Drain, State: not NodeState.Down };
-        return stopsTasks && DrainPlanBuilder.FindVolumes(state, node, now) is { Count: > 0 } volumes
+        if (!stopsTasks)
+            return null;
+        if (HostFolderRules.FindPinned(state, node.Id).FirstOrDefault() is ({ } service, { } folder))
+            return $"Draining {node.Name} would stop a service. {HostFolderMessages.DescribePin(state, service, folder)} "
+                + $"To stop it, run 'gantry node drain {node.Name} --force'.";
+        return DrainPlanBuilder.FindVolumes(state, node, now) is { Count: > 0 } volumes
             ? $"Draining {node.Name} would stop services that cannot run elsewhere without their data. {string.Join(' ', volumes.Select(v => v.Describe()))} "
                 + $"Move the volumes with 'gantry node drain {node.Name} --move-volumes', or stop these services with 'gantry node drain {node.Name} --force'."
             : null;

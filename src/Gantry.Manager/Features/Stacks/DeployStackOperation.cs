@@ -245,7 +245,7 @@ internal sealed class DeployStackOperation(
             .. OpenDatabasePortFinder.FindWarnings(spec),
             .. StorageSharing.FindWarnings(spec),
             .. DisruptionBudget.FindWarnings(tx.State, spec),
-            .. StorageSharing.FindHostFolderWarnings(tx.State, spec),
+            .. HostFolderMessages.FindWarnings(tx.State, spec),
             .. StorageSharing.FindOtherWriterWarnings(tx.State, spec),
             .. StorageSharing.FindLeftoverWarnings(tx.State, spec),
             .. DescribeVolumeSwitches(tx.State, spec, request.Prune),

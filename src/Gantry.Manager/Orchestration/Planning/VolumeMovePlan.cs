@@ -51,6 +51,13 @@ internal sealed class VolumeMovePlan
             return $"The global service {global.Service.FullName} has its own volume {global.Volume.Name} on each node, so that volume cannot move.";
         if (DisruptionBudget.IsExceededBy(_state, _state.FindHolders(_source, Volumes)))
             return "Several members of a clustered store share a volume, and would stop at the same time. Stop their stack first, or raise update_config.parallelism.";
+        foreach (var (service, folder) in HostFolderRules.FindPinned(_state, _source))
+        {
+            if (Uses.Exists(use => use.Service.Id == service.Id))
+                return $"{service.FullName} also writes to {HostFolderMessages.FormatLocation(_state, folder)}, which would stay behind. "
+                    + "Copy that folder yourself, and list it in x-gantry.shared_folders until the volume has moved.";
+        }
+
         return Volumes.Select(FindProblem).FirstOrDefault(problem => problem is not null);
     }
 

@@ -12,6 +12,9 @@ internal sealed record PendingTask(TaskId Task, int Slot)
     /// </summary>
     public NodeId? Preferred { get; init; }
 
+    /// <summary>Failures are no reason to leave the preferred node, because the slot has a host folder there.</summary>
+    public bool HasDataOnPreferred { get; init; }
+
     /// <summary>The only acceptable node: for a global service's task.</summary>
     public NodeId? Only { get; init; }
 

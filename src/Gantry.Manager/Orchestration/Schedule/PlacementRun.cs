@@ -70,7 +70,7 @@ internal sealed class PlacementRun
             return -1;
 
         var candidate = _query.GetCandidate(node, slot);
-        var isAvoided = candidate.Failures >= NodeSortKey.FailureThreshold;
+        var isAvoided = !slot.HasDataOnPreferred && candidate.Failures >= NodeSortKey.FailureThreshold;
         return _query.Accepts(candidate) && (slot.Only is not null || !isAvoided) ? node : -1;
     }
 

@@ -22,8 +22,16 @@ internal static class VolumePlacementRules
             .GetVolumes(container)
             .Any(name => VolumeNameTemplate.IsTemplate(name) || VolumeUse.NeedsVolumePerNode(service.Spec));
 
-    /// <summary>Adds the rules of one slot to a request.</summary>
+    /// <summary>Adds the rules of one slot to a request, for its volumes and its host folders.</summary>
     public static PlacementRequest Apply(
+        PlacementRequest request,
+        Snapshot state,
+        Service service,
+        ContainerSpec container,
+        int slot
+    ) => HostFolderPlacementRules.Apply(ApplyVolumes(request, state, service, container, slot), state, service);
+
+    private static PlacementRequest ApplyVolumes(
         PlacementRequest request,
         Snapshot state,
         Service service,

@@ -9,8 +9,6 @@ namespace Gantry.Manager.Orchestration.Volumes;
 /// <summary>Determines which tasks of a service write to the same volume or folder. Pure.</summary>
 internal static class StorageSharing
 {
-    private static readonly string[] SystemPaths = ["/dev/", "/etc/", "/proc/", "/run/", "/sys/", "/tmp/", "/var/run/"];
-
     /// <returns>
     /// Why the old and the new task of a slot must never run at the same time, for display; null if they may.
     /// </returns>
@@ -48,7 +46,9 @@ internal static class StorageSharing
         NeedsHandover(service)
         && (
             FindExclusiveReason(service) is not null
-            || service.Container.Mounts.Any(m => m is { Type: MountType.Bind, ReadOnly: false } && !IsSystemPath(m))
+            || service.Container.Mounts.Any(m =>
+                m is { Type: MountType.Bind, ReadOnly: false } && !HostPaths.IsSystem(m)
+            )
         );
 
     /// <summary>Returns the full names of the named volumes that the service can write to.</summary>
@@ -96,17 +96,6 @@ internal static class StorageSharing
         select $"Volume {left.Name} was created by another stack, and its data on node {node.Name} will be used. "
             + $"To start with an empty one, first run: gantry volume rm {left.Name}";
 
-    /// <summary>Returns a warning for each writable path of a node whose task may be placed on any other node.</summary>
-    public static IEnumerable<string> FindHostFolderWarnings(Snapshot state, StackSpec stack) =>
-        from spec in stack.Services
-        where state.Nodes.Skip(1).Any() && spec is { Mode.IsGlobal: false, Placement.Constraints: [] }
-        where !stack.Volumes.Any(volume => volume.IsLocal && spec.Container.MountsVolume(volume.Name))
-        from mount in spec.Container.Mounts
-        where mount is { Type: MountType.Bind, ReadOnly: false, CreateHostPath: true }
-        where !IsSystemPath(mount)
-        select $"{stack.Name}_{spec.Name} writes to {mount.Source} of its node, and starts with an empty folder if it moves to another one. "
-            + "Use a volume or a placement constraint. If all nodes have the folder, set `bind.create_host_path: false`.";
-
     /// <summary>Returns a warning for each local volume that several replicas write to.</summary>
     /// <param name="findSpec">Returns the volume of a name; null if it is unknown.</param>
     public static IEnumerable<string> FindWriterWarnings(Service service, Func<string, VolumeSpec?> findSpec) =>
@@ -147,9 +136,6 @@ internal static class StorageSharing
         ProjectVolumeName.Parse(volume) is null
             ? $"give it a name such as \"{volume}-{VolumeNameTemplate.Slot}\""
             : $"mount a volume with a name such as \"data-{VolumeNameTemplate.Slot}\"";
-
-    private static bool IsSystemPath(Mount mount) =>
-        SystemPaths.Any(path => $"{mount.Source}/".StartsWith(path, StringComparison.Ordinal));
 
     private static bool IsRunning(ServiceSpec spec) => !spec.Mode.IsJob && (spec.Mode.IsGlobal || spec.Replicas > 0);
 

@@ -176,6 +176,9 @@ internal sealed class TestNode : IAsyncDisposable
         _disk = copy;
     }
 
+    /// <summary>Returns where an absolute path of this machine is.</summary>
+    public string GetPath(string path) => _root + path;
+
     /// <summary>Returns the path of a file in a volume of this machine.</summary>
     public string GetVolumePath(string volume, string file) => $"{Engine.VolumesFolder}/{volume}/_data/{file}";
 

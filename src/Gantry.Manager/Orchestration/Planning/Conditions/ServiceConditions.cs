@@ -1,6 +1,7 @@
 using Gantry.Manager.Orchestration.Reconcile;
 using Gantry.Manager.Orchestration.Reconcile.Restarts;
 using Gantry.Manager.Orchestration.Schedule;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Conditions;
 using Gantry.Model.Jobs;
@@ -30,6 +31,7 @@ internal static class ServiceConditions
                     : FindUnusableReplicas(state, service, count),
                 FindFrequentRestarts(service),
             ];
+        found = [.. found, FindLeftFolders(state, service)];
         var release = FindFailedRelease(service);
         return [.. (service.IsHalted ? found.Prepend(release) : found.Append(release)).OfType<Condition>()];
     }
@@ -191,6 +193,33 @@ internal static class ServiceConditions
             {
                 Fix = $"To see why: gantry service ps {service.FullName}",
             };
+
+    private static Condition? FindLeftFolders(Snapshot state, Service service)
+    {
+        var left = HostFolderRules.GetMounted(state, service).Where(folder => folder.LeftAt is not null).ToList();
+        if (left is not [var first, ..])
+            return null;
+        var locations = string.Join(
+            ", ",
+            left.Select(folder => HostFolderMessages.FormatLocation(state, folder)).Distinct()
+        );
+        var node = state.Find(first.Node)?.Name ?? first.NodeName;
+        var back =
+            service.Spec.Replicas > 1
+                ? " A replica that runs beside another one returns with a restart."
+                : $" To return to it, use node.name=={node} instead.";
+        return Create(
+            service,
+            ConditionType.FolderLeftBehind,
+            ConditionReason.TaskMoved,
+            $"A task has moved to another node, without the data in {locations}.",
+            first.LeftAt
+        ) with
+        {
+            Fix =
+                $"Copy what you need. To give the folder up, deploy once with the constraint node.name!={node}.{back} {HostFolderMessages.HowToShare}",
+        };
+    }
 
     private static Condition? FindFailedRelease(Service service) =>
         service is not ({ IsHalted: true } or { Rollback.IsRequested: false })

@@ -24,6 +24,8 @@ internal static class ServiceExplainer
         var count = ReplicaCounts.FromService(state, service);
         if (FindFailover(state, service) is { } failover)
             explanation = explanation with { Fix = failover };
+        if (HostFolderMessages.Describe(state, service) is { } folder)
+            explanation = explanation with { Facts = [.. explanation.Facts, new("host folder", folder)] };
         // The conditions decide whether a service is well. Its current tasks do not show all of them.
         if (
             explanation.State != "running"

@@ -134,7 +134,9 @@ internal static class LostTaskReconciler
             task,
             EventType.TaskLost,
             context.Tx.State.GetUses(task).FirstOrDefault() is { } use
-                ? $"{task.Name} waits for node {node.Name}, which has its volume {use.Volume.Name} and is unreachable."
+                    ? $"{task.Name} waits for node {node.Name}, which has its volume {use.Volume.Name} and is unreachable."
+                : HostFolderRules.KeepsOnNode(context.Tx.State, task)
+                    ? $"{task.Name} waits for node {node.Name}, which has its host folder and is unreachable."
                 : $"{task.Name} is being replaced: node {node.Name} is unreachable."
         );
     }

@@ -19,6 +19,7 @@ internal static class ServiceReconciler
         if (context.Tx.State.Find(id) is not { } service)
             return;
 
+        service = HostFolderReconciler.Apply(context, service);
         LostTaskReconciler.Apply(context, service);
         ProjectVolumeReconciler.Apply(context, service);
         if (service.Spec.Mode.IsJob)
@@ -327,6 +328,7 @@ internal static class ServiceReconciler
             tx.Remove(run);
         foreach (var revision in tx.State.GetRevisions(service.Id).ToList())
             tx.Remove(revision);
+        HostFolderReconciler.Retain(tx, service);
         tx.Remove(service.Id);
     }
 }

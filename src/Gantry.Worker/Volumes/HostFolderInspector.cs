@@ -1,0 +1,96 @@
+using Gantry.Host.Files;
+using Gantry.Model.Services;
+using Gantry.Model.Tasks;
+using Gantry.Worker.Docker.Mapping;
+
+namespace Gantry.Worker.Volumes;
+
+/// <summary>Finds the writable bind mounts that are folders on this node's own disks.</summary>
+/// <param name="root">The root folder of the machine.</param>
+internal sealed class HostFolderInspector(string root, TimeProvider time)
+{
+    private static readonly TimeSpan LookupTimeout = TimeSpan.FromSeconds(2);
+
+    // Not 9p and virtiofs: they usually show a folder of the one machine that runs this virtual machine.
+    private static readonly string[] NetworkFileSystems =
+    [
+        "afs",
+        "beegfs",
+        "ceph",
+        "cifs",
+        "gfs2",
+        "gpfs",
+        "lustre",
+        "nfs",
+        "nfs4",
+        "ocfs2",
+        "smb3",
+        "fuse.ceph-fuse",
+        "fuse.gcsfuse",
+        "fuse.glusterfs",
+        "fuse.juicefs",
+        "fuse.mfs",
+        "fuse.rclone",
+        "fuse.s3fs",
+        "fuse.seaweedfs",
+        "fuse.sshfs",
+    ];
+
+    /// <summary>Fills in <see cref="ObservedTaskStatus.LocalFolders"/> once, after the start has triggered automatic mounts.</summary>
+    public async ValueTask<ObservedTaskStatus> DescribeAsync(
+        ObservedTaskStatus status,
+        ContainerSpec spec,
+        ObservedTaskContainer? container,
+        CancellationToken ct
+    ) =>
+        status.LocalFolders is null && container?.StartedAt is not null && HostPaths.GetWritable(spec).Any()
+            ? status with
+            {
+                LocalFolders = await FindLocalAsync(spec, ct),
+            }
+            : status;
+
+    // A path that cannot be examined counts as a local folder.
+    private async Task<IReadOnlyList<string>> FindLocalAsync(ContainerSpec container, CancellationToken ct)
+    {
+        var mounts = ParseMounts(await File.ReadAllLinesAsync(Path.Join(root, "proc/self/mountinfo"), ct));
+        List<string> local = [];
+        foreach (var path in HostPaths.GetWritable(container).Where(path => !IsOnNetwork(path, mounts)))
+        {
+            try
+            {
+                // A link may lead to a file server that does not answer.
+                if (await Task.Run(() => IsLocalFolder(path, mounts), ct).WaitAsync(LookupTimeout, time, ct))
+                    local.Add(path);
+            }
+            catch (TimeoutException)
+            {
+                local.Add(path);
+            }
+        }
+
+        return local;
+    }
+
+    private bool IsLocalFolder(string path, List<(string Point, string Type)> mounts) =>
+        UnixFileSystem.GetRealPath(Path.Join(root, path)) is not { } real
+        || (Directory.Exists(real) && !IsOnNetwork($"/{Path.GetRelativePath(root, real)}", mounts));
+
+    // Of two mounts at one point, the later hides the earlier.
+    private static bool IsOnNetwork(string path, List<(string Point, string Type)> mounts) =>
+        mounts
+            .Where(mount => $"{path}/".StartsWith($"{mount.Point.TrimEnd('/')}/", StringComparison.Ordinal))
+            .OrderBy(mount => mount.Point.Length)
+            .TakeLast(1)
+            .Any(mount => NetworkFileSystems.Contains(mount.Type));
+
+    // 41 25 0:38 / /mnt/my\040files rw,relatime shared:1 - nfs4 files:/export rw
+    private static List<(string Point, string Type)> ParseMounts(string[] lines) =>
+        [
+            .. from line in lines
+            let fields = line.Split(' ')
+            let separator = Array.IndexOf(fields, "-")
+            where separator > 4
+            select (fields[4].Replace(@"\040", " ", StringComparison.Ordinal), fields[separator + 1]),
+        ];
+}
