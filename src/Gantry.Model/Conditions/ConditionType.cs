@@ -22,6 +22,7 @@ public static class ConditionType
     public const string NodeFlapping = "node_flapping";
     public const string QuorumLost = "quorum_lost";
     public const string ReleaseFailed = "release_failed";
+    public const string ReplicasNotSpread = "replicas_not_spread";
     public const string RestorePending = "restore_pending";
     public const string SecretsLocked = "secrets_locked";
     public const string ServiceDegraded = "service_degraded";

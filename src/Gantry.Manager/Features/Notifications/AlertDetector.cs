@@ -25,6 +25,9 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
     /// <summary>A deployment may have to pull images, and a backup may pause a container for a while.</summary>
     private static readonly TimeSpan LongGrace = TimeSpan.FromMinutes(10);
 
+    /// <summary>Automatic rebalancing begins a minute after a node has returned.</summary>
+    private static readonly TimeSpan SpreadGrace = TimeSpan.FromMinutes(3);
+
     private static readonly Dictionary<string, string> Titles = new()
     {
         [ConditionType.BackupFailed] = "The backup of {0} failed",
@@ -44,6 +47,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.NodeCloned] = "Two machines claim to be node {0}",
         [ConditionType.NodeDown] = "Node {0} is down",
         [ConditionType.NodeFlapping] = "Node {0} keeps losing its connection",
+        [ConditionType.ReplicasNotSpread] = "All replicas of {0} run on one node",
         [ConditionType.RestorePending] = "A restore waits for its confirmation",
         [ConditionType.SecretsLocked] = "The secrets are locked",
         [ConditionType.SourceUnreachable] = "Stack {0} cannot follow its repository",
@@ -98,6 +102,8 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         {
             Stacks = ListStacks(condition),
         };
+        if (condition.Type == ConditionType.ReplicasNotSpread)
+            return new(alert, SpreadGrace);
         if (FindService(condition) is { } service)
             return ToServiceAlert(
                 condition,

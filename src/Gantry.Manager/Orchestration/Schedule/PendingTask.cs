@@ -15,6 +15,9 @@ internal sealed record PendingTask(TaskId Task, int Slot)
     /// <summary>Failures are no reason to leave the preferred node, because the slot has a host folder there.</summary>
     public bool HasDataOnPreferred { get; init; }
 
+    /// <summary>If the preferred node has another replica, a better node without any is taken instead.</summary>
+    public bool MaySpread { get; init; }
+
     /// <summary>The only acceptable node: for a global service's task.</summary>
     public NodeId? Only { get; init; }
 

@@ -190,6 +190,7 @@ internal sealed class PendingTaskScheduler
         )
             service = service.WithRevision(previous);
         var holding = tasks.Where(t => t.HoldsResources).ToLookup(t => (t.Run, t.Slot));
+        var canSpread = waiting.Count > 0 && holding.Count > 1 && TaskMobility.CanSpread(state, service);
         var withImage = ImageLocality.FindNodesWithImage(state, service);
 
         // The whole deploy waits for a pre_deploy command, so it should not wait for an image.
@@ -201,7 +202,7 @@ internal sealed class PendingTaskScheduler
             TaskCountOnNode.ListForService(service, tasks, now),
             waiting.ConvertAll(t =>
                 holding.Contains((t.Run, t.Slot))
-                    ? ToPendingTask(state, service, t, holding[(t.Run, t.Slot)])
+                    ? ToPendingTask(state, service, t, holding[(t.Run, t.Slot)], canSpread)
                     : new PendingTask(t.Id, t.Slot) { Only = t.NodeId, Preferred = preferred }
             )
         ) with
@@ -216,7 +217,8 @@ internal sealed class PendingTaskScheduler
         Snapshot state,
         Service service,
         ServiceTask task,
-        IEnumerable<ServiceTask> holding
+        IEnumerable<ServiceTask> holding,
+        bool canSpread
     )
     {
         var predecessors = holding.Where(t => t.Id != task.Id && (task.Slot > 0 || t.NodeId == task.NodeId)).ToList();
@@ -224,6 +226,7 @@ internal sealed class PendingTaskScheduler
         {
             Preferred = predecessors.Count > 0 ? predecessors[^1].Move?.To ?? predecessors[^1].NodeId : null,
             Only = task.NodeId,
+            MaySpread = canSpread && predecessors.TrueForAll(t => t.Move is null),
             Replaces = predecessors.ConvertAll(t =>
                 PlacedTask.From(t, service.Spec, state.FindRevision(t.ServiceId, t.Revision)?.Container)
             ),

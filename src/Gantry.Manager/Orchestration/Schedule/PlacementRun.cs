@@ -49,6 +49,8 @@ internal sealed class PlacementRun
         var isSearched = node < 0 && slot.Only is null;
         if (isSearched)
             node = ranker.FindBest();
+        else if (slot is { MaySpread: true, Only: null })
+            node = Spread(slot, node, ranker);
         if (node < 0)
             return Reject(slot);
 
@@ -62,6 +64,15 @@ internal sealed class PlacementRun
         _cycle.Assign(_query, slot, node);
         _lastUnplaced = null;
         return new PlacementDecision.Scheduled(slot, _cycle.Nodes[node].Node.Id, scores);
+    }
+
+    // Only "none" is a reliable count: during a release, the other slots may have an old and a new task.
+    private int Spread(PendingTask slot, int preferred, NodeRanker ranker)
+    {
+        if (_query.GetCandidate(preferred, slot).ServiceTasks == 0)
+            return preferred;
+        var best = ranker.FindBest();
+        return _query.GetCandidate(best, slot) is { ServiceTasks: 0, Failures: 0 } ? best : preferred;
     }
 
     private int FindFixed(PendingTask slot)

@@ -48,6 +48,9 @@ internal sealed record TaskCountOnNode(NodeId Node, int Tasks, int RecentFailure
 
     private static int CountRecentFailures(ServiceTask task, DateTimeOffset now)
     {
+        // A task that ended with its node says nothing about how the service runs there.
+        if (task.IsLost)
+            return 0;
         if (task.State == TaskState.Rejected)
             return now - task.EndedAt < RejectionWindow ? NodeSortKey.FailureThreshold : 0;
         return (task.State == TaskState.Failed || task.Observed.FailedItsCheck) && now - task.EndedAt < FailureWindow

@@ -338,9 +338,8 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
                 Stack: { } stack
             } => DeployAsync(stack),
             { Type: ConditionType.BackupFailed } => TryRunAsync($"backup run {condition.Subject}"),
-            { Type: ConditionType.NodeCloned or ConditionType.JobFailed } => TryRunAsync(
-                condition.Fix.Split(": gantry ")[^1]
-            ),
+            { Type: ConditionType.NodeCloned or ConditionType.JobFailed or ConditionType.ReplicasNotSpread } =>
+                TryRunAsync(condition.Fix.Split(": gantry ")[^1]),
             _ => Task.CompletedTask,
         };
 

@@ -25,7 +25,14 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
 
     /// <param name="max">Maximum concurrent moves in total.</param>
     /// <param name="perService">Maximum concurrent moves of one service.</param>
-    public static RebalancePlan Create(Snapshot state, int max, int perService, DateTimeOffset now)
+    /// <param name="excluded">Services whose tasks stay.</param>
+    public static RebalancePlan Create(
+        Snapshot state,
+        int max,
+        int perService,
+        DateTimeOffset now,
+        IReadOnlyList<ServiceId>? excluded = null
+    )
     {
         var underWay = state
             .Tasks.Where(t => t is { IsLive: true, Move: not null })
@@ -40,7 +47,13 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
             copy.Put(move.Task with { NodeId = move.To.Id, Move = null });
         while (
             underWay.Count + moves.Count < max
-            && FindBestMove(copy.State, state, FindServicesAtLimit(underWay.Concat(moves), perService), now) is { } best
+            && FindBestMove(
+                copy.State,
+                state,
+                [.. FindServicesAtLimit(underWay.Concat(moves), perService), .. excluded ?? []],
+                now
+            )
+                is { } best
         )
         {
             moves.Add(best);
@@ -91,35 +104,10 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
         where onNode.Key is { } node && state.Find(node) is { IsSteady: true, Availability: NodeAvailability.Active }
         select onNode.MaxBy(t => t.Slot);
 
-    private static bool CanMove(Snapshot state, Service service) =>
-        service
-            is {
-                IsRemoved: false,
-                IsStopped: false,
-                IsHalted: false,
-                WantedReplicas: > 0,
-                Spec.Mode: ServiceMode.Replicated
-            }
-        && service.Spec.Restart.Condition != RestartCondition.None
-        && service.Spec.NodeLoss is not { Keeps: true }
-        && (service.Spec.Placement.Strategy ?? state.Settings.Scheduling) == SchedulingStrategy.Spread
-        && !HasLocalData(state, service.Container)
-        && service.ImageVolumePaths.Count == 0
+    public static bool CanMove(Snapshot state, Service service) =>
+        service is { IsHalted: false, WantedReplicas: > 0 }
+        && TaskMobility.CanSpread(state, service)
         && IsWhole(state, service);
-
-    private static bool HasLocalData(Snapshot state, ContainerSpec container) =>
-        container.Mounts.Any(mount =>
-            mount.Type switch
-            {
-                MountType.Tmpfs or MountType.Image or MountType.Project => false,
-                MountType.Volume => mount.Source is null
-                    || state.FindVolume(mount.Source) is not { } existing
-                    || existing.Spec.IsLocal,
-                MountType.Bind => !mount.ReadOnly,
-                MountType.Unrecognized => true,
-                _ => throw new ArgumentOutOfRangeException(nameof(container), mount.Type, "No such mount."),
-            }
-        );
 
     /// <summary>
     /// Whether every slot has one task in service, of the newest revision, and nothing else is in progress.
@@ -132,7 +120,8 @@ internal sealed record RebalancePlan(IReadOnlyList<PlannedMove> UnderWay, IReadO
             && !DisruptionBudget.GetUnavailableSlots(state, service).Any();
     }
 
-    private static PlannedMove? PlanMove(Snapshot state, ServiceTask task, DateTimeOffset now)
+    /// <returns>Null if no other node is better for the task.</returns>
+    public static PlannedMove? PlanMove(Snapshot state, ServiceTask task, DateTimeOffset now)
     {
         if (
             PendingTaskScheduler.RankNodes(state, task, now) is not { Scores: var scores }

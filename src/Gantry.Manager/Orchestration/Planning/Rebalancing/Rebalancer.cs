@@ -1,6 +1,7 @@
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
+using Gantry.Model.Services;
 using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
 
@@ -52,9 +53,21 @@ internal static class Rebalancer
             || state.Tasks.Any(t => IsRecent(t.Move?.Since))
         )
             return;
+
+        // Only a user's request moves a task away from a path that it can write to, even if that seems to hold no data.
+        var writers = state
+            .Services.Where(s => s.Container.Mounts.Any(m => m is { Type: MountType.Bind, ReadOnly: false }))
+            .Select(s => s.Id)
+            .ToList();
         Put(
             tx,
-            RebalancePlan.Create(state, RebalanceRequest.DefaultMoves, RebalanceRequest.DefaultPerService, now),
+            RebalancePlan.Create(
+                state,
+                RebalanceRequest.DefaultMoves,
+                RebalanceRequest.DefaultPerService,
+                now,
+                writers
+            ),
             actor: null,
             now
         );
