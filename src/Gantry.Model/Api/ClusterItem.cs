@@ -25,6 +25,10 @@ public sealed record ClusterItem(
 
     public NodeTrafficEncryptionMode Mesh { get; init; } = NodeTrafficEncryptionMode.WireGuard;
 
+    /// <summary>The largest packet inside the WireGuard mesh, in bytes. Zero: only the paths limit it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int MeshMtu { get; init; }
+
     /// <summary>
     /// Lifetime of a node's certificate; it is renewed after two thirds.
     /// </summary>

@@ -50,7 +50,11 @@ public sealed record MeshPeer(
     long SentBytes,
     double? RoundTripMilliseconds,
     int Mtu
-);
+)
+{
+    /// <summary>The node answers small packets, but none of the size of the MTU.</summary>
+    public bool DropsLargePackets { get; init; }
+}
 
 /// <summary>Where a node routes clients of a service on a network.</summary>
 /// <param name="Service">Full name.</param>

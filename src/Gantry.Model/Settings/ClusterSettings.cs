@@ -37,6 +37,10 @@ public sealed record ClusterSettings(
 
     public NodeTrafficEncryptionMode Mesh { get; init; } = NodeTrafficEncryptionMode.WireGuard;
 
+    /// <summary>The largest packet inside the WireGuard mesh, in bytes. Zero: only the paths limit it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public int MeshMtu { get; init; }
+
     /// <summary>
     /// The configured lifetime of node certificates. Null: <see cref="DefaultNodeCertificateLifetime"/>.
     /// </summary>

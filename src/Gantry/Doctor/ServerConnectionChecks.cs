@@ -14,6 +14,8 @@ namespace Gantry.Doctor;
 /// <param name="machine">The role of this machine; null if it can be neither server nor worker.</param>
 internal sealed class ServerConnectionChecks(CommandContext context, DataFolderProbeResult? machine)
 {
+    private static readonly TimeSpan MeshTimeout = TimeSpan.FromSeconds(30);
+
     private readonly List<DoctorCheck> _checks = [];
 
     /// <summary>Whether the target server is on another machine.</summary>
@@ -239,5 +241,13 @@ internal sealed class ServerConnectionChecks(CommandContext context, DataFolderP
                     $"Run gantry node inspect {node.Name} for details, and gantry doctor on that machine."
                 );
         }
+
+        if (nodes.Items.Count(node => node is { State: NodeState.Ready, Problem: null }) > 1)
+            _checks.Add(
+                MeshCheck.Evaluate(await context.Api.CallAsync(NetworkApi.GetStatus, MeshTimeout, ct)) with
+                {
+                    Part = DoctorCheckComponent.Server,
+                }
+            );
     }
 }

@@ -305,6 +305,63 @@ public sealed class MeshTests
     }
 
     [Fact]
+    public async Task Large_responses_pass_a_path_that_silently_drops_large_packets()
+    {
+        await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);
+        var (first, stack) = (cluster.ServerMachine, RandomStack.CreateName("mtu"));
+        foreach (var machine in cluster.Lab.Machines)
+        {
+            // With segmentation offload, the filter would see several packets as one.
+            await machine.Network.RunAsync(Ct, "ip", "link", "set", "eth0", "gso_max_segs", "1");
+            await machine.Network.RunAsync(
+                Ct,
+                "nft",
+                """
+                table ip narrow {
+                  chain in { type filter hook prerouting priority -450; iifname eth0 ip protocol icmp drop; iifname eth0 ip protocol udp ip length > 1400 drop; }
+                }
+                """
+            );
+        }
+
+        await cluster.Server.DeployAndWaitAsync(stack, Shop, Ct);
+
+        // 1400 bytes, less 60 of headers, in WireGuard's steps of 16.
+        await WaitForMtuAsync(1328);
+        var size = await ShellAsync(first, stack, "wc -c </bin/busybox");
+        var addresses = await GetAddressesAsync(first, stack, "tasks.web");
+        Assert.Equal(
+            [size, size],
+            await Task.WhenAll(
+                addresses.Select(address =>
+                    ShellAsync(first, stack, $"timeout 60 wget -q -O - http://{address}:{Port}/bin/busybox | wc -c")
+                )
+            )
+        );
+        Assert.Contains(
+            "packets of 1328 bytes pass",
+            (await cluster.RunGantryAsync(Ct, "doctor")).Output,
+            StringComparison.Ordinal
+        );
+
+        foreach (var machine in cluster.Lab.Machines)
+            await machine.Network.RunAsync(Ct, "nft", "delete table ip narrow");
+        (await cluster.RunGantryAsync(Ct, "cluster", "update", "--mesh-mtu", "1380")).ExpectSuccess();
+        await WaitForMtuAsync(1380);
+
+        Task WaitForMtuAsync(int mtu) =>
+            Eventually.HoldsAsync(
+                async ct =>
+                    (await cluster.RunGantryAsync(ct, "network", "mesh"))
+                        .Output.Split('\n')
+                        .Count(line => line.TrimEnd().EndsWith($" {mtu}", StringComparison.Ordinal)) == 2,
+                Eventually.WaitTimeout,
+                () => cluster.FormatDiagnosticsAsync($"both nodes have the MTU {mtu}"),
+                Ct
+            );
+    }
+
+    [Fact]
     public async Task A_machine_behind_NAT_with_a_small_MTU_stays_reachable_while_its_peers_change()
     {
         await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);

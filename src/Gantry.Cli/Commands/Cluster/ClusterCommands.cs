@@ -85,6 +85,12 @@ internal static class ClusterCommands
             HelpName = "HOW",
             CompletionSources = { "wireguard", "off" },
         };
+        var meshMtu = new Option<int?>("--mesh-mtu")
+        {
+            Description =
+                "Limit the size of packets inside the WireGuard mesh, 1024 to 1420 (default 0: use the largest size that passes)",
+            HelpName = "BYTES",
+        };
         var lifetime = CreateDurationOption(
             "--node-certificate-life",
             "Validity of new node certificates, 1h to 825d (default 90d). They are renewed after two thirds of this time"
@@ -136,6 +142,7 @@ internal static class ClusterCommands
                 restartGrace,
                 rebalance,
                 mesh,
+                meshMtu,
                 lifetime,
                 imageRate,
                 registrySize,
@@ -163,7 +170,8 @@ internal static class ClusterCommands
                     context.IsGiven(typeRemove) ? context.GetAll(typeRemove) : null,
                     ParseRegistrySize(context.Get(registrySize)),
                     context.Get(name),
-                    context.Get(secretsOnDisk)
+                    context.Get(secretsOnDisk),
+                    context.Get(meshMtu)
                 );
                 if (request == new ClusterUpdateRequest())
                     throw CliException.CreateUsageError(
@@ -226,6 +234,8 @@ internal static class ClusterCommands
         printer.WriteLine($"nodes: {cluster.Liveness}");
         printer.WriteLine($"rebalance {cluster.Rebalance.ToString().ToLowerInvariant()}");
         printer.WriteLine($"mesh {cluster.Mesh.ToString().ToLowerInvariant()}");
+        if (cluster.MeshMtu > 0)
+            printer.WriteLine($"mesh MTU at most {cluster.MeshMtu}");
         printer.WriteLine(
             string.Create(
                 CultureInfo.InvariantCulture,

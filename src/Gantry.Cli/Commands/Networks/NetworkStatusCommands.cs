@@ -104,7 +104,7 @@ internal static class NetworkStatusCommands
                     peer.RoundTripMilliseconds is { } milliseconds
                         ? string.Create(CultureInfo.InvariantCulture, $"{milliseconds:0.0} ms")
                         : "no answer",
-                    $"{peer.Mtu}",
+                    peer.DropsLargePackets ? $"{peer.Mtu} (too large)" : $"{peer.Mtu}",
                 ]);
             }
         }

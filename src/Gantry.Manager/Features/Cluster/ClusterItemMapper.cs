@@ -27,6 +27,7 @@ internal static class ClusterItemMapper
             Liveness = settings.Liveness,
             Rebalance = settings.Rebalance,
             Mesh = settings.Mesh,
+            MeshMtu = settings.MeshMtu,
             NodeCertificateLife = settings.NodeCertificateLife,
             ImageRateMbits = settings.ImageRateMbits,
             RegistryMaxBytes = settings.RegistryMaxBytes,

@@ -6,6 +6,7 @@ using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
+using Gantry.Model.Networks;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
 
@@ -55,7 +56,7 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, Encryptio
         var liveness = MergeHeartbeatSettings(settings, request);
         if (liveness.Validate() is { } impossible)
             throw ApiProblemFactory.CreateRefused(impossible);
-        var next = Merge(settings, request, liveness);
+        var next = MergeMesh(Merge(settings, request, liveness), request);
         if (next != settings)
         {
             tx.Put(next);
@@ -83,7 +84,6 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, Encryptio
             AddressPool = request.AddressPool ?? settings.AddressPool,
             ChosenLiveness = liveness == settings.Liveness ? settings.ChosenLiveness : liveness,
             Rebalance = request.Rebalance ?? settings.Rebalance,
-            Mesh = request.Mesh ?? settings.Mesh,
             ChosenNodeCertificateLife = request.NodeCertificateLife ?? settings.ChosenNodeCertificateLife,
             ImageRateMbits = request.ImageRateMbits ?? settings.ImageRateMbits,
             RegistryMaxBytes = request.RegistryMaxBytes ?? settings.RegistryMaxBytes,
@@ -91,6 +91,24 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, Encryptio
             SecretsOnDisk = request.SecretsOnDisk ?? settings.SecretsOnDisk,
             Types = InstanceTypeChanges.Merge(settings.Types, request),
         };
+
+    private static ClusterSettings MergeMesh(ClusterSettings settings, ClusterUpdateRequest request)
+    {
+        var next = settings with
+        {
+            Mesh = request.Mesh ?? settings.Mesh,
+            MeshMtu = request.MeshMtu ?? settings.MeshMtu,
+        };
+        if (next.MeshMtu is not (0 or (>= MeshMtuLimits.Min and <= MeshMtuLimits.Max)))
+            throw ApiProblemFactory.CreateRefused(
+                $"The MTU of the mesh must be from {MeshMtuLimits.Min} to {MeshMtuLimits.Max} bytes, or 0 to only detect it."
+            );
+        if (next is { Mesh: NodeTrafficEncryptionMode.Off, MeshMtu: > 0 })
+            throw ApiProblemFactory.CreateRefused(
+                "The MTU of the mesh has no effect while the mesh is off. Use --mesh-mtu 0, and set the MTU of the nodes' own interfaces."
+            );
+        return next;
+    }
 
     private static string? Validate(Snapshot state, ClusterUpdateRequest request)
     {
@@ -149,6 +167,8 @@ internal sealed class UpdateClusterSettingsOperation(StateStore store, Encryptio
             yield return $"rebalancing {after.Rebalance.ToString().ToLowerInvariant()}";
         if (before.Mesh != after.Mesh)
             yield return $"mesh {after.Mesh.ToString().ToLowerInvariant()}";
+        if (before.MeshMtu != after.MeshMtu)
+            yield return $"mesh MTU limit {after.MeshMtu}";
         if (before.NodeCertificateLife != after.NodeCertificateLife)
             yield return $"node certificate lifetime {after.NodeCertificateLife.TotalHours:0.##} h";
         foreach (var change in ListImageChanges(before, after).Concat(ListSecurityChanges(before, after)))

@@ -35,6 +35,12 @@ internal static class NetworkConsistencyCheck
     {
         if (node.Problem is { } problem)
             yield return new NetworkInconsistency(node.Node, null, $"{node.Node}: {problem}");
+        foreach (var peer in node.Peers.Where(p => p.DropsLargePackets))
+            yield return new NetworkInconsistency(
+                node.Node,
+                null,
+                $"Packets of {peer.Mtu} bytes between {node.Node} and {peer.Node} are lost, so large responses hang. If this lasts for a minute, set the MTU of both machines' network interfaces to that of the path between them."
+            );
         foreach (var peer in node.Peers.Where(p => p.RoundTripMilliseconds is null))
         {
             var location = peer.Endpoint is { } endpoint ? $" at {endpoint}" : "";

@@ -74,8 +74,11 @@ internal sealed class MeshNodes
                 Ipv6Blocks = blocks.GetIpv6Ranges(node.Id),
             },
         ];
-        return before is not null && before.IsEncrypted == isEncrypted && before.Nodes.SequenceEqual(nodes)
+        return
+            before is not null
+            && (before.IsEncrypted, before.MaxMtu) == (isEncrypted, state.Settings.MeshMtu)
+            && before.Nodes.SequenceEqual(nodes)
             ? before
-            : new AssignedMesh(isEncrypted, nodes);
+            : new AssignedMesh(isEncrypted, nodes, state.Settings.MeshMtu);
     }
 }

@@ -1,10 +1,14 @@
 using Gantry.Model.Networks;
+using Gantry.Wire;
 
 namespace Gantry.Worker.Networking.Mesh;
 
 /// <summary>A node's connections to the containers of other nodes. They outlive the process.</summary>
 internal interface IMeshInterface
 {
+    /// <summary>The largest MTU of the tunnel that the plan and the kernel's routes allow.</summary>
+    int MaxMtu { get; }
+
     /// <summary>Name of the interface that leads to the other nodes.</summary>
     /// <exception cref="NetworkingException">The address of a node does not resolve.</exception>
     Task<string> ResolveNameAsync(MeshConfig config, CancellationToken ct);
@@ -20,6 +24,13 @@ internal interface IMeshInterface
     /// <summary>Lets the bridges of these subnets answer for containers that run on other nodes.</summary>
     /// <returns>The other ranges of this machine.</returns>
     Task<IReadOnlyList<string>> ShareSubnetsAsync(IReadOnlySet<string?> shared, CancellationToken ct);
+
+    /// <summary>Sets the MTU of the tunnel.</summary>
+    /// <exception cref="NetworkingException">The interface is gone.</exception>
+    Task SetMtuAsync(int bytes, CancellationToken ct);
+
+    /// <summary>Sends one packet of this size at once, without fragments, and returns whether the node answers.</summary>
+    Task<bool> PingAsync(MeshNode node, int bytes, TimeSpan timeout, CancellationToken ct);
 
     /// <summary>Measures the connection to each other node.</summary>
     Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(AppliedMeshConfig mesh, CancellationToken ct);

@@ -22,6 +22,9 @@ internal sealed record MeshConfig(
     /// </summary>
     private const int KeepaliveSeconds = 25;
 
+    /// <summary>The cluster's limit for packets inside the tunnel, in bytes.</summary>
+    public int MaxMtu { get; init; } = MeshMtuLimits.Max;
+
     /// <summary>The node's own address in the mesh.</summary>
     public IPAddress Address => NodeSubnetCalculator.GetNodeAddress(Own);
 
@@ -39,6 +42,9 @@ internal sealed record MeshConfig(
             .ToList();
         return others.Count > 0 && mesh.Nodes.FirstOrDefault(n => n.Id == self) is { } own
             ? new MeshConfig(IPNetwork.Parse(own.Range), own.Blocks, mesh.IsEncrypted, others)
+            {
+                MaxMtu = mesh.MaxMtu > 0 ? mesh.MaxMtu : MeshMtuLimits.Max,
+            }
             : null;
 
         bool IsForeign(string block) => foreign.Any(range => NetworkSubnetCalculator.Overlaps(range, block));

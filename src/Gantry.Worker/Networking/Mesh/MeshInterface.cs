@@ -8,7 +8,7 @@ namespace Gantry.Worker.Networking.Mesh;
 
 /// <summary>
 /// The network interface through which this node reaches the containers of others, with its peers, address and routes.
-/// It outlives the process. Not for concurrent use.
+/// It outlives the process. Only one plan may be applied at a time.
 /// </summary>
 /// <param name="name">Unique on the machine, at most 15 characters.</param>
 /// <param name="key">Null if WireGuard is not installed.</param>
@@ -41,7 +41,9 @@ internal sealed class MeshInterface(string name, WireGuardKey? key) : IMeshInter
 
     // The addresses of the other nodes, as resolved at the last change: a resolver outage must not take the mesh down.
     private IPAddress[] _addresses = [];
-    private int? _mtu;
+    private int? _appliedMaxMtu;
+
+    public int MaxMtu { get; private set; } = MeshMtuLimits.Max;
 
     public async Task<string> ResolveNameAsync(MeshConfig config, CancellationToken ct) =>
         config.IsEncrypted ? name : (await FindRouteAsync(config.Others[0], ct)).Device;
@@ -86,6 +88,11 @@ internal sealed class MeshInterface(string name, WireGuardKey? key) : IMeshInter
     public Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(AppliedMeshConfig mesh, CancellationToken ct) =>
         MeshPeerReader.ReadAsync(mesh, ct);
 
+    public Task SetMtuAsync(int bytes, CancellationToken ct) => RunAsync(["link", "set", name, "mtu", $"{bytes}"], ct);
+
+    public async Task<bool> PingAsync(MeshNode node, int bytes, TimeSpan timeout, CancellationToken ct) =>
+        await MeshPeerReader.MeasureRoundTripAsync(node, bytes, timeout, ct) is not null;
+
     private async Task RemoveLinkAsync(CancellationToken ct)
     {
         if (Exists(name))
@@ -107,7 +114,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key) : IMeshInter
         if (!Exists(name))
         {
             await CreateAsync(ct);
-            _mtu = null;
+            _appliedMaxMtu = null;
         }
 
         // WireGuard would find a node that moved by its next packet, which may be a keepalive in 25 s.
@@ -125,7 +132,7 @@ internal sealed class MeshInterface(string name, WireGuardKey? key) : IMeshInter
         if (isChanged || _encrypted is null)
             _addresses = await Task.WhenAll(config.Others.Select(node => ResolveAddressAsync(node, ct)));
         _encrypted = config;
-        await FollowPathMtuAsync(ct);
+        await LimitMtuAsync(config, ct);
         return isChanged;
     }
 
@@ -223,13 +230,14 @@ internal sealed class MeshInterface(string name, WireGuardKey? key) : IMeshInter
     }
 
     // Use the smallest MTU on the path to any node: a packet that is too large for one would be lost there.
-    private async Task FollowPathMtuAsync(CancellationToken ct)
+    // Only MeshMtuSearch raises it, because it may have found that less passes than the kernel assumes.
+    private async Task LimitMtuAsync(MeshConfig config, CancellationToken ct)
     {
-        var mtu = Math.Clamp(_addresses.Select(GetPathMtu).Min() ?? DefaultMtu, MinMtu, DefaultMtu);
-        if (mtu == _mtu)
-            return;
-        await RunAsync(["link", "set", name, "mtu", $"{mtu - Overhead}"], ct);
-        _mtu = mtu;
+        var path = Math.Clamp(_addresses.Select(GetPathMtu).Min() ?? DefaultMtu, MinMtu, DefaultMtu);
+        MaxMtu = Math.Min(path - Overhead, config.MaxMtu);
+        if (MaxMtu != _appliedMaxMtu && await ReadMtuAsync(name, ct) > MaxMtu)
+            await SetMtuAsync(MaxMtu, ct);
+        _appliedMaxMtu = MaxMtu;
     }
 
     /// <summary>

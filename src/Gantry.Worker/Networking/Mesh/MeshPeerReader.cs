@@ -2,12 +2,18 @@ using System.Globalization;
 using System.Net;
 using System.Net.NetworkInformation;
 using Gantry.Model.Networks;
+using Gantry.Wire;
 
 namespace Gantry.Worker.Networking.Mesh;
 
 /// <summary>Reads WireGuard's counters for the other nodes, and pings them.</summary>
 internal static class MeshPeerReader
 {
+    /// <summary>The headers of IPv4 and ICMP.</summary>
+    private const int HeaderBytes = 28;
+
+    private const int SmallPacketBytes = 60;
+
     private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(2);
 
     public static async Task<IReadOnlyList<MeshPeer>> ReadAsync(AppliedMeshConfig appliedMesh, CancellationToken ct)
@@ -24,10 +30,7 @@ internal static class MeshPeerReader
         return await Task.WhenAll(
             appliedMesh.Plan.Others.Select(async node =>
             {
-                var roundTrip = await MeasureRoundTripAsync(
-                    NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(node.Range)),
-                    ct
-                );
+                var roundTrip = await MeasureRoundTripAsync(node, SmallPacketBytes, PingTimeout, ct);
                 return
                     known.GetValueOrDefault(node.PublicKey ?? "")
                         is [_, _, var endpoint, _, var handshake, var received, var sent, ..]
@@ -45,17 +48,31 @@ internal static class MeshPeerReader
         );
     }
 
-    private static async Task<double?> MeasureRoundTripAsync(IPAddress address, CancellationToken ct)
+    /// <returns>Milliseconds; null if the node does not answer a packet of this size.</returns>
+    public static async Task<double?> MeasureRoundTripAsync(
+        MeshNode node,
+        int bytes,
+        TimeSpan timeout,
+        CancellationToken ct
+    )
     {
+        var address = NodeSubnetCalculator.GetNodeAddress(IPNetwork.Parse(node.Range));
         try
         {
             using var ping = new Ping();
             var clock = System.Diagnostics.Stopwatch.StartNew();
-            var reply = await ping.SendPingAsync(address, PingTimeout, cancellationToken: ct);
+            var reply = await ping.SendPingAsync(
+                address,
+                timeout,
+                new byte[bytes - HeaderBytes],
+                new PingOptions { DontFragment = true },
+                ct
+            );
             return reply.Status == IPStatus.Success ? clock.Elapsed.TotalMilliseconds : null;
         }
-        catch (PingException)
+        catch (Exception ex) when (ex is PingException or PlatformNotSupportedException)
         {
+            // A process without CAP_NET_RAW cannot choose the size.
             return null;
         }
     }

@@ -32,6 +32,7 @@ internal sealed partial class MeshReconciler(
     private readonly ChangeSignal _changed = new();
     private readonly ChangeSignal _settled = new();
     private readonly SilentPeerDetector _peers = new();
+    private readonly MeshMtuSearch _mtu = new(link, time);
     private volatile AssignedMesh? _assigned;
     private AssignedMesh? _applied;
     private IReadOnlyList<string> _foreign = [];
@@ -90,7 +91,7 @@ internal sealed partial class MeshReconciler(
 
     /// <inheritdoc cref="IMeshInterface.ReadPeersAsync"/>
     public async Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(CancellationToken ct) =>
-        _appliedMesh is { } mesh ? await link.ReadPeersAsync(mesh, ct) : [];
+        _appliedMesh is { } mesh ? await _mtu.ReadPeersAsync(mesh, ct) : [];
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -110,7 +111,16 @@ internal sealed partial class MeshReconciler(
             try
             {
                 // Without WireGuard there are no counters, and a ping alone proves nothing.
-                _peers.Record(_appliedMesh is { Plan.IsEncrypted: true } ? await ReadPeersAsync(ct) : []);
+                if (_appliedMesh is not { Plan.IsEncrypted: true } mesh)
+                {
+                    _peers.Record([]);
+                    continue;
+                }
+
+                var peers = await _mtu.ReadPeersAsync(mesh, ct);
+                _peers.Record(peers);
+                if (await _mtu.AdjustAsync(mesh, peers, ct) is { } mtu)
+                    LogMtuChanged(mtu);
             }
             catch (NetworkingException)
             {
@@ -189,6 +199,9 @@ internal sealed partial class MeshReconciler(
 
     [LoggerMessage(LogLevel.Warning, "Restored the mesh network configuration that another program had changed")]
     private partial void LogRepaired();
+
+    [LoggerMessage(LogLevel.Information, "Set the MTU of the mesh to {Bytes} bytes after probing the other nodes")]
+    private partial void LogMtuChanged(int bytes);
 
     [LoggerMessage(LogLevel.Error, "Could not connect to other nodes: {Reason}")]
     private partial void LogFailed(string reason);

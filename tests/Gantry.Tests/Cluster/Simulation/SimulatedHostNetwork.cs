@@ -1,9 +1,11 @@
+using System.Collections.Concurrent;
 using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
+using Gantry.Wire;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Networking;
 using Gantry.Worker.Networking.Mesh;
@@ -31,6 +33,13 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
     public HashSet<string> MeshInterfaces { get; } = [];
 
     public bool IsInMesh { get; private set; }
+
+    public int Mtu { get; private set; } = MeshMtuLimits.Max;
+
+    public int MaxMtu { get; private set; }
+
+    /// <summary>The largest packet that reaches a node through the mesh, by its name.</summary>
+    public ConcurrentDictionary<string, int> PathLimits { get; } = [];
 
     public bool SupportsIpv6 => false;
 
@@ -99,7 +108,7 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
     {
         if (MeshFault is { } fault)
             throw new NetworkingException(fault);
-        IsInMesh = true;
+        (IsInMesh, MaxMtu) = (true, config.MaxMtu);
         return Task.FromResult(false);
     }
 
@@ -112,6 +121,14 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
     public Task<IReadOnlyList<string>> ShareSubnetsAsync(IReadOnlySet<string?> shared, CancellationToken ct) =>
         Task.FromResult(ListRanges());
 
+    public Task SetMtuAsync(int bytes, CancellationToken ct) => Task.FromResult(Mtu = bytes);
+
+    public Task<bool> PingAsync(MeshNode node, int bytes, TimeSpan timeout, CancellationToken ct) =>
+        Task.FromResult(
+            network.CanReach(address, node.Address)
+                && bytes <= Math.Min(Mtu, PathLimits.GetValueOrDefault(node.Name, Mtu))
+        );
+
     public Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(AppliedMeshConfig mesh, CancellationToken ct) =>
         Task.FromResult<IReadOnlyList<MeshPeer>>([
             .. mesh.Plan.Others.Select(node => new MeshPeer(
@@ -121,7 +138,7 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
                 ReceivedBytes: 0,
                 SentBytes: 0,
                 network.CanReach(address, node.Address) ? 1 : null,
-                Mtu: 1420
+                Mtu
             )),
         ]);
 }
