@@ -6,16 +6,6 @@ namespace Gantry.Compose.Mapping;
 /// <summary>The keys of <c>logging</c>.</summary>
 internal static class LogDriverMapper
 {
-    private const string DefaultDriver = "json-file";
-
-    /// <summary>
-    /// Used if the file has no <c>logging</c>: the engine's own default grows without limit (architecture 4.1, Bounds).
-    /// </summary>
-    public static readonly LogDriverConfig Default = new(
-        DefaultDriver,
-        new SortedDictionary<string, string>(StringComparer.Ordinal) { ["max-file"] = "3", ["max-size"] = "10m" }
-    );
-
     public static readonly ComposeKeyTable<ImmutableRecordBuilder<LogDriverConfig>> Table = new(
         "services.*.logging",
         new Dictionary<string, Action<ImmutableRecordBuilder<LogDriverConfig>, YamlValue>>
@@ -28,7 +18,7 @@ internal static class LogDriverMapper
     public static LogDriverConfig Read(YamlValue value)
     {
         var builder = new ImmutableRecordBuilder<LogDriverConfig>(
-            new LogDriverConfig(DefaultDriver, new Dictionary<string, string>())
+            new LogDriverConfig(LogDriverConfig.Default.Driver, new Dictionary<string, string>())
         );
         Table.Read(value, builder);
         return builder.Value;

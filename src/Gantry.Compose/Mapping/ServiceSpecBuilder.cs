@@ -42,7 +42,7 @@ internal sealed class ServiceSpecBuilder(
             Environment = BuildEnvironment(),
             Labels = BuildLabels(),
             Dns = BuildDnsSettings(),
-            Logging = declaration.Container.Logging ?? LogDriverMapper.Default,
+            Logging = declaration.Container.Logging ?? LogDriverConfig.Default,
             Mounts = mounts,
             VolumesFrom = _unnamedFrom?.From,
             Namespaces = new SidecarMapper(declaration, active).BuildNamespaces(),

@@ -310,4 +310,11 @@ public sealed record ContainerSpec(string Image)
 }
 
 /// <summary>The engine's log driver and its options.</summary>
-public sealed record LogDriverConfig(string Driver, IReadOnlyDictionary<string, string> Options);
+public sealed record LogDriverConfig(string Driver, IReadOnlyDictionary<string, string> Options)
+{
+    /// <summary>Used where the file sets no limit, because the engine's own default grows until the disk is full.</summary>
+    public static readonly LogDriverConfig Default = new(
+        "json-file",
+        new SortedDictionary<string, string>(StringComparer.Ordinal) { ["max-file"] = "3", ["max-size"] = "10m" }
+    );
+}

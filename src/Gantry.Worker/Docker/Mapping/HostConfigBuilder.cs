@@ -33,7 +33,7 @@ internal static class HostConfigBuilder
                         ExtraHosts = ToListOrNull(spec.ExtraHosts),
                         // Gantry restarts tasks itself; the engine must not do so as well.
                         RestartPolicy = new Wire.RestartPolicy("no"),
-                        LogConfig = spec.Logging is { } logging ? new LogConfig(logging.Driver, logging.Options) : null,
+                        LogConfig = spec.Logging is { } logging ? BuildLogConfig(logging) : null,
                         Init = spec.Init,
                         Sysctls = spec.Sysctls.Count == 0 ? null : spec.Sysctls,
                         ShmSize = OmitZero(spec.ShmSizeBytes),
@@ -45,6 +45,15 @@ internal static class HostConfigBuilder
                     }
                 )
             )
+        );
+
+    // The limits are not part of the spec, whose hash decides whether running containers are replaced.
+    private static LogConfig BuildLogConfig(LogDriverConfig logging) =>
+        new(
+            logging.Driver,
+            logging.Driver == LogDriverConfig.Default.Driver && !logging.Options.ContainsKey("max-size")
+                ? logging.Options.UnionBy(LogDriverConfig.Default.Options, option => option.Key).ToDictionary()
+                : logging.Options
         );
 
     private static HostConfig MapPassThroughKeys(ContainerSpec spec) =>
