@@ -10,8 +10,7 @@ internal static class NodeDiskPressureDetector
 {
     private const double FillingShare = 0.85;
 
-    // ext4 reserves the last twentieth for root: from there on most containers cannot write. A worker removes unused
-    // images from 85 % on, so a disk this full is full of something else.
+    // A worker removes unused images from 85 % on, so a disk this full is full of something else.
     private const double FullShare = 0.95;
 
     /// <summary>
@@ -30,5 +29,5 @@ internal static class NodeDiskPressureDetector
 
     /// <returns>From 0 to 1; 0 if it is unknown.</returns>
     public static double GetShare(Node node) =>
-        node.Facts.DiskBytes > 0 ? (double)node.Usage.DiskUsedBytes / node.Facts.DiskBytes : 0;
+        node.Facts.DiskBytes > 0 ? Math.Min(1, (double)node.Usage.DiskUsedBytes / node.Facts.DiskBytes) : 0;
 }

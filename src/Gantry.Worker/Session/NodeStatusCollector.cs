@@ -157,7 +157,7 @@ internal sealed class NodeStatusCollector(
                 version.ApiVersion,
                 info.Cpus,
                 info.MemTotal,
-                new DriveInfo(folder).TotalSize
+                HostDiskUsageReader.GetUsableBytes(folder)
             )
             {
                 EngineLabels = NodePropertiesMapper.ParseLabels(info),
@@ -181,7 +181,7 @@ internal sealed class NodeStatusCollector(
             ? known with
             {
                 Folder = fullest,
-                Facts = known.Facts with { DiskBytes = new DriveInfo(fullest).TotalSize },
+                Facts = known.Facts with { DiskBytes = HostDiskUsageReader.GetUsableBytes(fullest) },
             }
             : known;
 

@@ -3,6 +3,10 @@ namespace Gantry.Worker.Docker.Usage;
 /// <summary>Measures how full a disk is.</summary>
 internal static class HostDiskUsageReader
 {
+    /// <summary>Returns the size without the blocks that are reserved for root, so that shares equal those of <c>df</c>.</summary>
+    /// <param name="folder">Any folder on the disk.</param>
+    public static long GetUsableBytes(string folder) => GetUsedBytes(folder) + new DriveInfo(folder).AvailableFreeSpace;
+
     /// <param name="folder">Any folder on the disk.</param>
     public static long GetUsedBytes(string folder)
     {
@@ -18,8 +22,6 @@ internal static class HostDiskUsageReader
     {
         if (folder is null || !Directory.Exists(folder))
             return null;
-        var disk = new DriveInfo(folder);
-        var used = disk.TotalSize - disk.TotalFreeSpace;
-        return used + disk.AvailableFreeSpace > 0 ? (double)used / (used + disk.AvailableFreeSpace) : null;
+        return GetUsableBytes(folder) is > 0 and var size ? (double)GetUsedBytes(folder) / size : null;
     }
 }

@@ -1,8 +1,6 @@
-using System.Diagnostics;
 using System.IO.MemoryMappedFiles;
 using System.Security.Cryptography;
 using Gantry.Cli.Output;
-using Gantry.Host.Processes;
 using Gantry.Tests.Cluster.Simulation;
 using Gantry.Tests.Testing;
 
@@ -15,20 +13,13 @@ public sealed class Ext4BackupTests : IAsyncLifetime
 {
     private const int MostOfTheDisk = 16 << 20;
 
-    private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gantry-disk-");
+    private Ext4Disk _disk = null!;
 
-    private string Disk => $"{_folder}/disk";
+    private string Disk => _disk.Folder;
 
-    public ValueTask InitializeAsync() =>
-        RunAsync(
-            "mkdir disk; truncate -s 32M image; mkfs.ext4 -q -m 0 image; mount -o loop image disk; rmdir disk/lost+found"
-        );
+    public async ValueTask InitializeAsync() => _disk = await Ext4Disk.MountAsync(mebibytes: 32);
 
-    public async ValueTask DisposeAsync()
-    {
-        await RunAsync("umount --lazy disk");
-        _folder.Delete(recursive: true);
-    }
+    public ValueTask DisposeAsync() => _disk.DisposeAsync();
 
     [Fact]
     public async Task Without_room_for_a_copy_two_passes_save_the_moment_of_the_pause_also_of_a_mapped_file()
@@ -145,18 +136,5 @@ public sealed class Ext4BackupTests : IAsyncLifetime
         );
 
         Assert.Equal("first", await shop.RunAsync("backup cat shop_data order"));
-    }
-
-    private async ValueTask RunAsync(string script)
-    {
-        var start = new ProcessStartInfo("sh", ["-ec", script]) { WorkingDirectory = _folder.FullName };
-        var result = await ChildProcess.RunAsync(
-            start,
-            Stream.Null,
-            TimeSpan.FromMinutes(1),
-            TimeProvider.System,
-            CancellationToken.None
-        );
-        Assert.True(result.IsOk, result.Errors);
     }
 }

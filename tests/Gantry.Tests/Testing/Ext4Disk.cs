@@ -1,0 +1,63 @@
+using System.Diagnostics;
+using Gantry.Host.Processes;
+
+namespace Gantry.Tests.Testing;
+
+/// <summary>A real ext4 file system in a temporary file. It needs root.</summary>
+internal sealed class Ext4Disk : IAsyncDisposable
+{
+    private readonly DirectoryInfo _root = Directory.CreateTempSubdirectory("gantry-disk-");
+
+    private Ext4Disk() { }
+
+    public string Folder => $"{_root}/disk";
+
+    private string Ballast => $"{Folder}/ballast";
+
+    /// <param name="reservedPercent">The part that only root can use.</param>
+    public static async Task<Ext4Disk> MountAsync(int mebibytes, int reservedPercent = 0)
+    {
+        var disk = new Ext4Disk();
+        await disk.RunAsync(
+            $"mkdir disk; truncate -s {mebibytes}M image; mkfs.ext4 -q -m {reservedPercent} image; mount -o loop image disk; rmdir disk/lost+found"
+        );
+        return disk;
+    }
+
+    /// <summary>Writes until only this many bytes are available.</summary>
+    public void Fill(long leaving = 0)
+    {
+        var (drive, block) = (new DriveInfo(Folder), new byte[16 << 10]);
+        using var file = new FileStream(Ballast, FileMode.Append, FileAccess.Write, FileShare.None, bufferSize: 0);
+        try
+        {
+            while (drive.AvailableFreeSpace > leaving)
+                file.Write(block);
+        }
+        catch (IOException)
+        {
+            // The disk is full, as intended.
+        }
+    }
+
+    public void Free() => File.Delete(Ballast);
+
+    public async ValueTask DisposeAsync()
+    {
+        await RunAsync("umount --lazy disk");
+        _root.Delete(recursive: true);
+    }
+
+    private async Task RunAsync(string script)
+    {
+        var start = new ProcessStartInfo("sh", ["-ec", script]) { WorkingDirectory = _root.FullName };
+        var result = await ChildProcess.RunAsync(
+            start,
+            Stream.Null,
+            TimeSpan.FromMinutes(1),
+            TimeProvider.System,
+            CancellationToken.None
+        );
+        Assert.True(result.IsOk, result.Errors);
+    }
+}
