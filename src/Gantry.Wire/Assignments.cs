@@ -45,6 +45,12 @@ public sealed record Assignments(
     /// <summary>See <see cref="Model.Settings.ClusterSettings.SecretsOnDisk"/>. Null: unchanged, or false in a full set.</summary>
     public bool? SecretsOnDisk { get; init; }
 
+    /// <summary>
+    /// Those of <see cref="ImagesToKeep"/> that only old revisions refer to. A node with a full disk removes them if their
+    /// registry still has them. Null: unchanged.
+    /// </summary>
+    public IReadOnlyList<string>? SpareImages { get; init; }
+
     /// <summary>The number of the store's revision that this message was built from.</summary>
     public long Revision { get; init; }
 }

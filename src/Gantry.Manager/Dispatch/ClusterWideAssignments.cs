@@ -1,6 +1,7 @@
 using Gantry.Manager.Orchestration.Endpoints;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
+using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 using Gantry.Wire;
 
@@ -21,7 +22,9 @@ internal sealed class ClusterWideAssignments
         Inputs = AssignmentInputs.FromSnapshot(state);
         var same = before?.Inputs == Inputs ? before : null;
         _endpoints = ServiceRoutingTables.Build(state, before?._endpoints);
-        ImagesToKeep = same?.ImagesToKeep ?? GetRetainedImages(state).ReuseIfEqual(before?.ImagesToKeep);
+        (ImagesToKeep, SpareImages) = same is null
+            ? GetRetainedImages(state, before)
+            : (same.ImagesToKeep, same.SpareImages);
         FixedAddresses = same?.FixedAddresses ?? GetFixedAddresses(state);
         _volumes = same?._volumes
             ?? state
@@ -60,6 +63,9 @@ internal sealed class ClusterWideAssignments
     /// </summary>
     public IReadOnlyList<string> ImagesToKeep { get; }
 
+    /// <summary>Those of <see cref="ImagesToKeep"/> that neither the current nor the previous version of a service needs.</summary>
+    public IReadOnlyList<string> SpareImages { get; }
+
     /// <summary>The addresses that files fix for certain tasks, by network.</summary>
     public IReadOnlyDictionary<string, string[]> FixedAddresses { get; }
 
@@ -73,10 +79,26 @@ internal sealed class ClusterWideAssignments
             group address.Address by address.Network
         ).ToDictionary(network => network.Key, network => network.Distinct().Order(StringComparer.Ordinal).ToArray());
 
-    private static List<string> GetRetainedImages(Snapshot state) =>
+    private static (IReadOnlyList<string> All, IReadOnlyList<string> Spare) GetRetainedImages(
+        Snapshot state,
+        ClusterWideAssignments? before
+    )
+    {
+        var all = GetImages(state.Services.SelectMany(service => state.GetRevisions(service.Id)));
+        var recent = GetImages(state.Services.SelectMany(service => GetRecentRevisions(state, service)));
+        return (all.ReuseIfEqual(before?.ImagesToKeep), all.Except(recent).ToList().ReuseIfEqual(before?.SpareImages));
+    }
+
+    private static IEnumerable<ServiceRevision> GetRecentRevisions(Snapshot state, Service service) =>
+        state
+            .GetRevisions(service.Id)
+            .Where(revision =>
+                service.Revision - revision.Number is 0 or 1 || revision.Number == service.Rollout?.FromRevision
+            );
+
+    private static List<string> GetImages(IEnumerable<ServiceRevision> revisions) =>
         [
-            .. state
-                .Services.SelectMany(s => state.GetRevisions(s.Id))
+            .. revisions
                 .SelectMany(r => (string?[])[.. r.Container.GetImages(), r.ImageIdentity])
                 .OfType<string>()
                 .Distinct()

@@ -24,6 +24,8 @@ internal sealed record NodeAssignments(
 {
     public IngressConfig Ingress { get; private init; } = IngressConfig.None;
 
+    private IReadOnlyList<string> SpareImages { get; init; } = [];
+
     private AssignmentInputs? Inputs { get; init; }
 
     private object? IngressMark { get; init; }
@@ -65,6 +67,7 @@ internal sealed record NodeAssignments(
         )
         {
             Ingress = shared.Ingress.GetForNode(node),
+            SpareImages = shared.SpareImages,
             Inputs = shared.Inputs,
             IngressMark = shared.Ingress.Mark,
             TasksMark = state.GetNodeChangeToken(node),
@@ -212,6 +215,7 @@ internal sealed record NodeAssignments(
             Volumes = Volumes,
             VolumesToRemove = VolumesToRemove,
             ImagesToKeep = ImagesToKeep,
+            SpareImages = SpareImages,
             Ingress = Ingress,
             SecretsOnDisk = Inputs?.SecretsOnDisk,
         };
@@ -231,6 +235,7 @@ internal sealed record NodeAssignments(
             Volumes = GetIfChanged(Volumes, lastSent.Volumes),
             VolumesToRemove = GetIfChanged(VolumesToRemove, lastSent.VolumesToRemove),
             ImagesToKeep = GetIfChanged(ImagesToKeep, lastSent.ImagesToKeep),
+            SpareImages = GetIfChanged(SpareImages, lastSent.SpareImages),
             Ingress = GetIfChanged([Ingress], [lastSent.Ingress]) is null ? null : Ingress,
             SecretsOnDisk = Inputs?.SecretsOnDisk == lastSent.Inputs?.SecretsOnDisk ? null : Inputs?.SecretsOnDisk,
         };
@@ -246,7 +251,8 @@ internal sealed record NodeAssignments(
                     VolumesToRemove: null,
                     ImagesToKeep: null,
                     Ingress: null,
-                    SecretsOnDisk: null
+                    SecretsOnDisk: null,
+                    SpareImages: null
                 };
         return isNothing ? null : next;
     }

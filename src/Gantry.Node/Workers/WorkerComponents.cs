@@ -126,6 +126,7 @@ internal sealed class WorkerComponents : IDisposable
         var imageCollector = new ImageGarbageCollector(
             engine,
             pulled,
+            new RegistryImageCheck(engine, GetRegistryLoginAsync, time),
             HostDiskUsageReader.GetUsedShare,
             time,
             logs.CreateLogger<ImageGarbageCollector>()

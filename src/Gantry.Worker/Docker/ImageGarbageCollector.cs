@@ -16,6 +16,7 @@ namespace Gantry.Worker.Docker;
 internal sealed partial class ImageGarbageCollector(
     IEngine engine,
     PulledImages pulled,
+    RegistryImageCheck registries,
     Func<string?, double?> diskUsedShare,
     TimeProvider time,
     ILogger<ImageGarbageCollector> log
@@ -26,11 +27,19 @@ internal sealed partial class ImageGarbageCollector(
     // An image unused for a day can wait another minute, and disks do not fill up faster than that.
     private static readonly TimeSpan Interval = TimeSpan.FromMinutes(1);
 
+    // A disk can stay full for weeks, and registries limit the number of requests.
+    private static readonly TimeSpan RegistryInterval = TimeSpan.FromMinutes(10);
+
     private volatile IReadOnlyList<string>? _keep;
+    private volatile IReadOnlyList<string> _spare = [];
+    private DateTimeOffset _nextRegistryCheck;
     private string? _engineFolder;
 
     /// <summary>Sets the images that services still refer to. Nothing is removed before the first call.</summary>
-    public void SetRetainedImages(IReadOnlyList<string> images) => _keep = images;
+    /// <param name="images">Null if they are unchanged.</param>
+    /// <param name="spare">Those of them that only old revisions refer to; null if they are unchanged.</param>
+    public void SetRetainedImages(IReadOnlyList<string>? images, IReadOnlyList<string>? spare = null) =>
+        (_spare, _keep) = (spare ?? _spare, images ?? _keep);
 
     /// <summary>Runs one collection. Called only by the loop and by tests.</summary>
     public async Task CollectAsync(CancellationToken ct)
@@ -53,7 +62,11 @@ internal sealed partial class ImageGarbageCollector(
             pulled.Forget(id);
         pulled.Use(plan.Used, time.GetUtcNow());
         var wasFull = IsDiskFull();
-        foreach (var image in plan.ToRemove)
+        var spare =
+            wasFull && time.GetUtcNow() >= _nextRegistryCheck ? await FindSpareAsync(plan, images, containers, ct) : [];
+
+        // An image without a digest is from no registry, so this may be its only copy.
+        foreach (var image in plan.ToRemove.Concat(spare).OrderBy(image => image.RepoDigests.Count == 0))
         {
             await RemoveAsync(image, ct);
 
@@ -63,7 +76,7 @@ internal sealed partial class ImageGarbageCollector(
         }
     }
 
-    /// <summary>Removes now every image that a collection would remove a day later.</summary>
+    /// <summary>Removes now every image that a collection would remove a day later, or because the disk is full.</summary>
     /// <returns>The images that were removed, or would be in a dry run.</returns>
     public async Task<IReadOnlyList<PrunedImage>> PruneAsync(bool isDryRun, CancellationToken ct)
     {
@@ -72,12 +85,18 @@ internal sealed partial class ImageGarbageCollector(
 
         var images = await engine.Images.ListAsync(EngineObjectFilter.None, ct);
         var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
+        var plan = ImageGarbageCollectionPlan.Create(
+            pulled.All,
+            images,
+            containers,
+            keep,
+            isDiskFull: true,
+            time.GetUtcNow()
+        );
+        _engineFolder ??= new EngineHostSettings().FindImageFolder(await engine.GetInfoAsync(ct));
+        var spare = IsDiskFull() ? await FindSpareAsync(plan, images, containers, ct) : [];
         List<PrunedImage> pruned = [];
-        foreach (
-            var image in ImageGarbageCollectionPlan
-                .Create(pulled.All, images, containers, keep, isDiskFull: true, time.GetUtcNow())
-                .ToRemove
-        )
+        foreach (var image in plan.ToRemove.Concat(spare))
         {
             if (isDryRun || await RemoveAsync(image, ct))
                 pruned.Add(
@@ -111,12 +130,32 @@ internal sealed partial class ImageGarbageCollector(
 
     private bool IsDiskFull() => diskUsedShare(_engineFolder) > FullShare;
 
+    private List<string> GetNeededImages() => [.. (_keep ?? []).Except(_spare)];
+
+    /// <summary>Returns the images that the plan keeps only for old revisions, and that a rollback could pull again.</summary>
+    private async Task<List<ImageSummary>> FindSpareAsync(
+        ImageGarbageCollectionPlan plan,
+        IReadOnlyList<ImageSummary> images,
+        IReadOnlyList<ContainerSummary> containers,
+        CancellationToken ct
+    )
+    {
+        var spare = ImageGarbageCollectionPlan
+            .Create(pulled.All, images, containers, GetNeededImages(), isDiskFull: true, time.GetUtcNow())
+            .ToRemove.IntersectBy(plan.Used, image => image.Id)
+            .ToList();
+        var canPull = await Task.WhenAll(spare.Select(image => registries.CanPullAsync(image, images, containers, ct)));
+        if (canPull.Contains(false))
+            _nextRegistryCheck = time.GetUtcNow() + RegistryInterval;
+        return [.. spare.Where((_, index) => canPull[index])];
+    }
+
     /// <returns>Whether the image was removed.</returns>
     private async Task<bool> RemoveAsync(ImageSummary image, CancellationToken ct)
     {
         // A deploy may have referred to the image since the plan was made. If one does so during this call, its task
         // pulls the image again.
-        var retained = (_keep ?? []).Select(ImageReferenceParser.ToFamiliarName).ToHashSet();
+        var retained = GetNeededImages().Select(ImageReferenceParser.ToFamiliarName).ToHashSet();
         if (ImageGarbageCollectionPlan.IsRetained(image, retained))
             return false;
         try

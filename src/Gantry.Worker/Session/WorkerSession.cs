@@ -188,8 +188,7 @@ internal sealed partial class WorkerSession(
             context.Networks.Assign(networks);
         if (assignments.Volumes is { } volumes)
             context.Volumes.Assign(volumes);
-        if (assignments.ImagesToKeep is { } retained)
-            images.SetRetainedImages(retained);
+        images.SetRetainedImages(assignments.ImagesToKeep, assignments.SpareImages);
         _volumesToRemove = assignments.VolumesToRemove ?? _volumesToRemove;
         _removalsAssigned.Raise();
         if (assignments.Ingress is { } routed)

@@ -34,6 +34,11 @@ public sealed class ImagePressureTests
         using var imageCollector = new ImageGarbageCollector(
             engine.Engine,
             pulled,
+            new RegistryImageCheck(
+                engine.Engine,
+                (_, _, _) => Task.FromResult<EngineRegistryAuth?>(null),
+                TimeProvider.System
+            ),
             HostDiskUsageReader.GetUsedShare,
             TimeProvider.System,
             NullLogger<ImageGarbageCollector>.Instance

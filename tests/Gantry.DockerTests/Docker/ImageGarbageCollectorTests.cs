@@ -21,6 +21,11 @@ public sealed class ImageGarbageCollectorTests(LocalEngine local)
         using var imageCollector = new ImageGarbageCollector(
             local.Engine,
             worker.Pulled,
+            new RegistryImageCheck(
+                local.Engine,
+                (_, _, _) => Task.FromResult<EngineRegistryAuth?>(null),
+                TimeProvider.System
+            ),
             _ => 0.99,
             TimeProvider.System,
             NullLogger<ImageGarbageCollector>.Instance
@@ -56,6 +61,11 @@ public sealed class ImageGarbageCollectorTests(LocalEngine local)
         using var imageCollector = new ImageGarbageCollector(
             local.Engine,
             worker.Pulled,
+            new RegistryImageCheck(
+                local.Engine,
+                (_, _, _) => Task.FromResult<EngineRegistryAuth?>(null),
+                TimeProvider.System
+            ),
             _ => 0.99,
             TimeProvider.System,
             NullLogger<ImageGarbageCollector>.Instance

@@ -1,5 +1,6 @@
 using Gantry.Tests.Cluster.Simulation;
 using Gantry.Tests.Testing;
+using Gantry.Worker.Docker;
 
 namespace Gantry.Tests.Cluster;
 
@@ -18,6 +19,45 @@ public sealed class DiskPressureTests
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
 
         Assert.Equal(["disk_filling one DiskUsageHigh"], await cluster.ListConditionsAsync());
+    }
+
+    [Theory]
+    [InlineData(true, false, "v3 v4 v5")]
+    [InlineData(true, true, "v3 v4 v5")]
+    [InlineData(false, true, "v1 v2 v3 v4 v5")]
+    public async Task Images_of_old_releases_leave_a_full_disk_if_their_registry_has_them(
+        bool isInRegistry,
+        bool prunes,
+        string left
+    )
+    {
+        await using var disk = await Ext4Disk.MountAsync(mebibytes: 64);
+        await using var cluster = await StartAsync(disk);
+        var engine = cluster["one"].Engine;
+        for (var version = 1; version <= 5; version++)
+            await cluster.DeployAsync("shop", $"services:\n  web: {{image: 'sim:v{version}'}}");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(70));
+        await cluster.RunAsync("image prune --yes");
+        Assert.Equal("v1 v2 v3 v4 v5", await ListTagsAsync());
+        engine.Gate.Fault = call =>
+            !isInRegistry && call.Operation.Contains("registry", StringComparison.Ordinal)
+                ? EngineException.CreateRefused(null, call, "manifest unknown")
+                : null;
+
+        disk.Fill(leaving: 4 << 20);
+        await (prunes ? cluster.RunAsync("image prune --yes") : cluster.AdvanceAsync(TimeSpan.FromSeconds(70)));
+
+        // The stopped containers of v3 and v4 are kept for their logs.
+        Assert.Equal(left, await ListTagsAsync());
+
+        async Task<string> ListTagsAsync()
+        {
+            var images = await engine.Images.ListAsync(EngineObjectFilter.None, TestContext.Current.CancellationToken);
+            return string.Join(
+                ' ',
+                images.SelectMany(image => image.RepoTags).Select(tag => tag.Split(':')[1]).Order()
+            );
+        }
     }
 
     private static async Task<TestCluster> StartAsync(Ext4Disk disk)

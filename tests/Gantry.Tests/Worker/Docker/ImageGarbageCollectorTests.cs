@@ -15,6 +15,11 @@ public sealed class ImageGarbageCollectorTests : IAsyncDisposable
         _imageCollector = new ImageGarbageCollector(
             _worker.Engine,
             _worker.Pulled,
+            new RegistryImageCheck(
+                _worker.Engine,
+                (_, _, _) => Task.FromResult<EngineRegistryAuth?>(null),
+                _worker.Time
+            ),
             _ => _diskUsed,
             _worker.Time,
             NullLogger<ImageGarbageCollector>.Instance

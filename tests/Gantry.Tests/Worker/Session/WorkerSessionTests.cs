@@ -87,6 +87,11 @@ public sealed class WorkerSessionTests : IAsyncDisposable
         _images = new ImageGarbageCollector(
             _worker.Engine,
             _worker.Pulled,
+            new RegistryImageCheck(
+                _worker.Engine,
+                (_, _, _) => Task.FromResult<EngineRegistryAuth?>(null),
+                _worker.Time
+            ),
             _ => null,
             _worker.Time,
             NullLogger<ImageGarbageCollector>.Instance
