@@ -1,6 +1,8 @@
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
+using Gantry.Model.Tasks;
 using Gantry.Wire;
 
 namespace Gantry.Manager.State;
@@ -105,6 +107,19 @@ internal static class JobRunQueries
         cron.Jitter > TimeSpan.Zero
             ? TimeSpan.FromSeconds(StableHash.Compute(service.FullName) % (ulong)Math.Max(1, cron.Jitter.TotalSeconds))
             : TimeSpan.Zero;
+
+    /// <summary>Whether the run has no result yet, and waits for its tasks to start.</summary>
+    /// <remarks>A task that was sent to a node that does not report may have started there.</remarks>
+    public static bool IsWaiting(Snapshot state, JobRun run) =>
+        run is { HasFinished: false, Succeeded: 0, Failed: 0 }
+        && state
+            .GetTasks(run.ServiceId)
+            .Where(task =>
+                task.Run == run.Number && task is { HoldsResources: true, IsLost: false } or { HasCompleted: true }
+            )
+            .All(task =>
+                task.State < TaskState.Starting && state.Find(task.NodeId!.Value) is { State: NodeState.Ready }
+            );
 
     public static JobRun? FindLatestRun(Snapshot state, Service service) =>
         state.GetRuns(service.Id).LastOrDefault(r => r.State != JobRunState.Skipped);

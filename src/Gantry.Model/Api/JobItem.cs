@@ -7,7 +7,7 @@ namespace Gantry.Model.Api;
 /// <summary>A service that is a job.</summary>
 /// <param name="State">
 /// <c>queued</c>, <c>running</c>, <c>succeeded</c>, <c>failed</c> or <c>cancelled</c>, as its last run; <c>waiting</c>
-/// before its first.
+/// before its first. A job with the condition <c>job_stalled</c> is <c>stalled</c>.
 /// </param>
 /// <param name="Schedule">Null: it runs at a deploy.</param>
 /// <param name="TimeZone">IANA name; null without a schedule.</param>
@@ -27,6 +27,8 @@ public sealed record JobItem(
     JobRun? LastRun
 )
 {
+    public const string Stalled = "stalled";
+
     /// <inheritdoc cref="CronSchedule.GetRunsAtClockChange"/>
     public IReadOnlyList<DateTimeOffset> ClockChangeRuns
     {

@@ -62,14 +62,13 @@ internal static class CronCommands
                 new("LAST RUN", (job, cell) =>
                     job.LastRun is { } run ? AgeFormatter.FormatAgo(cell.Now, run.StartedAt ?? run.CreatedAt) : ""
                 ),
-                new("LAST RESULT", (job, cell) =>
-                    job.LastRun is { } run
+                new("LAST RESULT", (job, cell) => job.State == JobItem.Stalled ? job.State
+                    : job.LastRun is { } run
                         ? cell.Truncate(
                             $"{run.State}".ToLowerInvariant() + (run.Reason is null ? "" : $": {run.Reason}"),
                             60
                         )
-                        : ""
-                ),
+                    : ""),
             ],
             JobTableDefinition.Filters
         );

@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Jobs;
@@ -34,7 +35,9 @@ internal static class JobItemMapper
     }
 
     public static string GetState(Snapshot state, Service service) =>
-        JobRunQueries.FindLatestRun(state, service) is { } run ? run.State.ToString().ToLowerInvariant() : "waiting";
+        ScheduleConditions.Find(state, service) is not null ? JobItem.Stalled
+        : JobRunQueries.FindLatestRun(state, service) is { } run ? run.State.ToString().ToLowerInvariant()
+        : "waiting";
 
     private static DateTimeOffset? GetNextRunTime(Service service, CronPolicy cron, DateTimeOffset now)
     {

@@ -42,6 +42,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.ImageOutdated] = "{0} does not run the newest image",
         [ConditionType.IngressBlocked] = "The ingress of node {0} gets no requests",
         [ConditionType.JobFailed] = "Job {0} failed",
+        [ConditionType.JobStalled] = "Job {0} does not run on schedule",
         [ConditionType.ManagerUnhealthy] = "Manager {0} is unhealthy",
         [ConditionType.NetworkUnavailable] = "The network of node {0} does not work",
         [ConditionType.NodeCloned] = "Two machines claim to be node {0}",
@@ -197,6 +198,8 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
                 },
                 TimeSpan.Zero
             );
+        if (condition.Type == ConditionType.JobStalled)
+            return new(alert, Grace);
         if (condition.Type != ConditionType.ServiceDegraded)
             return new(condition.Type == ConditionType.CrashLoop ? Explain(alert, service) : alert, TimeSpan.Zero);
 

@@ -21,7 +21,7 @@ internal static class ServiceConditions
         if (service is { IsRemoved: true } or { OneOffOf: not null })
             return [];
         Condition?[] found =
-            service.FileSpec.Mode.IsJob ? [FindFailedRun(state, service)]
+            service.FileSpec.Mode.IsJob ? [ScheduleConditions.Find(state, service), FindFailedRun(state, service)]
             : service.IsStopped ? []
             :
             [
@@ -39,7 +39,7 @@ internal static class ServiceConditions
     /// <summary>Whether the condition affects what runs now. After a rollback, the previous version does its work.</summary>
     public static bool IsDegrading(Condition condition) => condition.Reason != ConditionReason.RolledBack;
 
-    private static Condition Create(
+    public static Condition Create(
         Service service,
         string type,
         string reason,

@@ -18,7 +18,7 @@ internal static class CronRunReconciler
     /// </summary>
     private static readonly TimeSpan MaxClockLead = TimeSpan.FromHours(1);
 
-    /// <summary>Runs that never finish, for example because no node has room, must not fill the store.</summary>
+    /// <summary>Runs that never finish must not fill the store.</summary>
     private const int MaxUnfinished = 100;
 
     public static void Apply(ReconcileContext context, Service service, CronPolicy cron)
@@ -88,15 +88,22 @@ internal static class CronRunReconciler
         bool isLate
     )
     {
-        var earlier = context.Tx.State.GetRuns(service.Id).Where(r => !r.HasFinished).ToList();
         var run = JobReconciler.Create(context, service, JobTrigger.Cron, due);
         if (isLate && cron.Missed == CronMissedRunPolicy.Skip)
+        {
             JobReconciler.Finish(
                 context,
                 run,
                 JobRunState.Skipped,
                 "No server was running at the scheduled time, or the clock was changed."
             );
+            return;
+        }
+
+        var waiting = MergeWaitingRuns(context, run);
+        var earlier = context.Tx.State.GetRuns(service.Id).Where(r => !r.HasFinished && r.Number < run.Number).ToList();
+        if (waiting != run.Number)
+            JobReconciler.Finish(context, run, JobRunState.Skipped, $"Run {waiting} had not started.");
         else if (cron.Overlap == CronOverlapPolicy.Forbid && earlier.Count > 0)
             JobReconciler.Finish(context, run, JobRunState.Skipped, $"Run {earlier[0].Number} had not finished.");
         else if (earlier.Count >= MaxUnfinished)
@@ -105,5 +112,30 @@ internal static class CronRunReconciler
             earlier.ForEach(old =>
                 JobReconciler.Finish(context, old, JobRunState.Cancelled, $"Replaced by run {run.Number}.")
             );
+    }
+
+    /// <summary>
+    /// Leaves one of the scheduled runs that wait, because all would start at the same moment. That is the oldest, so that
+    /// a long pull goes on, unless a deploy has changed the job since.
+    /// </summary>
+    /// <returns>The number of the run that is left.</returns>
+    private static int MergeWaitingRuns(ReconcileContext context, JobRun due)
+    {
+        var state = context.Tx.State;
+        var waiting = state
+            .GetRuns(due.ServiceId)
+            .Where(run =>
+                run.Number < due.Number && run.Trigger == JobTrigger.Cron && JobRunQueries.IsWaiting(state, run)
+            )
+            .ToList();
+        var kept = waiting.Find(run => run.Revision == due.Revision) ?? due;
+        foreach (var run in waiting.Where(run => run != kept).TakeWhile(_ => !context.Tx.IsFull))
+            JobReconciler.Finish(
+                context,
+                run,
+                JobRunState.Cancelled,
+                $"It had not started, and run {kept.Number} does its work."
+            );
+        return kept.Number;
     }
 }
