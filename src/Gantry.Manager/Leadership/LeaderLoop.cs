@@ -11,6 +11,9 @@ internal abstract partial class LeaderLoop(TimeProvider time, ILogger log)
     /// <summary>Delay between a failure and the next attempt. Long enough not to flood the log.</summary>
     private static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
+    /// <summary>Is called with the name of the loop, or of one of its steps, after each unexpected failure.</summary>
+    public Action<string>? OnFailure { get; set; }
+
     protected TimeProvider Time => time;
 
     public async Task RunAsync(CancellationToken leadership)
@@ -34,13 +37,19 @@ internal abstract partial class LeaderLoop(TimeProvider time, ILogger log)
             catch (Exception ex)
             {
                 // Loop boundary: log the failure and restart, or the cluster would silently stop being managed.
-                LogFailed(GetType().Name, ex);
+                ReportFailure(GetType().Name, ex);
                 await Task.Delay(RestartDelay, time, leadership).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }
 
     protected abstract Task WatchAsync(CancellationToken leadership);
+
+    protected void ReportFailure(string name, Exception failure)
+    {
+        LogFailed(name, failure);
+        OnFailure?.Invoke(name);
+    }
 
     [LoggerMessage(LogLevel.Error, "{Duty} could not save its changes and will retry: {Reason}")]
     private partial void LogPutOff(string duty, string reason);

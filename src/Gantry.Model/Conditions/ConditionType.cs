@@ -16,6 +16,7 @@ public static class ConditionType
     public const string IngressBlocked = "ingress_blocked";
     public const string JobFailed = "job_failed";
     public const string JobStalled = "job_stalled";
+    public const string LoopFailing = "loop_failing";
     public const string ManagerUnhealthy = "manager_unhealthy";
     public const string NetworkUnavailable = "network_unavailable";
     public const string NodeCloned = "node_cloned";

@@ -19,14 +19,22 @@ internal sealed class ComponentGroup : IAsyncDisposable
         IReadOnlyList<BackgroundService> components,
         IEnumerable<LeaderLoop> loops,
         TimeProvider time,
-        ILoggerFactory logs
+        ILoggerFactory logs,
+        Action<string>? onFailure = null
     )
     {
-        var supervisor = new ServerComponentSupervisor(time, logs.CreateLogger<ServerComponentSupervisor>());
+        var supervisor = new ServerComponentSupervisor(time, logs.CreateLogger<ServerComponentSupervisor>())
+        {
+            OnFailure = onFailure,
+        };
         (_components, _time) = (components, time);
         _runs =
         [
-            .. loops.Select(loop => loop.RunAsync(_running.Token)),
+            .. loops.Select(loop =>
+            {
+                loop.OnFailure = onFailure;
+                return loop.RunAsync(_running.Token);
+            }),
             .. components.Select(component => supervisor.SuperviseAsync(component, _running.Token)),
         ];
     }

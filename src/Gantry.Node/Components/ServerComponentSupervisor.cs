@@ -12,6 +12,9 @@ internal sealed partial class ServerComponentSupervisor(TimeProvider time, ILogg
     /// <summary>The delay keeps repeated failures from filling the log.</summary>
     public static readonly TimeSpan RestartDelay = TimeSpan.FromSeconds(1);
 
+    /// <summary>Is called with the name of a part after each of its failures.</summary>
+    public Action<string>? OnFailure { get; init; }
+
     /// <summary>Runs a part, with restarts, until it ends normally or is stopped.</summary>
     public async Task SuperviseAsync(BackgroundService component, CancellationToken stopping)
     {
@@ -30,6 +33,7 @@ internal sealed partial class ServerComponentSupervisor(TimeProvider time, ILogg
             catch (Exception ex)
             {
                 LogFailed(component.GetType().Name, ex);
+                OnFailure?.Invoke(component.GetType().Name);
                 await Task.Delay(RestartDelay, time, stopping).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }

@@ -44,7 +44,8 @@ internal sealed class FollowerApi : IAsyncDisposable
                 Silence,
                 CancellationToken.None
             );
-        _checkMachine = () => ServerSelfChecks.RunOnMachine(node.Worker.Components, node.DataDirectory);
+        _checkMachine = () =>
+            node.Worker.Failures.AppendTo(ServerSelfChecks.RunOnMachine(node.Worker.Components, node.DataDirectory));
         var status = new ServerRuntimeStatus(
             node.Version,
             "etcd",

@@ -58,7 +58,8 @@ internal sealed partial class ManagerHost(NodeContext node) : IAsyncDisposable
             [.. node.Platform.Process.CreateApiClients(), new QuorumLossNotifier(node, Router)],
             [],
             node.Time,
-            node.Logs
+            node.Logs,
+            node.Worker.Failures.Record
         );
         LogReady(
             node.Logs.CreateLogger<ManagerHost>(),

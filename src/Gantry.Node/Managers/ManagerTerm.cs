@@ -61,7 +61,12 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
             node.Settings.Etcd is null && local.Group is null ? "sqlite" : "etcd",
             host.StartedAt,
             () => id,
-            _ => Task.FromResult(ServerSelfChecks.Run(store, node.Worker.Components, Cipher, node.DataDirectory))
+            _ =>
+                Task.FromResult(
+                    node.Worker.Failures.AppendTo(
+                        ServerSelfChecks.Run(store, node.Worker.Components, Cipher, node.DataDirectory)
+                    )
+                )
         )
         {
             PageAddress = () => host.Listeners.PageAddress,
@@ -94,6 +99,7 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
                             Address = node.Settings.ManagerAddress,
                             PeerUrl = node.Settings.PeerUrl,
                             FindEtcdBinary = node.FindEtcd,
+                            FindLoopProblem = node.Worker.Failures.FindProblem,
                             HasExternalEtcd = node.Settings.Etcd is not null,
                         }
                     )
@@ -144,7 +150,8 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
             [GetService<TaskStatusInbox>()],
             GetService<IEnumerable<LeaderLoop>>(),
             _node.Time,
-            _node.Logs
+            _node.Logs,
+            _node.Worker.Failures.Record
         );
         _router.Term = this;
     }

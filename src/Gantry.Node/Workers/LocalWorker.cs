@@ -40,6 +40,9 @@ internal sealed partial class LocalWorker(ServerSettings settings, NodePlatform 
     /// <summary>The control API of this process; null until it is a manager.</summary>
     public RequestDelegate? ServeControl { get; set; }
 
+    /// <summary>The failures of the whole process, because this object outlives its roles.</summary>
+    public ComponentFailureTracker Failures { get; } = new(platform.Time);
+
     public NodeCredentialsStore CredentialsStore { get; } = new(settings.DataDirectory);
 
     /// <inheritdoc cref="SwitchingManagerClient.IsPromoted"/>
@@ -77,7 +80,8 @@ internal sealed partial class LocalWorker(ServerSettings settings, NodePlatform 
             ],
             [],
             platform.Time,
-            platform.Logs
+            platform.Logs,
+            Failures.Record
         );
         var identity = new WorkerIdentity(credentials.Id, credentials.Name, settings.Advertise)
         {
@@ -129,7 +133,7 @@ internal sealed partial class LocalWorker(ServerSettings settings, NodePlatform 
     private async Task RunAsync(WorkerComponents worker, WorkerApi api)
     {
         using var socket = new WorkerSocketListener(WorkerSocket.GetPath(settings.SocketPath), api, platform.Logs);
-        await using (new ComponentGroup([.. worker.Parts, socket], [], platform.Time, platform.Logs))
+        await using (new ComponentGroup([.. worker.Parts, socket], [], platform.Time, platform.Logs, Failures.Record))
             await Task.WhenAll(
                     platform.Process.KeepDnsFallbackAsync(
                         worker.Identity.Id,

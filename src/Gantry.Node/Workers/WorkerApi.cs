@@ -42,7 +42,7 @@ internal sealed class WorkerApi(
     private async Task GetStatusAsync(HttpContext http)
     {
         var engine = (await worker.Status.GetPropertiesAsync(http.RequestAborted)).EngineVersion;
-        var checks = ServerSelfChecks.RunOnWorker(worker, dataDirectory);
+        var checks = node.Failures.AppendTo(ServerSelfChecks.RunOnWorker(worker, dataDirectory));
         await ApiRouteTable.WriteAsync(
             http,
             new ServerStatus(

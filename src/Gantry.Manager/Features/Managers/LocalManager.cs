@@ -40,4 +40,7 @@ internal sealed record LocalManager
 
     /// <summary>Returns why this manager cannot get further managers; null if it can.</summary>
     public Func<string?> FindPromotionProblem { get; init; } = static () => null;
+
+    /// <summary>Returns which loops of this process keep failing; null if none does.</summary>
+    public Func<string?> FindLoopProblem { get; init; } = static () => null;
 }

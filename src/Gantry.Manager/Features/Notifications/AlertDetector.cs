@@ -43,6 +43,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.IngressBlocked] = "The ingress of node {0} gets no requests",
         [ConditionType.JobFailed] = "Job {0} failed",
         [ConditionType.JobStalled] = "Job {0} does not run on schedule",
+        [ConditionType.LoopFailing] = "A part of the manager keeps failing",
         [ConditionType.ManagerUnhealthy] = "Manager {0} is unhealthy",
         [ConditionType.NetworkUnavailable] = "The network of node {0} does not work",
         [ConditionType.NodeCloned] = "Two machines claim to be node {0}",

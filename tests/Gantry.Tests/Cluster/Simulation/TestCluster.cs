@@ -212,6 +212,14 @@ internal sealed partial class TestCluster : IAsyncDisposable
     public void AddImage(string reference, Func<IReadOnlyDictionary<string, string>, SimulatedImage> behaviour) =>
         _nodes.ForEach(node => node.Engine.AddRemoteImage(reference, new SimulatedImage { ByEnvironment = behaviour }));
 
+    /// <summary>Accepts the exceptions that nodes have logged so far, in a test that causes them.</summary>
+    public void AcceptCrashes<T>()
+    {
+        Assert.NotEmpty(_crashes);
+        while (_crashes.TryDequeue(out var crash))
+            Assert.IsType<T>(crash);
+    }
+
     public void Record(TestContainer container)
     {
         Log(container.Node.Name, LogLevel.Debug, $"{container.Details.Name} is {container.Details.State.Status}", null);

@@ -1,6 +1,8 @@
 using System.Collections.Concurrent;
 using System.Net;
 using Gantry.Backup.Archive;
+using Gantry.Manager.State;
+using Gantry.Manager.State.Sqlite;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Nodes;
@@ -11,6 +13,7 @@ using Gantry.Tests.Worker.Docker.Simulated;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Provisioning;
 using Gantry.Worker.Tasks;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.Tests.Cluster.Simulation;
 
@@ -165,6 +168,23 @@ internal sealed class TestNode : IAsyncDisposable
         Engine.GoDown(withContainers: !keepsContainers);
         await _cluster.AdvanceAsync(TimeSpan.FromSeconds(2));
         Engine.ComeUp();
+    }
+
+    /// <summary>Restarts a single manager with a change in its store that no request could make.</summary>
+    public async Task DamageStoreAsync(Action<Transaction> change)
+    {
+        var ct = TestContext.Current.CancellationToken;
+        await StopAsync();
+        await using (
+            var store = await StateStore.OpenAsync(
+                new SqliteBackend(Settings.StorePath),
+                Clock,
+                NullLogger<StateStore>.Instance,
+                ct
+            )
+        )
+            await store.UpdateAsync(change, ct);
+        await StartAsync();
     }
 
     public FolderSnapshot CopyDataDirectory() => _disk ?? new FolderSnapshot(Settings.DataDirectory);

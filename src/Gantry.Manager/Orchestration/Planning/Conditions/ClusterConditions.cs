@@ -54,6 +54,14 @@ internal static class ClusterConditions
                 "Enter the passphrase: gantry unlock",
                 seen.StartedAt
             );
+        if (seen.LoopProblem is { } loops)
+            yield return Create(
+                ConditionType.LoopFailing,
+                ConditionReason.Failed,
+                loops,
+                "Read the log of the leading manager. If it names no cause that you can correct, report a bug with it.",
+                since: null
+            );
         if (seen.ClockLead > TimeSpan.Zero)
             yield return Create(
                 ConditionType.ClockAhead,
@@ -122,6 +130,9 @@ internal sealed record ManagerObservations(
     bool AreSecretsLocked = false
 )
 {
+    /// <summary>Which of its loops keep failing; null if none does.</summary>
+    public string? LoopProblem { get; init; }
+
     /// <summary>When it began to lead.</summary>
     public DateTimeOffset? StartedAt { get; init; }
 
