@@ -27,6 +27,8 @@ internal sealed class ControlOperationExecutor(StateStore store, IdGenerator ids
             StackChangeOutcome? planned = null;
             var state = store.Current;
             var plan = BuildPlan(tx => planned = apply(tx), call.Actor, time.GetUtcNow(), state);
+            if (plan?.Problem is { } problem)
+                (planned, plan) = (new StackChangeOutcome.Rejected($"This change would fail. {problem}"), null);
             return new StackChangeReport(planned!, IsDryRun: true, state.Revision) { Plan = _ => plan };
         }
 

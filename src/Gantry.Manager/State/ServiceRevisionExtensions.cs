@@ -39,6 +39,19 @@ internal static class ServiceRevisionExtensions
             tx.Put(service);
             return service;
         }
+
+        /// <summary>Removes the service with its runs and revisions, unless it still has a task.</summary>
+        public void RemoveWhenEmpty(Service service)
+        {
+            if (tx.State.GetTasks(service.Id).Any())
+                return;
+            foreach (var run in tx.State.GetRuns(service.Id).ToList())
+                tx.Remove(run);
+            foreach (var revision in tx.State.GetRevisions(service.Id).ToList())
+                tx.Remove(revision);
+            HostFolderReconciler.Retain(tx, service);
+            tx.Remove(service.Id);
+        }
     }
 
     // The owner of a service that an earlier version deployed may rely on its failover, so only new mounts pin it.

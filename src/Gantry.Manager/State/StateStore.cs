@@ -123,7 +123,7 @@ internal sealed partial class StateStore : IAsyncDisposable
         if (tx.IsEmpty)
             return RecordCommit(tx, Current);
 
-        ThrowIfTooLarge(tx);
+        tx.ThrowIfTooLarge();
         ct.ThrowIfCancellationRequested();
         return RecordCommit(tx, await _commits.Add(tx).Answer);
     }
@@ -342,7 +342,7 @@ internal sealed partial class StateStore : IAsyncDisposable
     private async Task<bool> TryCommitAsync(Transaction tx, Task baseSaved, CancellationToken ct)
     {
         tx.Seal();
-        ThrowIfTooLarge(tx);
+        tx.ThrowIfTooLarge();
         ct.ThrowIfCancellationRequested();
         if (!tx.IsEmpty && _commits.TryAdd(tx, baseSaved) is { } request)
             await request.Answer;
@@ -351,16 +351,6 @@ internal sealed partial class StateStore : IAsyncDisposable
             return false;
         Interlocked.Add(ref _invalidTransitions, tx.RefusedMoves);
         return true;
-    }
-
-    private void ThrowIfTooLarge(Transaction tx)
-    {
-        if (tx.Operations > Limits.Operations || (tx.Writes.Count > 1 && tx.Bytes > Limits.Bytes))
-        {
-            throw new TransactionTooLargeException(
-                $"The change is too large: it has {tx.Operations} operations and {tx.Bytes} bytes, but the limits are {Limits.Operations} operations and {Limits.Bytes} bytes. Split the change. With etcd, you can also raise the limits."
-            );
-        }
     }
 
     private Snapshot RecordCommit(Transaction tx, Snapshot state)

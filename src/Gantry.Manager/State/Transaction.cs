@@ -14,9 +14,9 @@ internal sealed class Transaction
 {
     private readonly CommitSizeLimits _limits;
     private readonly Action _countIllegalMove;
-    private readonly WriteSet _writes = new();
     private readonly List<StoredObjectKey> _expectations = [];
     private readonly List<ClusterEvent> _events = [];
+    private WriteSet _writes = new();
     private StateTables _tables;
     private Snapshot? _state;
     private long _bytes;
@@ -140,6 +140,24 @@ internal sealed class Transaction
         if (Base.Read(key).Value is not null)
             throw new StoreConflictException(key, $"{key} already exists.");
         ExpectUnchanged(key);
+    }
+
+    /// <summary>Discards all changes, events and expectations.</summary>
+    public void Reset()
+    {
+        ThrowIfSealed();
+        (_writes, _tables, _state, _bytes, RefusedMoves) = (new(), Base.Tables, Base, 0, 0);
+        _expectations.Clear();
+        _events.Clear();
+    }
+
+    /// <exception cref="TransactionTooLargeException">The backend would refuse it.</exception>
+    public void ThrowIfTooLarge()
+    {
+        if (Operations > _limits.Operations || (_writes.Count > 1 && _bytes > _limits.Bytes))
+            throw new TransactionTooLargeException(
+                $"The change is too large: it has {Operations} operations and {_bytes} bytes, but the limits are {_limits.Operations} operations and {_limits.Bytes} bytes. Split the change. With etcd, you can also raise the limits."
+            );
     }
 
     /// <summary>Prevents further changes: the transaction is being committed.</summary>

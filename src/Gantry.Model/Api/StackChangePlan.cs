@@ -19,6 +19,10 @@ public sealed record StackChangePlan(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? MissingChunks { get; init; }
 
+    /// <summary>The internal error because of which the effects are unknown; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Problem { get; init; }
+
     public bool IsEmpty =>
         Services.All(s => s.Kind == PlannedChangeType.None)
         && Networks.All(n => n.Kind == PlannedChangeType.None)

@@ -23,6 +23,7 @@ public static class ConditionType
     public const string NodeDown = "node_down";
     public const string NodeFlapping = "node_flapping";
     public const string QuorumLost = "quorum_lost";
+    public const string ReconcileFailed = "reconcile_failed";
     public const string ReleaseFailed = "release_failed";
     public const string ReplicasNotSpread = "replicas_not_spread";
     public const string RestorePending = "restore_pending";

@@ -81,6 +81,8 @@ public static class EventType
     public const string ServiceUpdateHalted = "service.update_halted";
     public const string ServiceUpdated = "service.updated";
     public const string StackDeployed = "stack.deployed";
+    public const string StackReconcileFailed = "stack.reconcile_failed";
+    public const string StackRecovered = "stack.recovered";
     public const string StackRemoved = "stack.removed";
     public const string StackKeyCreated = "stack.key_created";
     public const string StackRemoving = "stack.removing";

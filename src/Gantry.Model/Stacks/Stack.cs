@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 using Gantry.Model.Services;
 
 namespace Gantry.Model.Stacks;
@@ -62,6 +63,10 @@ public sealed record Stack(
     /// </summary>
     public int? LastWorkingRevision { get; init; }
 
+    /// <summary>Why reconcile rounds leave the stack out; null if they do not. Written only by Reconcile.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ReconcileFailure? Failure { get; init; }
+
     /// <summary>Set by each deploy that changes the stack.</summary>
     public StackOrigin Origin { get; init; }
 
@@ -74,3 +79,6 @@ public sealed record Stack(
     /// <summary>Together with <see cref="IsRemoved"/>: its volumes are removed too.</summary>
     public bool RemovesVolumes { get; init; }
 }
+
+/// <summary>An unexpected error while a stack was reconciled.</summary>
+public sealed record ReconcileFailure(string Message, DateTimeOffset Since);

@@ -50,6 +50,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.NodeDown] = "Node {0} is down",
         [ConditionType.NodeFlapping] = "Node {0} keeps losing its connection",
         [ConditionType.ReplicasNotSpread] = "All replicas of {0} run on one node",
+        [ConditionType.ReconcileFailed] = "Stack {0} cannot be managed",
         [ConditionType.RestorePending] = "A restore waits for its confirmation",
         [ConditionType.SecretsLocked] = "The secrets are locked",
         [ConditionType.SourceUnreachable] = "Stack {0} cannot follow its repository",
@@ -115,9 +116,20 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
                     Reason = WithoutOutput(condition.Message, service),
                 }
             );
-        return condition.Type == ConditionType.NodeDown
-            ? ToNodeAlert(state.FindNode(condition.Subject)!, alert)
-            : new(alert, GetDelay(condition));
+        return condition.Type switch
+        {
+            ConditionType.NodeDown => ToNodeAlert(state.FindNode(condition.Subject)!, alert),
+
+            // An exception can quote any value of the stack.
+            ConditionType.ReconcileFailed => new(
+                alert with
+                {
+                    Reason = "Its tasks are not replaced, because of an internal error. See 'gantry conditions'.",
+                },
+                TimeSpan.Zero
+            ),
+            _ => new(alert, GetDelay(condition)),
+        };
     }
 
     private List<string> ListStacks(Condition condition) =>

@@ -261,7 +261,7 @@ internal sealed class DeployStackOperation(
         // Check secrets separately: comparing services misses their labels and the secrets that only the ingress reads.
         if (
             !SecretVersionSelector.Put(context, spec.Name, request.Secrets)
-            && stack is not null
+            && stack is { Failure: null }
             && UnchangedDeployDetector.IsSame(tx.State, stack, request with { Stack = spec })
         )
         {

@@ -13,7 +13,7 @@ internal static class StackItemMapper
 {
     public static StackItem ToItem(Snapshot state, Stack stack)
     {
-        var (services, desired, inService, crashLooping, isHealthy) = (0, 0, 0, 0, true);
+        var (services, desired, inService, crashLooping, isHealthy) = (0, 0, 0, 0, stack.Failure is null);
         foreach (var service in state.GetServices(stack.Name).Where(s => !JobRunQueries.IsFinishedCommand(state, s)))
         {
             var count = ReplicaCounts.FromService(state, service);

@@ -32,7 +32,9 @@ internal static class ClusterConvergenceSimulator
         for (var round = 0; round < MaxRounds; round++)
         {
             var deciding = Begin(state, limits);
-            ReconcileRound.Advance(deciding, scope, now, ids, slotsAtATime: GetGroupSize);
+            new IsolatedRound(deciding, scope, attempted =>
+                ReconcileRound.Advance(deciding, attempted, now, ids, slotsAtATime: GetGroupSize)
+            ).Run(now);
             var decided = deciding.State;
             var doing = Begin(decided, limits);
 

@@ -3,6 +3,7 @@ using Gantry.Manager.Leadership;
 using Gantry.Manager.Orchestration.Reconcile;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
+using Gantry.Model.Stacks;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Orchestration.Planning;
@@ -33,6 +34,8 @@ internal sealed partial class ReconcileLoop(
     /// Changes are only hints: everything is reconciled at this interval, whatever changes were seen.
     /// </summary>
     private static readonly TimeSpan FullPassInterval = TimeSpan.FromSeconds(30);
+
+    private readonly HashSet<ReconcileFailure?> _logged = [];
 
     protected override async Task WatchAsync(CancellationToken leadership)
     {
@@ -83,22 +86,39 @@ internal sealed partial class ReconcileLoop(
     )
     {
         var start = Time.GetTimestamp();
-        var round = await store.UpdateAsync(
+        var (round, failures) = await store.UpdateAsync(
             tx =>
             {
+                var now = Time.GetUtcNow();
+                var isolated = new IsolatedRound(tx, scope, attempted =>
+                {
+                    var decided = decide(tx, attempted, now);
+                    tx.ThrowIfTooLarge();
+                    return decided;
+                });
+
                 // The end of a restore changes the settings, which starts a full round.
-                var schedule = tx.State.Settings.IsRestoring
-                    ? new ReconcileSchedule()
-                    : decide(tx, scope, Time.GetUtcNow());
+                var schedule = tx.State.Settings.IsRestoring ? new ReconcileSchedule() : isolated.Run(now);
                 Failpoint.Hit("manager.after-decide");
-                return (schedule, tx.Writes.Count > 0, tx.IsFull);
+                return ((schedule, tx.Writes.Count > 0, tx.IsFull), isolated.Failures);
             },
             ct
         );
+        foreach (var (name, failure) in failures)
+            Report(name, failure);
         ManagerMetrics.ReconcileDuration.Record(Time.GetElapsedTime(start).TotalSeconds);
         if (causes is [var oldest, ..])
             ManagerMetrics.ReconcileLag.Record(Time.GetElapsedTime(oldest.PublishedAt).TotalSeconds);
         return round;
+    }
+
+    // The failure of a stack is its condition, and does not make the manager unhealthy.
+    private void Report(string name, Exception failure)
+    {
+        if (store.Current.FindStack(name) is not { } stack)
+            ReportFailure(name, failure);
+        else if (_logged.Add(stack.Failure))
+            LogStackFailed(name, failure);
     }
 
     // A reconcile loop that never converges makes the server unresponsive. Report its last changes, and pause until the
@@ -180,4 +200,7 @@ internal sealed partial class ReconcileLoop(
         "Reconciling did not converge in {Rounds} rounds and is paused until something else changes, or for {Seconds} s; the last round {What}. This is a bug in Gantry: please report it"
     )]
     private partial void LogUnsettled(int rounds, string what, double seconds);
+
+    [LoggerMessage(LogLevel.Error, "Stack {Stack} cannot be reconciled. This is a bug in Gantry: please report it")]
+    private partial void LogStackFailed(string stack, Exception failure);
 }

@@ -19,6 +19,14 @@ namespace Gantry.Manager.Orchestration.Planning;
 /// </summary>
 internal static class ReconcileRound
 {
+    /// <summary>The steps of a full round that belong to no stack. No stack can have such a name.</summary>
+    public static readonly IReadOnlyList<string> ClusterSteps =
+    [
+        nameof(NodeRangeReconciler),
+        nameof(VolumeReconciler),
+        nameof(Rebalancer),
+    ];
+
     /// <param name="watchedSince">
     /// See <see cref="ReconcileContext.WatchedSince"/>; not used in a plan, where no time passes.
     /// </param>
@@ -48,7 +56,7 @@ internal static class ReconcileRound
             MissingNodeOf = service => PendingTaskScheduler.DescribeNoEligibleNode(tx.State, service),
             MisplacedOf = service => MisplacedTaskFinder.Find(tx.State, service, now),
         };
-        if (scope.IsEverything)
+        if (scope.IncludesStep(nameof(NodeRangeReconciler)))
         {
             NodeRangeReconciler.Apply(context);
             NodeIsolationReconciler.Apply(context);
@@ -66,13 +74,14 @@ internal static class ReconcileRound
         FollowReleases(context, scope, services);
 
         // Before placement, so that existing data attracts its tasks; and after it, to record where new data is.
-        VolumeReconciler.Apply(context, services, scope.IsEverything);
-        var waiting = tx.State.WaitingServices.Where(s =>
-            scope.HasPlaceChanged || services.Contains(s.Id) || HasAffinityTo(tx.State, s, services)
-        );
+        var includesAllVolumes = scope.IncludesStep(nameof(VolumeReconciler));
+        VolumeReconciler.Apply(context, services, includesAllVolumes);
+        var waiting = tx
+            .State.WaitingServices.Where(s => !scope.Skipped.Contains(s.Stack))
+            .Where(s => scope.HasPlaceChanged || services.Contains(s.Id) || HasAffinityTo(tx.State, s, services));
         if (!tx.IsFull)
             PendingTaskScheduler.Apply(tx, waiting, now, context.Schedule.Schedule);
-        VolumeReconciler.Apply(context, services.Union(waiting.Select(s => s.Id)), scope.IsEverything);
+        VolumeReconciler.Apply(context, services.Union(waiting.Select(s => s.Id)), includesAllVolumes);
         PortAndSubnetAllocator.Apply(tx, services);
         foreach (var stack in scope.GetStacks(tx.State).TakeWhile(_ => !tx.IsFull))
         {
@@ -80,7 +89,7 @@ internal static class ReconcileRound
             ReleaseReconciler.EndIfProven(tx, stack);
         }
 
-        if (scope.IsEverything && !tx.IsFull)
+        if (scope.IncludesStep(nameof(Rebalancer)) && !tx.IsFull)
             Rebalancer.RebalanceIfStable(tx, now);
         return context.Schedule;
     }
@@ -95,7 +104,12 @@ internal static class ReconcileRound
         var state = context.Tx.State;
         var ordered = services.OrderByDescending(id => state.Find(id) is { FileSpec.Mode.IsJob: true });
         foreach (var id in ordered.TakeWhile(_ => !context.Tx.IsFull))
-            ServiceReconciler.Apply(context, id);
+        {
+            if (state.Find(id) is { } service && FailedServiceRemover.Handles(state, service))
+                FailedServiceRemover.Apply(context, service);
+            else
+                ServiceReconciler.Apply(context, id);
+        }
     }
 
     // This runs after services and before deployments are reconciled, so that a deployment cannot end between the
@@ -135,16 +149,28 @@ internal static class ReconcileRound
 
     private static SortedSet<ServiceId> GetServices(Snapshot state, ReconcileScope scope)
     {
+        var included = state.Services.Where(s => !scope.Skipped.Contains(s.Stack));
         if (scope.IsEverything)
-            return [.. state.Services.Select(s => s.Id)];
+            return [.. included.Select(s => s.Id)];
 
-        var ids = new SortedSet<ServiceId>(scope.Services.Where(id => state.Find(id) is not null));
+        var ids = new SortedSet<ServiceId>(
+            scope.Services.Where(id => state.Find(id) is { } s && !scope.Skipped.Contains(s.Stack))
+        );
         if (scope.HasPlaceChanged)
-            ids.UnionWith(state.Services.Where(s => s.Spec.Mode.IsGlobal).Select(s => s.Id));
+            ids.UnionWith(included.Where(s => s.Spec.Mode.IsGlobal).Select(s => s.Id));
 
-        // Services that wait for a changed one, or for what its tasks hold, may start now; services that restart with
-        // it count as changed themselves.
-        var movers = new Queue<Service>(ids.Select(state.Find).OfType<Service>());
+        // Only a round over all of its services shows that a failed stack works again.
+        var failed = scope.GetStacks(state).Where(stack => state.FindStack(stack)?.Failure is not null).ToList();
+        ids.UnionWith(failed.SelectMany(state.GetServices).Select(s => s.Id));
+        AddDependents(state, ids, ids.Select(state.Find).OfType<Service>().Where(s => !failed.Contains(s.Stack)));
+        return ids;
+    }
+
+    // Services that wait for a changed one, or for what its tasks hold, may start now; services that restart with
+    // it count as changed themselves.
+    private static void AddDependents(Snapshot state, SortedSet<ServiceId> ids, IEnumerable<Service> changed)
+    {
+        var movers = new Queue<Service>(changed);
         while (movers.TryDequeue(out var moved))
         {
             foreach (var dependent in state.GetServices(moved.Stack))
@@ -159,7 +185,5 @@ internal static class ReconcileRound
                     ids.Add(dependent.Id);
             }
         }
-
-        return ids;
     }
 }

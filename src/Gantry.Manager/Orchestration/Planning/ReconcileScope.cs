@@ -1,3 +1,4 @@
+using System.Collections.ObjectModel;
 using Gantry.Manager.Orchestration.Reconcile;
 using Gantry.Manager.State;
 using Gantry.Model.Deployments;
@@ -26,16 +27,21 @@ internal sealed record ReconcileScope(
     public static ReconcileScope Everything { get; } =
         new(true, new SortedSet<string>(), new SortedSet<ServiceId>(), true);
 
-    public IEnumerable<string> GetStacks(Snapshot state) =>
-        IsEverything
-            ?
-            [
-                .. state
-                    .Stacks.Select(s => s.Name)
-                    .Union(state.Deployments.Select(d => d.Stack))
-                    .Order(StringComparer.Ordinal),
-            ]
+    /// <summary>The stacks and the <see cref="ReconcileRound.ClusterSteps"/> that the round must leave out.</summary>
+    public IReadOnlySet<string> Skipped { get; init; } = ReadOnlySet<string>.Empty;
+
+    public bool IncludesStep(string clusterStep) => IsEverything && !Skipped.Contains(clusterStep);
+
+    public IEnumerable<string> GetStacks(Snapshot state)
+    {
+        IEnumerable<string> stacks = IsEverything
+            ? state
+                .Stacks.Select(s => s.Name)
+                .Union(state.Deployments.Select(d => d.Stack))
+                .Order(StringComparer.Ordinal)
             : Stacks;
+        return [.. stacks.Where(stack => !Skipped.Contains(stack))];
+    }
 
     /// <summary>Takes everything that is due now from the schedule.</summary>
     public static ReconcileScope TakeDue(ReconcileSchedule schedule, DateTimeOffset now)

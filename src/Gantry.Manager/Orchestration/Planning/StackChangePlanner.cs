@@ -27,11 +27,12 @@ internal static class StackChangePlanner
         if (change(tx) is not { } stack)
             return null;
         var removesVolumes = tx.State.FindStack(stack) is { IsRemoved: true, RemovesVolumes: true };
-        return StackStateDiffBuilder.Build(
-            stack,
-            before,
-            ClusterConvergenceSimulator.Simulate(tx, limits, now, ids),
-            removesVolumes
-        );
+        var after = ClusterConvergenceSimulator.Simulate(tx, limits, now, ids);
+        return after.FindStack(stack) is { IsRemoved: false, Failure: { } failure }
+            ? StackStateDiffBuilder.CreateEmpty(stack, before) with
+            {
+                Problem = failure.Message,
+            }
+            : StackStateDiffBuilder.Build(stack, before, after, removesVolumes);
     }
 }

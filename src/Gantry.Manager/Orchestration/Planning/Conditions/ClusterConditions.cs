@@ -18,6 +18,7 @@ internal static class ClusterConditions
             .. state
                 .Nodes.OrderBy(node => node.Name, StringComparer.Ordinal)
                 .SelectMany(node => NodeConditions.Derive(state, node)),
+            .. DeriveForStacks(state),
             .. state.Volumes.SelectMany(volume => VolumeConditions.Derive(state, volume)),
             .. state
                 .Services.OrderBy(service => service.FullName, StringComparer.Ordinal)
@@ -92,6 +93,23 @@ internal static class ClusterConditions
         )
         {
             Since = seen.FindUnhealthySince(node.Id),
+        };
+
+    private static IEnumerable<Condition> DeriveForStacks(Snapshot state) =>
+        from stack in state.Stacks
+        let failure = stack.Failure
+        where failure is not null
+        select new Condition(
+            Condition.OfStack,
+            stack.Name,
+            ConditionType.ReconcileFailed,
+            ConditionReason.Failed,
+            failure.Message,
+            "Deploy the stack without its last change, or remove it. Please report this bug with the manager's log."
+        )
+        {
+            Stack = stack.Name,
+            Since = failure.Since,
         };
 
     // Renewals begin when a third of the lifetime remains, so a quarter means that they have failed for a while.

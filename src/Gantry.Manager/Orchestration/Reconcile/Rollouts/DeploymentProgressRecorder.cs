@@ -167,14 +167,16 @@ internal static class DeploymentProgressRecorder
         Service service,
         Deployment deployment
     ) =>
-        !service.IsRemoved
+        FailedServiceRemover.Handles(context.Tx.State, service)
+            ? new ServiceDeploymentProgress(service.Name, DeploymentState.Running, Wanted: 0, Done: 0)
+        : !service.IsRemoved
         && context.Tx.State.FindStack(service.Stack) is { } stack
         && (stack.IsRemoved || (stack.IsStopped && !service.IsStopped))
             ? new ServiceDeploymentProgress(service.Name, DeploymentState.Running, Wanted: 0, Done: 0)
             {
                 Blocked = "waiting for the services that depend on it to stop",
             }
-            : GetOwnProgress(context, service, deployment);
+        : GetOwnProgress(context, service, deployment);
 
     private static ServiceDeploymentProgress GetOwnProgress(
         ReconcileContext context,
@@ -481,22 +483,31 @@ internal static class DeploymentProgressRecorder
     {
         var retained =
             state == DeploymentState.Failed ? DeploymentRelease.FindKeptChanges(context.Tx.State, deployment) : [];
-        reason = DeploymentRelease.AppendKeptChanges(reason, retained);
-        var finished = deployment with
-        {
-            State = state,
-            Reason = reason,
-            FinishedAt = context.Now,
-            AllowedActions = [],
-            KeptChanges = retained,
-        };
-        context.Tx.Put(
-            TaskOutcomeCollector.WithOutcomes(context.Tx.State, GetServices(context.Tx.State, deployment), finished)
+        var finished = TaskOutcomeCollector.WithOutcomes(
+            context.Tx.State,
+            GetServices(context.Tx.State, deployment),
+            deployment with
+            {
+                KeptChanges = retained,
+            }
         );
+        RecordEnd(context.Tx, finished, state, DeploymentRelease.AppendKeptChanges(reason, retained), context.Now);
+    }
+
+    /// <summary>Ends a deployment without looking at its services.</summary>
+    public static void RecordEnd(
+        Transaction tx,
+        Deployment deployment,
+        DeploymentState state,
+        string? reason,
+        DateTimeOffset now
+    )
+    {
+        tx.Put(deployment with { State = state, Reason = reason, FinishedAt = now, AllowedActions = [] });
         var word = state.ToString().ToLowerInvariant();
-        context.Tx.AddEvent(
+        tx.AddEvent(
             new ClusterEvent(
-                context.Now,
+                now,
                 EventType.FromFinalState(state),
                 $"Deployment {deployment.Id.Value.Shown} of {deployment.Stack} {word}{(reason is null ? "." : $": {reason}")}"
             )

@@ -35,7 +35,7 @@ internal static class ServiceReconciler
 
         PreStartReconciler.Apply(context, service);
         if (service.IsRemoved)
-            RemoveWhenEmpty(context, service);
+            context.Tx.RemoveWhenEmpty(service);
     }
 
     private static void Reconcile(ReconcileContext context, Service service)
@@ -317,18 +317,5 @@ internal static class ServiceReconciler
                 $"{task.Name} is in a crash loop: it was restarted {restart.RestartCount} times in a row. {last.Observed.Reason}"
             );
         return task;
-    }
-
-    private static void RemoveWhenEmpty(ReconcileContext context, Service service)
-    {
-        var tx = context.Tx;
-        if (tx.State.GetTasks(service.Id).Any())
-            return;
-        foreach (var run in tx.State.GetRuns(service.Id).ToList())
-            tx.Remove(run);
-        foreach (var revision in tx.State.GetRevisions(service.Id).ToList())
-            tx.Remove(revision);
-        HostFolderReconciler.Retain(tx, service);
-        tx.Remove(service.Id);
     }
 }

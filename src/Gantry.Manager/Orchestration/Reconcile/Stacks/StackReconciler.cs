@@ -75,7 +75,8 @@ internal static class StackReconciler
     /// <param name="left">The services of the stack that have not been marked to stop yet.</param>
     private static List<Service> GetNextToStop(Snapshot state, Stack stack, List<Service> left)
     {
-        if (left.Count == 0)
+        // The dependencies of a failed stack may be the cause of its failure.
+        if (left.Count == 0 || stack.Failure is not null)
             return left;
         var running = state
             .GetServices(stack.Name)
