@@ -26,7 +26,9 @@ internal static class PreDeployJobBuilder
             }
 
             var name = PreDeployJob.GetName(service.Name);
-            if (!names.Add(name))
+            if (names.Add(name))
+                all.Add(BuildJob(service, name, command));
+            else
                 declarations[service.Name]
                     .Value.ReportError(
                         "conflict",
@@ -39,7 +41,6 @@ internal static class PreDeployJobBuilder
                     DependsOn = [.. service.DependsOn, new Dependency(name, DependencyCondition.CompletedSuccessfully)],
                 }
             );
-            all.Add(BuildJob(service, name, command));
         }
 
         return [.. all.OrderBy(s => s.Name, StringComparer.Ordinal)];
