@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Reconcile.Releases;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
@@ -40,7 +41,7 @@ internal static class DependentServiceRestarter
 
             // A sidecar is replaced with each task that it runs beside.
             isRestarted |=
-                dependency.Restart
+                RestartsWith(context.Tx.State, service, dependency)
                 && service.Spec.Container.SidecarOf != dependency.Service
                 && known.TryGetValue(dependency.Service, out var followed)
                 && followed != other.Revision;
@@ -88,13 +89,19 @@ internal static class DependentServiceRestarter
         context.Tx.Put(restarted with { Rollback = rollback with { ToRevision = restarted.Revision } });
     }
 
-    // Compose refuses circular dependencies, so this ends.
+    // After the rollback of one service, two may depend on each other. They would restart each other without end.
+    private static bool RestartsWith(Snapshot state, Service service, Dependency dependency) =>
+        dependency.Restart
+        && !DependencyFinder
+            .FindAll(dependency.Service, name => state.FindService(service.Stack, name)?.Spec)
+            .Contains(service.Name);
+
     private static int GetDependencyDepth(Snapshot state, Service service, Dictionary<ServiceId, int> depths)
     {
         if (depths.TryGetValue(service.Id, out var known))
             return known;
         return depths[service.Id] = service
-            .Spec.DependsOn.Where(d => d.Restart)
+            .Spec.DependsOn.Where(d => RestartsWith(state, service, d))
             .Select(d =>
                 state.FindService(service.Stack, d.Service) is { } other
                     ? 1 + GetDependencyDepth(state, other, depths)
