@@ -17,6 +17,9 @@ internal sealed partial class StateStore : IAsyncDisposable
 
     private static readonly TimeSpan ResolveInterval = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>Loops retry every second. Without a newer failure, nothing is known to fail any more.</summary>
+    private static readonly TimeSpan WriteFailureLifetime = TimeSpan.FromSeconds(10);
+
     private readonly IStateBackend _backend;
     private readonly TimeProvider _time;
     private readonly ILogger<StateStore> _log;
@@ -37,6 +40,7 @@ internal sealed partial class StateStore : IAsyncDisposable
     private volatile bool _isClosing;
     private volatile bool _isClosed;
     private volatile string? _outage;
+    private volatile WriteFailure? _writeFailure;
 
     private StateStore(IStateBackend backend, Snapshot loaded, TimeProvider time, ILogger<StateStore> log)
     {
@@ -54,6 +58,15 @@ internal sealed partial class StateStore : IAsyncDisposable
 
     /// <summary>Why all changes are refused for now; null if they are not.</summary>
     public string? Outage => _outage;
+
+    /// <summary>The <see cref="Outage"/>, or else why the last commit has just failed; otherwise null.</summary>
+    public string? WriteProblem =>
+        _outage
+        ?? (
+            _writeFailure is { } last && _time.GetElapsedTime(last.Timestamp) < WriteFailureLifetime
+                ? last.Message
+                : null
+        );
 
     /// <summary>Completes, with the reason, when a commit finds that another process has taken over the backend.</summary>
     public Task<string> Lost => _lost.Task;
@@ -378,6 +391,7 @@ internal sealed partial class StateStore : IAsyncDisposable
                 Failpoint.Hit("store.before-commit");
                 var start = _time.GetTimestamp();
                 await _backend.CommitAsync(group.ToBatch());
+                _writeFailure = null;
                 ManagerMetrics.CommitDuration.Record(_time.GetElapsedTime(start).TotalSeconds);
                 Failpoint.Hit("store.after-commit");
                 Publish(group);
@@ -394,6 +408,7 @@ internal sealed partial class StateStore : IAsyncDisposable
         catch (Exception ex)
         {
             RecordIfLost(ex);
+            _writeFailure = new WriteFailure(ex.Message, _time.GetTimestamp());
 
             // Last resort of the loop: the failure is reported to the callers of this group, and the next group may
             // succeed.
@@ -462,4 +477,6 @@ internal sealed partial class StateStore : IAsyncDisposable
 
     [LoggerMessage(LogLevel.Debug, "The {Key} was changed by another transaction; retrying (attempt {Attempt})")]
     private partial void LogAgain(StoredObjectKey key, int attempt);
+
+    private sealed record WriteFailure(string Message, long Timestamp);
 }

@@ -31,6 +31,7 @@ public static class ConditionType
     public const string ServiceDegraded = "service_degraded";
     public const string SourceUnreachable = "source_unreachable";
     public const string StandbyBehind = "standby_behind";
+    public const string StoreUnwritable = "store_unwritable";
     public const string TasksRejected = "tasks_rejected";
     public const string VolumeUnavailable = "volume_unavailable";
 }

@@ -55,7 +55,11 @@ internal sealed partial class ManagerHost(NodeContext node) : IAsyncDisposable
         _isListening = true;
         node.Worker.ServeControl = Router.ServeControlAsync;
         _components = new ComponentGroup(
-            [.. node.Platform.Process.CreateApiClients(), new QuorumLossNotifier(node, Router)],
+            [
+                .. node.Platform.Process.CreateApiClients(),
+                new QuorumLossNotifier(node, Router),
+                new StoreFailureNotifier(node, Router),
+            ],
             [],
             node.Time,
             node.Logs,

@@ -99,6 +99,8 @@ internal sealed partial class ManagerTerm : IAsyncDisposable
                             Address = node.Settings.ManagerAddress,
                             PeerUrl = node.Settings.PeerUrl,
                             FindEtcdBinary = node.FindEtcd,
+                            FindStoreProblem = () =>
+                                ServerSelfChecks.FindStoreProblem(local.IsReadOnly ? null : store, node.DataDirectory),
                             FindLoopProblem = node.Worker.Failures.FindProblem,
                             HasExternalEtcd = node.Settings.Etcd is not null,
                         }

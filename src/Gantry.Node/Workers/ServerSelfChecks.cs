@@ -22,7 +22,7 @@ internal static class ServerSelfChecks
     ) =>
         [
             new("data directory", FindDiskProblem(dataDirectory)),
-            .. store.Outage is { } outage ? [new("store", outage)] : Array.Empty<ServerSelfCheckResult>(),
+            .. store.WriteProblem is { } problem ? [new("store", problem)] : Array.Empty<ServerSelfCheckResult>(),
             .. worker is null
                 ? []
                 : CheckWorker(worker, store.Current.Find(worker.Identity.Id) is { State: not NodeState.Unknown }),
@@ -59,6 +59,11 @@ internal static class ServerSelfChecks
             new("engine", worker.Engine.Problem),
             new("published ports", worker.Routes.Problem),
         ];
+
+    /// <summary>Returns why a manager cannot save changes; null if it can.</summary>
+    /// <param name="store">Null if it does not lead.</param>
+    public static string? FindStoreProblem(StateStore? store, string dataDirectory) =>
+        FindDiskProblem(dataDirectory) ?? store?.WriteProblem;
 
     private static ServerSelfCheckResult[] CheckWorker(WorkerComponents worker, bool hasConnected) =>
         [

@@ -26,6 +26,7 @@ internal sealed class ConditionReader(
             )
             {
                 StartedAt = managers.StartedAt,
+                StoreProblem = local.FindStoreProblem(),
                 LoopProblem = local.FindLoopProblem(),
                 ClockLeadsSince = clock.LeadsSince,
                 FindUnhealthySince = managers.FindUnhealthySince,

@@ -34,7 +34,8 @@ internal sealed class ConditionRoutes(StateStore store, ConditionReader conditio
                 || condition.Type
                     is ConditionType.QuorumLost
                         or ConditionType.RestorePending
-                        or ConditionType.SecretsLocked;
+                        or ConditionType.SecretsLocked
+                        or ConditionType.StoreUnwritable;
 
     private ListResponse<Condition> List(Snapshot state, Caller caller) =>
         new(conditions.Read(state).FindAll(condition => MaySee(caller, condition)), $"{state.Revision}");

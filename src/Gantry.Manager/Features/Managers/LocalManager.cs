@@ -43,4 +43,7 @@ internal sealed record LocalManager
 
     /// <summary>Returns which loops of this process keep failing; null if none does.</summary>
     public Func<string?> FindLoopProblem { get; init; } = static () => null;
+
+    /// <summary>Returns why it cannot save changes; null if it can.</summary>
+    public Func<string?> FindStoreProblem { get; init; } = static () => null;
 }

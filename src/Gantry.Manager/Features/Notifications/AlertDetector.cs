@@ -120,6 +120,9 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         {
             ConditionType.NodeDown => ToNodeAlert(state.FindNode(condition.Subject)!, alert),
 
+            // It cannot be queued, so the node sends it directly.
+            ConditionType.StoreUnwritable => null,
+
             // An exception can quote any value of the stack.
             ConditionType.ReconcileFailed => new(
                 alert with

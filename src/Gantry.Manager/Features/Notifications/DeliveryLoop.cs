@@ -60,7 +60,7 @@ internal sealed class DeliveryLoop(
 
     private async Task StartAsync(NotificationChannel channel, CancellationToken ct)
     {
-        // If the last result could not be stored, the loop reports that and pauses.
+        // If the last attempt has thrown, the loop reports that and pauses.
         if (_attempts.Remove(channel.Name, out var last))
             await last.Task;
         _attempts[channel.Name] = (DeliverAsync(channel.Name, ct), Time.GetUtcNow());
@@ -77,9 +77,31 @@ internal sealed class DeliveryLoop(
             if (message is null && channel.Type != ChannelTarget.Heartbeat)
                 return;
             var result = await new NotificationSender(cipher, Time).SendAsync(channel, message, ct);
-            await Store.UpdateAsync(tx => RecordResult(tx, channel, message, result, Time.GetUtcNow()), ct);
+            await SaveResultAsync(channel, message, result, ct);
             if (!result.IsAccepted || channel.Queue.Count <= 1)
                 return;
+        }
+    }
+
+    // Starting over would send the message again every second, for as long as the disk is full.
+    private async Task SaveResultAsync(
+        NotificationChannel channel,
+        Notification? message,
+        DeliveryResult result,
+        CancellationToken ct
+    )
+    {
+        while (true)
+        {
+            try
+            {
+                await Store.UpdateAsync(tx => RecordResult(tx, channel, message, result, Time.GetUtcNow()), ct);
+                return;
+            }
+            catch (StoreUnavailableException)
+            {
+                await Task.Delay(BusyInterval, Time, ct);
+            }
         }
     }
 

@@ -9,6 +9,8 @@ namespace Gantry.Manager.Orchestration.Planning.Conditions;
 /// <summary>Derives everything that is wrong in a cluster, causes before their effects. Pure. See decision 0056.</summary>
 internal static class ClusterConditions
 {
+    public const string StoreFix = "Check the manager with 'gantry health'. If its disk is full, free some space.";
+
     private static readonly TimeSpan CertificateWarning = TimeSpan.FromDays(14);
 
     public static List<Condition> Derive(Snapshot state, ManagerObservations seen) =>
@@ -38,6 +40,14 @@ internal static class ClusterConditions
                 "This manager has no leader, so all that it shows may be out of date.",
                 "Start or reconnect the other managers. If they are lost for good, run 'gantry cluster recover' on this one.",
                 seen.LeaderLostAt
+            );
+        if (seen.StoreProblem is { } store)
+            yield return Create(
+                ConditionType.StoreUnwritable,
+                ConditionReason.StoreProblem,
+                $"No task is replaced, and all that is shown may be out of date. {store}",
+                StoreFix,
+                since: null
             );
         if (state.Settings is { IsRestoring: true, Restore: { } restore })
             yield return Create(
@@ -150,6 +160,9 @@ internal sealed record ManagerObservations(
 {
     /// <summary>Which of its loops keep failing; null if none does.</summary>
     public string? LoopProblem { get; init; }
+
+    /// <summary>Why it cannot save changes; null if it can.</summary>
+    public string? StoreProblem { get; init; }
 
     /// <summary>When it began to lead.</summary>
     public DateTimeOffset? StartedAt { get; init; }
