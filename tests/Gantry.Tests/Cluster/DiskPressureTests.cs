@@ -61,20 +61,23 @@ public sealed class DiskPressureTests
     }
 
     [Fact]
-    public async Task A_disk_that_is_suddenly_full_is_notified_once_and_resolved()
+    public async Task A_disk_that_is_suddenly_full_is_notified_once_and_stops_the_heartbeat()
     {
         await using var disk = await Ext4Disk.MountAsync(mebibytes: 64);
         await using var cluster = await StartAsync(disk);
         await using var alerts = await AlertReceiver.StartAsync(cluster);
+        await alerts.AddHeartbeatAsync(cluster);
 
         disk.Fill();
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(130));
 
         Assert.Equal(["store_unwritable one"], alerts.Keys);
+        Assert.Equal(1, alerts.Heartbeats);
         Assert.Contains("store_unwritable cluster StoreProblem", await cluster.ListConditionsAsync());
         disk.Free();
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(80));
         Assert.Equal(["store_unwritable one", "over store_unwritable one"], alerts.Keys);
+        Assert.True(alerts.Heartbeats > 1);
     }
 
     private static async Task<TestCluster> StartAsync(Ext4Disk disk)

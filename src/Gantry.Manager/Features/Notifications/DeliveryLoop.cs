@@ -17,10 +17,14 @@ internal sealed class DeliveryLoop(
     StateStore store,
     DataKeyCipher cipher,
     LocalManager local,
+    AlertLoop alerts,
     TimeProvider time,
     ILogger<DeliveryLoop> log
 ) : SnapshotLoop(store, time, log)
 {
+    /// <summary>About half a minute of retries, so that the restart of a receiver costs no heartbeat.</summary>
+    private const int MaxFailures = 5;
+
     private static readonly TimeSpan HeartbeatInterval = TimeSpan.FromMinutes(1);
     private static readonly Backoff RetryBackoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromMinutes(5));
     private static readonly TimeSpan BusyInterval = TimeSpan.FromSeconds(1);
@@ -76,11 +80,28 @@ internal sealed class DeliveryLoop(
             var message = channel.Queue is [var first, ..] ? first : null;
             if (message is null && channel.Type != ChannelTarget.Heartbeat)
                 return;
-            var result = await new NotificationSender(cipher, Time).SendAsync(channel, message, ct);
+            var result =
+                message is null && FindAlertProblem() is { } problem
+                    ? new DeliveryResult(IsAccepted: false, $"The heartbeat is withheld, because {problem}.")
+                    : await new NotificationSender(cipher, Time).SendAsync(channel, message, ct);
             await SaveResultAsync(channel, message, result, ct);
             if (!result.IsAccepted || channel.Queue.Count <= 1)
                 return;
         }
+    }
+
+    /// <summary>Returns why an alert would not arrive now. A heartbeat promises that it would.</summary>
+    private string? FindAlertProblem()
+    {
+        if (local.FindStoreProblem() is not null)
+            return "the manager cannot save changes";
+        if (alerts.IsStuck)
+            return "the manager cannot check for problems";
+        return Store
+            .Current.GetAll<NotificationChannel>()
+            .Where(channel => channel is { Type: not ChannelTarget.Heartbeat, Failures: > MaxFailures })
+            .Select(channel => $"channel {channel.Name} does not accept its messages")
+            .FirstOrDefault();
     }
 
     // Starting over would send the message again every second, for as long as the disk is full.

@@ -10,7 +10,8 @@ internal static class NotificationsFeature
     public static IServiceCollection AddNotifications(this IServiceCollection services) =>
         services
             .AddSingleton<ChannelOperations>()
-            .AddSingleton<LeaderLoop, AlertLoop>()
+            .AddSingleton<AlertLoop>()
+            .AddSingleton<LeaderLoop>(provider => provider.GetRequiredService<AlertLoop>())
             .AddSingleton<LeaderLoop, DeliveryLoop>()
             .AddSingleton<IApiRoutes, NotificationRoutes>()
             .AddSingleton<IApiRoutes, SilenceRoutes>();

@@ -20,11 +20,21 @@ internal sealed class AlertReceiver : IAsyncDisposable
         builder.WebHost.UseKestrelCore().ConfigureKestrel(kestrel => kestrel.Listen(IPAddress.Loopback, port: 0));
         _app = builder.Build();
         _app.Run(async http =>
-            _received.Enqueue(
-                (await http.Request.ReadFromJsonAsync(ApiJsonContext.Default.Notification, http.RequestAborted))!
-            )
-        );
+        {
+            if (HttpMethods.IsGet(http.Request.Method))
+                Heartbeats++;
+            else if (RefusesMessages)
+                http.Response.StatusCode = StatusCodes.Status503ServiceUnavailable;
+            else
+                _received.Enqueue(
+                    (await http.Request.ReadFromJsonAsync(ApiJsonContext.Default.Notification, http.RequestAborted))!
+                );
+        });
     }
+
+    public int Heartbeats { get; private set; }
+
+    public bool RefusesMessages { get; set; }
 
     /// <summary>Without the repetitions that delivery allows.</summary>
     public List<Notification> Messages => [.. _received.DistinctBy(message => message.Id)];
@@ -48,6 +58,13 @@ internal sealed class AlertReceiver : IAsyncDisposable
         await receiver._app.StartAsync(TestContext.Current.CancellationToken);
         await cluster.RunAsync($"notification add ops {receiver._app.Urls.Single()}");
         return receiver;
+    }
+
+    /// <summary>Adds a heartbeat channel, and waits for its first request.</summary>
+    public async Task AddHeartbeatAsync(TestCluster cluster)
+    {
+        await cluster.RunAsync($"notification add pulse {_app.Urls.Single()} --type heartbeat");
+        await cluster.AdvanceUntilAsync(() => Heartbeats > 0);
     }
 
     public ValueTask DisposeAsync() => _app.DisposeAsync();
