@@ -25,7 +25,7 @@ internal sealed partial class StoreOpener(ServerSettings settings, TimeProvider 
         var marker = EtcdStoreMarker.Read(settings.DataDirectory);
         if (settings.Etcd is not { } etcd)
             return marker is null
-                ? await OpenAsync(new SqliteBackend(settings.StorePath), ct)
+                ? await OpenAsync(new SqliteBackend(settings.StorePath, new ReserveFile(settings.StorePath, time)), ct)
                 : throw new StoreOpenException(
                     $"The store of {settings.DataDirectory} is in etcd. Start the server with --etcd-endpoints. To return to SQLite, restore a new backup without that option."
                 );
@@ -85,12 +85,15 @@ internal sealed partial class StoreOpener(ServerSettings settings, TimeProvider 
     }
 
     /// <summary>Moves the SQLite database away, so that nothing opens it by mistake.</summary>
-    public void SetDatabaseAside(EtcdStoreMarker marker) =>
+    public void SetDatabaseAside(EtcdStoreMarker marker)
+    {
+        File.Delete(settings.StorePath + ReserveFile.Extension);
         DataDirectoryRestorer.MoveFiles(
             settings.DataDirectory,
             Path.Combine(settings.DataDirectory, $"before-etcd-{marker.Epoch}"),
             DataDirectoryRestorer.StoreFiles
         );
+    }
 
     private static HashSet<string> ListValues(Snapshot state) =>
         [.. StoredState.FromSnapshot(state).Objects.Select(stored => StableHash.ComputeSha256Hex(stored.Bytes))];

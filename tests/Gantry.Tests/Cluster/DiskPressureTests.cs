@@ -80,6 +80,29 @@ public sealed class DiskPressureTests
         Assert.True(alerts.Heartbeats > 1);
     }
 
+    [Fact]
+    public async Task A_stack_that_takes_every_free_block_can_be_removed_and_the_reserve_returns()
+    {
+        await using var disk = await Ext4Disk.MountAsync(mebibytes: 64);
+        await using var cluster = await StartAsync(disk);
+        await cluster.DeployAsync("noisy", "services: {web: {image: 'sim:stops-after-5s'}}");
+        var reserve = $"{cluster["one"].Settings.StorePath}.reserve";
+        var size = new FileInfo(reserve).Length;
+        cluster.Stepped += Fill;
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(90));
+
+        var refused = await cluster.TryRunAsync("service scale noisy_web=2");
+        Assert.Contains("is full", refused.Error, StringComparison.Ordinal);
+        await cluster.RunAsync("stack rm noisy --yes");
+
+        Assert.Empty(cluster["one"].Engine.ListContainers());
+        cluster.Stepped -= Fill;
+        disk.Free();
+        await cluster.AdvanceUntilAsync(() => new FileInfo(reserve).Length == size);
+
+        void Fill() => disk.Fill();
+    }
+
     private static async Task<TestCluster> StartAsync(Ext4Disk disk)
     {
         var cluster = await TestCluster.StartAsync();

@@ -6,7 +6,8 @@ namespace Gantry.Manager.State.Sqlite;
 
 /// <summary>Stores the cluster's state in one SQLite file, for one manager.</summary>
 /// <param name="path">The database file; its folder is created if missing.</param>
-internal sealed class SqliteBackend(string path) : IStateBackend
+/// <param name="reserve">Null for a database that no manager runs on.</param>
+internal sealed class SqliteBackend(string path, ReserveFile? reserve = null) : IStateBackend
 {
     private readonly DedicatedThread _writing = new("gantry-store-writer");
     private readonly DedicatedThread _background = new("gantry-store-background");
@@ -43,8 +44,9 @@ internal sealed class SqliteBackend(string path) : IStateBackend
     public Task CommitAsync(WriteBatch batch) =>
         _writing.RunAsync(() =>
         {
-            if (GetWriter().Commit(batch))
+            if (Commit(batch))
                 _checkpoint = _background.RunAsync(() => GetReader().Checkpoint());
+            reserve?.Refill(batch);
             return true;
         });
 
@@ -92,6 +94,23 @@ internal sealed class SqliteBackend(string path) : IStateBackend
         _writer ??= StoreWriter.Open(File, _objects);
         _writing.RunWhenIdle(_writer.ReleaseCache);
         return _writer;
+    }
+
+    /// <inheritdoc cref="StoreWriter.Commit"/>
+    private bool Commit(WriteBatch batch)
+    {
+        while (true)
+        {
+            try
+            {
+                return GetWriter().Commit(batch);
+            }
+            catch (StoreUnavailableException ex) when (ex.Reason == StoreFailureReason.Full)
+            {
+                if (reserve?.TryRelease(batch) is not true)
+                    throw;
+            }
+        }
     }
 
     private StoredState Load()

@@ -15,6 +15,9 @@ internal sealed class StoreWriter : IDisposable
 
     private const int PageBytes = 4_096;
 
+    // SQLITE_IOERR_SHMSIZE: a full disk has this code if the index of the log cannot grow.
+    private const int IndexCannotGrow = 4_874;
+
     private readonly DatabaseFile _file;
     private readonly SqliteConnection _database;
     private readonly SqliteCommand _advance;
@@ -114,7 +117,8 @@ internal sealed class StoreWriter : IDisposable
         {
             return work();
         }
-        catch (SqliteException ex) when (ex.SqliteErrorCode == raw.SQLITE_FULL)
+        catch (SqliteException ex)
+            when (ex.SqliteErrorCode == raw.SQLITE_FULL || ex.SqliteExtendedErrorCode == IndexCannotGrow)
         {
             throw new StoreUnavailableException(
                 StoreFailureReason.Full,

@@ -4,10 +4,13 @@ namespace Gantry.Tests.Cluster.Simulation;
 internal sealed class FolderSnapshot(string folder)
 {
     // Lock files are empty, and cannot be opened while they are held. Nor can the scratch files that a start deletes.
+    // The reserve has no content.
     private readonly List<(string Path, UnixFileMode Mode, byte[]? Content)> _entries =
     [
         .. from path in Directory.EnumerateFileSystemEntries(folder, "*", SearchOption.AllDirectories).Prepend(folder)
-        where Path.GetExtension(path) != ".lock" && !path.Contains("/restic-work/", StringComparison.Ordinal)
+        where
+            Path.GetExtension(path) is not (".lock" or ".reserve")
+            && !path.Contains("/restic-work/", StringComparison.Ordinal)
         select (
             Path.GetRelativePath(folder, path),
             File.GetUnixFileMode(path),

@@ -9,7 +9,8 @@ namespace Gantry.Manager.Orchestration.Planning.Conditions;
 /// <summary>Derives everything that is wrong in a cluster, causes before their effects. Pure. See decision 0056.</summary>
 internal static class ClusterConditions
 {
-    public const string StoreFix = "Check the manager with 'gantry health'. If its disk is full, free some space.";
+    public const string StoreFix =
+        "Check the manager with 'gantry health'. If its disk is full, free some space, or remove the stack that fills it.";
 
     private static readonly TimeSpan CertificateWarning = TimeSpan.FromDays(14);
 
