@@ -6,6 +6,9 @@ namespace Gantry.Manager.State;
 /// <summary>Stores services, and creates a new revision when their containers would change.</summary>
 internal static class ServiceRevisionExtensions
 {
+    /// <summary>Stacks for previews come and go under new names, so a node keeps only the newest entries.</summary>
+    private const int MaxFoldersPerNode = 100;
+
     extension(Transaction tx)
     {
         /// <summary>
@@ -49,8 +52,20 @@ internal static class ServiceRevisionExtensions
                 tx.Remove(run);
             foreach (var revision in tx.State.GetRevisions(service.Id).ToList())
                 tx.Remove(revision);
-            HostFolderReconciler.Retain(tx, service);
+            RetainHostFolders(tx, service);
             tx.Remove(service.Id);
+        }
+    }
+
+    /// <summary>Lets a node remember the folders of a service's first slot when the service is deleted.</summary>
+    private static void RetainHostFolders(Transaction tx, Service service)
+    {
+        foreach (var folder in (service.HostFolders ?? []).Where(folder => folder is { Slot: 1, LeftAt: null }))
+        {
+            if (tx.State.Find(folder.Node) is not { } node)
+                continue;
+            var earlier = (node.RetainedFolders ?? []).TakeLast(MaxFoldersPerNode - 1);
+            tx.Put(node with { RetainedFolders = [.. earlier, new(service.Stack, service.Name, folder)] });
         }
     }
 

@@ -9,9 +9,6 @@ namespace Gantry.Manager.Orchestration.Reconcile;
 /// <summary>Records on which nodes the slots of a service have their host folders, and which they have left. Idempotent.</summary>
 internal static class HostFolderReconciler
 {
-    /// <summary>Stacks for previews come and go under new names, so a node keeps only the newest entries.</summary>
-    private const int MaxRetainedPerNode = 100;
-
     /// <returns>The service as stored afterwards.</returns>
     public static Service Apply(ReconcileContext context, Service service)
     {
@@ -28,18 +25,6 @@ internal static class HostFolderReconciler
         service = service with { HostFolders = next.Count == 0 ? null : next };
         context.Tx.Put(service);
         return service;
-    }
-
-    /// <summary>Lets a node remember the folders of a service's first slot when the service is deleted.</summary>
-    public static void Retain(Transaction tx, Service service)
-    {
-        foreach (var folder in (service.HostFolders ?? []).Where(folder => folder is { Slot: 1, LeftAt: null }))
-        {
-            if (tx.State.Find(folder.Node) is not { } node)
-                continue;
-            var earlier = (node.RetainedFolders ?? []).TakeLast(MaxRetainedPerNode - 1);
-            tx.Put(node with { RetainedFolders = [.. earlier, new(service.Stack, service.Name, folder)] });
-        }
     }
 
     // Commands run where their service has its folders.
