@@ -343,6 +343,7 @@ internal sealed record NodeAssignments(
             {
                 WaitsAtBoot =
                     assigned.StopAfter is not null || state.GetUses(task).Any(use => use.Volume.Standby is not null),
+                OwnsHostFolders = HostFolderRules.OwnsAll(state, service, task, assigned.Container),
                 MayServeWhileUnhealthy = QuorumGroup.Find(state, service).Count == 0,
                 DependsOn = service.FileSpec.DependsOn is [_, ..] dependencies ? dependencies : null,
             },

@@ -19,10 +19,10 @@ internal sealed class RestartPreparer(TaskRunnerContext context)
         // The task of a global service is never replaced on another node.
         if (task.Slot == 0)
             return false;
-        // Any folder of the host may be on a network file system.
-        return task.Container.Mounts.Any(m =>
-                m is { Type: MountType.Bind, ReadOnly: false } && Path.GetExtension(m.Source) != ".sock"
-            )
+        var writesToHost = task.Container.Mounts.Any(m =>
+            m is { Type: MountType.Bind, ReadOnly: false } && Path.GetExtension(m.Source) != ".sock"
+        );
+        return (writesToHost && task.RestartRules is not { OwnsHostFolders: true })
             || (await ListVolumesAsync(task, mount => mount.Writable, ct)).Any(volume =>
                 volume is not { Driver: "local", Options.Count: 0 }
             );

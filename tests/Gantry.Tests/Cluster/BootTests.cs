@@ -14,7 +14,7 @@ public sealed class BootTests
         services:
           web: {image: 'sim:runs', ports: ['8080:80'], depends_on: {db: {condition: service_healthy}}, {{{OnTwo}}} }
           db: {image: 'sim:healthy-after-3s', volumes: ['data:/d'], {{{OnTwo}}} }
-          cache: {image: 'sim:runs', {{{OnTwo}}} }
+          cache: {image: 'sim:runs', volumes: ['/srv/cache:/d'], {{{OnTwo}}} }
         volumes: {data: {}}
         """;
 
@@ -69,6 +69,7 @@ public sealed class BootTests
     [Theory]
     [InlineData("volumes: ['data:/d'], x-gantry: {standby: {interval: 1h}}")]
     [InlineData("volumes: ['shared:/d']")]
+    [InlineData("volumes: ['/srv/db:/d'], x-gantry: {shared_folders: [/srv/db]}")]
     [InlineData("x-gantry: {node_loss: {stop_after: 1h}}")]
     [InlineData("restart: on-failure, deploy: {mode: replicated-job}")]
     public async Task What_may_run_elsewhere_by_now_waits_for_a_manager(string keys)

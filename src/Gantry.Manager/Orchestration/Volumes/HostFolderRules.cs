@@ -13,6 +13,15 @@ internal static partial class HostFolderRules
     public static bool KeepsOnNode(Snapshot state, ServiceTask task) =>
         state.Find(task.ServiceId) is { } service && FindPin(state, service) is { } pin && pin.Node == task.NodeId;
 
+    /// <summary>Whether each writable host folder of the task is known to be local, and the task cannot move away from them.</summary>
+    public static bool OwnsAll(Snapshot state, Service service, ServiceTask task, ContainerSpec container) =>
+        HostPaths
+            .GetWritable(container)
+            .All(path =>
+                GetMounted(state, service).Any(folder => folder.Path == path && folder.Node == task.NodeId)
+                && (KeepsOnNode(state, task) || ParseNamedNodes(service.Spec).Any(named => named.IsRequired))
+            );
+
     /// <returns>The folder whose node is the only one on which the service may run; null if there is none.</returns>
     public static HostFolder? FindPin(Snapshot state, Service service) =>
         GetHomes(state, GetOwner(state, service), slot: 1).LastOrDefault(home => home.IsPin).Folder;
