@@ -78,11 +78,11 @@ public sealed class NodeFailureTests
     }
 
     [Theory]
-    [InlineData(true, 3)]
-    [InlineData(false, 2)]
-    public async Task A_restart_of_an_engine_replaces_only_the_containers_that_it_has_stopped(
+    [InlineData(true, 0)]
+    [InlineData(false, 1)]
+    public async Task A_restart_of_an_engine_restarts_only_the_containers_that_it_has_stopped(
         bool keepsContainers,
-        int kept
+        int restarted
     )
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3);
@@ -92,8 +92,8 @@ public sealed class NodeFailureTests
         await cluster["two"].RestartEngineAsync(keepsContainers);
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
 
-        Assert.Equal(3, cluster.RunningContainers().Count);
-        Assert.Equal(kept, cluster.RunningContainers().Count(container => before.Contains(container.Id)));
+        Assert.Equal(before, cluster.ListContainerIds());
+        Assert.Equal(3 + restarted, cluster.History.Count(container => container.IsRunning));
     }
 
     [Theory]

@@ -110,10 +110,11 @@ public sealed class RestartDecisionTests
     [Theory]
     [InlineData(9, 0, 1, 1)]
     [InlineData(10, 0, 0, 1)]
-    [InlineData(59, 3, 8, 4)]
+    [InlineData(9, 3, 8, 4)]
+    [InlineData(59, 3, 0, 4)]
     [InlineData(60, 3, 0, 1)]
     [InlineData(60, 1_000, 0, 1)]
-    public void Ten_seconds_of_uptime_skip_the_first_delay_and_a_minute_resets_the_backoff(
+    public void Ten_seconds_of_uptime_skip_the_delay_and_a_minute_resets_the_backoff(
         int served,
         int restartsSoFar,
         int seconds,
