@@ -33,10 +33,12 @@ internal sealed class ContainerAddressAllocator(IEngine engine)
         CancellationToken ct
     )
     {
+        // A container with a MAC address cannot be given its address again at a restart.
+        var mustChoose = (reserved, task.Container.MacAddress, attachment.MacAddress) is not ([], null, null);
         if (
             network.Spec.External
-            || (network, task.NeedsExclusiveStorage, reserved)
-                is ({ FixedAddresses: [], Blocks: [], Ipv6Subnet: null }, false, [])
+            || (network, task.NeedsExclusiveStorage, mustChoose)
+                is ({ FixedAddresses: [], Blocks: [], Ipv6Subnet: null }, false, false)
         )
             return attachment;
         var containers = await engine.Containers.ListAsync(EngineObjectFilter.None, all: true, ct);
@@ -55,18 +57,18 @@ internal sealed class ContainerAddressAllocator(IEngine engine)
         {
             Ipv4Address = attachment.Ipv4Address
                 ?? (task.NeedsExclusiveStorage ? _slots.Select(task, network, containers) : null)
-                ?? AllocateIpv4(network, taken, reserved.Count > 0),
+                ?? AllocateIpv4(network, taken, mustChoose),
             Ipv6Address = attachment.Ipv6Address ?? await AllocateIpv6Async(network, taken, ct),
         };
     }
 
-    private string? AllocateIpv4(AssignedNetwork network, List<IPAddress> taken, bool hasReserved)
+    private string? AllocateIpv4(AssignedNetwork network, List<IPAddress> taken, bool mustChoose)
     {
         var ipam = network.Spec.Addresses;
         return network switch
         {
-            // The engine would choose the reserved address. It fills the lower half first, so it will not want this one.
-            { Subnet: { } subnet, Blocks: [], FixedAddresses: [] } when hasReserved => FindFreeAddress(
+            // The engine fills the lower half first, so it will not want this one.
+            { Subnet: { } subnet, Blocks: [], FixedAddresses: [] } when mustChoose => FindFreeAddress(
                 subnet,
                 [GetUpperHalf(ipam?.IpRange ?? subnet)],
                 ipam,

@@ -111,7 +111,11 @@ internal sealed class RestartPreparer(TaskRunnerContext context)
     {
         if (container.NetworkSettings.Networks.TryGetValue(attachment.Network, out var endpoint))
         {
-            if (!addresses.Except([endpoint.Addresses?.Ipv4Address, endpoint.Addresses?.Ipv6Address]).Any())
+            // Engine 26 ignores the MAC address when it connects a stopped container. New ones with one have a fixed address.
+            if (
+                attachment.MacAddress is not null
+                || !addresses.Except([endpoint.Addresses?.Ipv4Address, endpoint.Addresses?.Ipv6Address]).Any()
+            )
                 return;
             await Engine.Networks.DisconnectAsync(attachment.Network, container.Id, force: false, ct);
         }
@@ -132,22 +136,11 @@ internal sealed class RestartPreparer(TaskRunnerContext context)
         }
     }
 
-    private async Task ConnectAsync(string container, NetworkAttachment attachment, CancellationToken ct)
-    {
-        try
-        {
-            await Engine.Networks.ConnectAsync(
-                attachment.Network,
-                container,
-                ContainerCreateRequestBuilder.BuildAdditionalEndpoint(attachment),
-                ct
-            );
-        }
-        catch (EngineException ex)
-            when (ex.Failure == EngineFailureReason.Unsupported && attachment.MacAddress is not null)
-        {
-            // Before API 1.44, the MAC address belongs to the container, which still has it.
-            await ConnectAsync(container, attachment with { MacAddress = null }, ct);
-        }
-    }
+    private Task ConnectAsync(string container, NetworkAttachment attachment, CancellationToken ct) =>
+        Engine.Networks.ConnectAsync(
+            attachment.Network,
+            container,
+            ContainerCreateRequestBuilder.BuildAdditionalEndpoint(attachment),
+            ct
+        );
 }
