@@ -94,7 +94,7 @@ internal sealed class WorkerComponents : IDisposable
         );
         var state = stateFiles.LoadRoutes();
         if (state is not null)
-            Routes.Restore(state);
+            Routes.Restore(state, state.AssumeMesh($"{Identity.Id}"));
 
         var firstId = MachineMemory.ResolveFirstId(machineFolder, settings.DataDirectory, Identity.Id);
         var meshName = GetMeshInterfaceName(firstId);

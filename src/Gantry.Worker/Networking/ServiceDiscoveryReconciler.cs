@@ -42,6 +42,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
     private IReadOnlyList<DnsClientContainer>? _clients;
     private IReadOnlyDictionary<string, ExternalNetworkSubnet>? _external;
     private AppliedMeshConfig? _mesh;
+    private AppliedMeshConfig? _assumedMesh;
     private volatile ServiceDiscoveryState? _state;
     private volatile string? _problem;
     private volatile bool _ownsRules;
@@ -79,7 +80,12 @@ internal sealed partial class ServiceDiscoveryReconciler(
     /// <summary>
     /// Loads the routes that the previous process stored, so that DNS works before the manager is reached.
     /// </summary>
-    public void Restore(ServiceDiscoveryState state) => Become(state, isNews: false);
+    /// <param name="assumedMesh">Lets the names of other nodes' containers resolve until the mesh is applied.</param>
+    public void Restore(ServiceDiscoveryState state, AppliedMeshConfig? assumedMesh = null)
+    {
+        _assumedMesh = assumedMesh;
+        Become(state, isNews: false);
+    }
 
     /// <summary>Gives the kernel the routes of <see cref="Restore"/>, because no manager will send newer ones soon.</summary>
     public void ApplyRestored()
@@ -159,9 +165,9 @@ internal sealed partial class ServiceDiscoveryReconciler(
     {
         lock (_lock)
         {
-            if (mesh == _mesh)
+            if (mesh == _mesh && _assumedMesh is null)
                 return;
-            _mesh = mesh;
+            (_mesh, _assumedMesh) = (mesh, null);
             if (_state is { } state)
                 Become(state, isNews: false);
         }
@@ -344,7 +350,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
     private void Become(ServiceDiscoveryState state, bool isNews)
     {
         _state = state;
-        dns.Names = state.BuildNameTable(_mesh);
+        dns.Names = state.BuildNameTable(_mesh ?? _assumedMesh);
         host.ServeDns(dns, state.Resolvers);
         _changed.Writer.TryWrite(true);
         if (isNews)

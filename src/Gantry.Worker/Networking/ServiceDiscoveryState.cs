@@ -47,6 +47,14 @@ internal sealed record ServiceDiscoveryState(
     public NameTable BuildNameTable(AppliedMeshConfig? mesh) =>
         new([.. Ranged.Select(n => ToDnsNetwork(n, Clients, mesh))], Clients);
 
+    /// <summary>Returns the mesh that the previous worker has left in the kernel; null if there is none.</summary>
+    /// <param name="node">The ID of this node.</param>
+    public AppliedMeshConfig? AssumeMesh(string node) =>
+        Mesh?.Nodes.FirstOrDefault(member => $"{member.Id}" == node) is { } self
+        && MeshConfig.Create(Mesh, self.Id, foreign: []) is { } config
+            ? new AppliedMeshConfig(config, Interface: "")
+            : null;
+
     /// <summary>The published ports, without the containers on nodes that cannot be reached.</summary>
     public IReadOnlyList<AssignedPortRoute> GetReachableRoutes(AppliedMeshConfig? mesh) =>
         [

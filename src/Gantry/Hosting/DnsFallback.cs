@@ -5,7 +5,6 @@ using Gantry.Host.Streams;
 using Gantry.Ingress.Hosting;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Networking;
-using Gantry.Worker.Networking.Mesh;
 using Gantry.Worker.StateFiles;
 using Microsoft.Extensions.Logging.Abstractions;
 
@@ -100,7 +99,7 @@ internal sealed class DnsFallback(string dataDirectory, string workerSocket, str
         );
         if (!File.Exists(Environment.ProcessPath) || files.LoadRoutes() is not { } state)
             return false;
-        dns.Names = state.BuildNameTable(FindMesh(state));
+        dns.Names = state.BuildNameTable(state.AssumeMesh(node));
         dns.Listen(state.Resolvers);
         if (dns.ExecuteTask is null)
             await dns.StartAsync(ct);
@@ -108,12 +107,6 @@ internal sealed class DnsFallback(string dataDirectory, string workerSocket, str
         var local = await IPGlobalProperties.GetIPGlobalProperties().GetUnicastAddressesAsync();
         return state.Resolvers.IntersectBy(local.Select(own => own.Address), resolver => resolver.Address).Any();
     }
-
-    private AppliedMeshConfig? FindMesh(ServiceDiscoveryState state) =>
-        state.Mesh?.Nodes.FirstOrDefault(member => $"{member.Id}" == node) is { } self
-        && MeshConfig.Create(state.Mesh, self.Id, foreign: []) is { } config
-            ? new AppliedMeshConfig(config, Interface: "")
-            : null;
 
     private async Task<bool> HasWorkerAsync(CancellationToken ct)
     {
