@@ -14,6 +14,9 @@ internal sealed record Step(StepKind Kind, int Node, int Choice, int Seconds)
     private const int StepsPerRun = 24;
     private static readonly int[] Pauses = [0, 1, 1, 2, 4, 10, 30];
 
+    /// <summary>Each takes minutes of virtual time, so only every fifth seed has these.</summary>
+    private static readonly StepKind[] OutageKinds = [StepKind.BootAlone, StepKind.LoseRegistry];
+
     /// <summary>restic takes real time, so only every fourth seed has these.</summary>
     public static StepKind[] DataKinds { get; } = [StepKind.BackUp, StepKind.FailOver];
 
@@ -27,8 +30,9 @@ internal sealed record Step(StepKind Kind, int Node, int Choice, int Seconds)
             StepKind.Deploy,
             StepKind.Heal,
             StepKind.Heal,
-            .. random.GetItems<StepKind>([.. Enum.GetValues<StepKind>().Except(DataKinds)], 7),
+            .. random.GetItems<StepKind>([.. Enum.GetValues<StepKind>().Except([.. DataKinds, .. OutageKinds])], 7),
             .. seed % 4 == 0 ? DataKinds : [],
+            .. seed % 5 == 1 ? OutageKinds : [],
         ];
         var preferred = random.Next(Nodes);
         return
