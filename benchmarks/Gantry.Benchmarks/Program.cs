@@ -38,7 +38,6 @@ Benchmark[] all =
     DatabaseUpdateSpeed.Benchmark,
     MassFailureLoss.Benchmark,
     ProjectFileSpeed.Benchmark,
-    OutageTable.Benchmark,
     GitSourceCost.Push,
     GitSourceCost.AtRest,
     PortForwardSpeed.Benchmark,
