@@ -264,5 +264,7 @@ internal sealed partial class DnsServer : BackgroundService
 /// <param name="ResolvConfPath">The file that lists the upstream resolvers; read again when it changes.</param>
 internal sealed record DnsSettings(IPEndPoint? Loopback, string ResolvConfPath)
 {
+    public const int StandardPort = 53;
+
     public static DnsSettings Default { get; } = new(new IPEndPoint(IPAddress.Loopback, 5300), "/etc/resolv.conf");
 }

@@ -9,7 +9,6 @@ internal sealed class DnsSocket : IDisposable
     private const int SolSocket = 1;
     private const int SoReuseAddr = 2;
     private const int SoReusePort = 15;
-    private const int DnsPort = 53;
     private const int SolIp = 0;
     private const int IpFreebind = 15;
     private const int TcpBacklog = 64;
@@ -72,7 +71,7 @@ internal sealed class DnsSocket : IDisposable
 
             // The worker and its fallback overlap on the addresses of containers. The UDP socket that was bound last gets all
             // queries. Another resolver on the port is still noticed, by TCP.
-            if (endpoint.Port == DnsPort && !IPAddress.IsLoopback(endpoint.Address))
+            if (endpoint.Port == DnsSettings.StandardPort && !IPAddress.IsLoopback(endpoint.Address))
             {
                 Set(udp, SolSocket, SoReuseAddr);
                 Set(tcp, SolSocket, SoReusePort);

@@ -5,8 +5,6 @@ namespace Gantry.Worker.Dns;
 /// <summary>Reads the host's resolvers from resolv.conf(5), again whenever the file has changed.</summary>
 internal sealed class ResolvConfReader(string path)
 {
-    private const int DnsPort = 53;
-
     // The C library reads at most three, so no other program on this host uses a fourth either.
     private const int MaxServers = 3;
 
@@ -49,7 +47,7 @@ internal sealed class ResolvConfReader(string path)
         {
             var words = line.Split([' ', '\t', '\r'], StringSplitOptions.RemoveEmptyEntries);
             if (words is ["nameserver", var address, ..] && IPAddress.TryParse(address, out var ip))
-                servers.Add(new IPEndPoint(ip, DnsPort));
+                servers.Add(new IPEndPoint(ip, DnsSettings.StandardPort));
         }
 
         return [.. servers.Distinct().Take(MaxServers)];

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using Gantry.Worker.Dns;
 
 namespace Gantry.Worker.Networking;
 
@@ -21,8 +22,6 @@ internal static class NftablesScriptBuilder
     /// Kubernetes uses 0xc000, Tailscale 0xff0000, Calico 0xffff0000 of the packet's mark, not of the connection's.
     /// </summary>
     public const uint Mark = 0x10000000;
-
-    private const int DnsPort = 53;
 
     /// <summary>Fewer ports keep a rule each, and with it their own turn among the replicas.</summary>
     private const int MinRangeLength = 16;
@@ -183,7 +182,7 @@ internal static class NftablesScriptBuilder
 
         // Containers send DNS queries to port 53 of the gateway. A stack that publishes port 53 must not block them.
         foreach (var match in SubnetMatchBuilder.MatchAny("ip daddr", containerSubnets))
-            AppendLine(script, $"    {match} meta l4proto {{ tcp, udp }} th dport {DnsPort} return");
+            AppendLine(script, $"    {match} meta l4proto {{ tcp, udp }} th dport {DnsSettings.StandardPort} return");
         foreach (var (route, last) in routes)
         {
             foreach (var action in BuildActions(route, isRange: last > route.Port))

@@ -29,8 +29,6 @@ internal sealed partial class NodeTaskReconciler(
     /// <summary>Events can be lost. This is how long a lost one can go unnoticed.</summary>
     private static readonly TimeSpan ResyncInterval = TimeSpan.FromSeconds(10);
 
-    private const int DnsPort = 53;
-
     private static readonly TimeSpan RetryDelay = TimeSpan.FromSeconds(1);
 
     private readonly Channel<NodeTaskReconcilerMessage> _inputs = Channel.CreateBounded<NodeTaskReconcilerMessage>(
@@ -185,7 +183,13 @@ internal sealed partial class NodeTaskReconciler(
             {
                 Stack = runner.Wanted.Stack,
                 Service = runner.Wanted.Service,
-                Servers = [.. (spec.Dns?.Servers ?? []).Select(s => new IPEndPoint(IPAddress.Parse(s), DnsPort))],
+                Servers =
+                [
+                    .. (spec.Dns?.Servers ?? []).Select(s => new IPEndPoint(
+                        IPAddress.Parse(s),
+                        DnsSettings.StandardPort
+                    )),
+                ],
             },
         ];
 

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text.RegularExpressions;
+using Gantry.Worker.Dns;
 using Gantry.Worker.Networking;
 
 namespace Gantry.Doctor;
@@ -7,8 +8,6 @@ namespace Gantry.Doctor;
 /// <summary>Finds the processes that use the ports of a server or worker.</summary>
 internal static partial class PortProbe
 {
-    private const int DnsPort = 53;
-
     // An address reserved for documentation: only a listener on all addresses conflicts with it.
     private static readonly IPAddress UnassignedAddress = IPAddress.Parse("192.0.2.53");
 
@@ -47,12 +46,15 @@ internal static partial class PortProbe
 
         ports.Add(
             new(
-                $"{DnsPort}",
+                $"{DnsSettings.StandardPort}",
                 "DNS for containers, on the addresses of this machine in the container networks",
                 PortRequirementLevel.Now,
                 gateways
                     .Prepend(UnassignedAddress)
-                    .Select(a => FindTcpHolder(new IPEndPoint(a, DnsPort)) ?? FindUdpHolder(new IPEndPoint(a, DnsPort)))
+                    .Select(a =>
+                        FindTcpHolder(new IPEndPoint(a, DnsSettings.StandardPort))
+                        ?? FindUdpHolder(new IPEndPoint(a, DnsSettings.StandardPort))
+                    )
                     .FirstOrDefault(h => h is not null),
                 "configure it to listen only on its own addresses (dnsmasq: bind-dynamic and listen-address=127.0.0.1; BIND: listen-on)"
             )
