@@ -115,6 +115,7 @@ public sealed class StatefulServiceTests
 
         var planned = await cluster.RunAsync("node rm two --force --dry-run");
         var forced = await cluster.RunAsync("node rm two --force");
+        Assert.Contains("again with the old data", forced.Error, StringComparison.Ordinal);
 
         Assert.All([refused, planned, forced], run =>
             Assert.Contains("only copy of the data of volume shop_data", run.Error, StringComparison.Ordinal)

@@ -181,6 +181,7 @@ public sealed class StandbyTests
         await shop.RunAsync($"node cordon {cordoned}");
 
         var reset = await shop.Cluster.RunAsync("volume reset shop_data --yes");
+        Assert.Contains("again with the old data", reset.Error, StringComparison.Ordinal);
         await shop.RunAsync("volume reset shop_log --yes");
         await shop.Cluster.AdvanceUntilAsync(() => shop.Cluster.RunningContainers("shop_db").Count == 1);
         await shop.RunAsync($"node uncordon {cordoned}");
