@@ -11,7 +11,11 @@ public sealed record AssignedPortRoute(
     string Protocol,
     string? HostIp,
     IReadOnlyList<PortRouteBackend> Backends
-);
+)
+{
+    /// <summary>If no container is ready: those that are restarting, for a node that reaches no manager. Otherwise null.</summary>
+    public IReadOnlyList<PortRouteBackend>? Fallbacks { get; init; }
+}
 
 /// <summary>A container address and port that a published port routes to.</summary>
 /// <param name="IsRemote">It runs on another node.</param>

@@ -26,6 +26,10 @@ public sealed record ServiceNetworkEndpoints(
     [JsonConverter(typeof(ReplicaAddressesConverter))]
     public IReadOnlyList<ReplicaAddress>? Hostnames { get; init; }
 
+    /// <inheritdoc cref="AssignedPortRoute.Fallbacks"/>
+    [JsonConverter(typeof(ReplicaAddressesConverter))]
+    public IReadOnlyList<ReplicaAddress>? Fallbacks { get; init; }
+
     /// <summary>No replica is ready. The listed ones are members of a store that must reach each other first.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsForming { get; init; }

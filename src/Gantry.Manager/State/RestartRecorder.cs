@@ -15,6 +15,7 @@ internal static class RestartRecorder
     /// <param name="task">The task with its new status.</param>
     public static ServiceTask Apply(ServiceTask before, ServiceTask task, DateTimeOffset now)
     {
+        task = task with { ReservedAddresses = FindReservedAddresses(before, task) };
         if (CountNew(before, task) > 0)
         {
             var restart = new RecordedRestart(now, (before with { EndedAt = now }).TimeInService);
@@ -36,4 +37,7 @@ internal static class RestartRecorder
             return task with { OutOfServiceSince = null };
         return before.Observed.IsReady && !task.HasEnded ? task with { OutOfServiceSince = now } : task;
     }
+
+    private static IReadOnlyList<TaskAddress>? FindReservedAddresses(ServiceTask before, ServiceTask task) =>
+        task.Observed.HasExited ? before.ReservedAddresses ?? before.Observed.Addresses : null;
 }

@@ -31,6 +31,19 @@ internal static class ServingTaskSelector
     }
 
     /// <summary>
+    /// Returns the tasks that have been in service and may return to it, with the addresses that they will have. If none is
+    /// in service when the last manager fails, nodes use these: nobody could tell them that one is ready again.
+    /// </summary>
+    public static IEnumerable<ServiceTask> SelectFallbacks(Snapshot state, ServiceId service, int? onlyRevision) =>
+        from task in state.GetTasks(service)
+        where task is { State: TaskState.Running, InServiceSince: not null } && IsWanted(state, task)
+        where (onlyRevision ?? task.Revision) == task.Revision
+        select task with
+        {
+            Observed = task.Observed with { Addresses = task.ReservedAddresses ?? task.Observed.Addresses },
+        };
+
+    /// <summary>
     /// Whether a stopping task takes clients until its stop signal, because they have no other replica to go to. The
     /// connections of a pool never close, so a drain would only prolong the outage.
     /// </summary>

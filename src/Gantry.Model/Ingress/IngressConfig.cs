@@ -65,6 +65,9 @@ public sealed record IngressBackendService(
 {
     public string FullName => $"{Stack}_{Service}";
 
+    /// <summary>If no container is ready: those that are restarting, for a node that reaches no manager. Otherwise null.</summary>
+    public IReadOnlyList<string>? Fallbacks { get; init; }
+
     /// <summary>Requests wait until it is resumed.</summary>
     public bool IsPaused { get; init; }
 

@@ -61,6 +61,10 @@ public sealed record ServiceTask(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public DateTimeOffset? OutOfServiceSince { get; init; }
 
+    /// <summary>The addresses that its exited container gets back at a restart. Null while it runs.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public IReadOnlyList<TaskAddress>? ReservedAddresses { get; init; }
+
     /// <summary>Its latest restarts in place, oldest first. Null: none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public IReadOnlyList<RecordedRestart>? Restarts { get; init; }

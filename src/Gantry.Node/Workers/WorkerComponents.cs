@@ -206,7 +206,8 @@ internal sealed class WorkerComponents : IDisposable
             logs.CreateLogger<IngressProcessSupervisor>()
         )
         {
-            SelectBackends = mesh.PreferReachable,
+            SelectBackends = service =>
+                mesh.PreferReachable(Contact.IsCutOff ? service.Fallbacks ?? service.Backends : service.Backends),
         };
         var provisioned = new ProvisionedServices(
             settings.Provisioning,
@@ -270,9 +271,15 @@ internal sealed class WorkerComponents : IDisposable
             provisioned,
             secrets,
             new SavedRouteRestorer(stateFiles, Routes, Ingress, Contact, time),
-            new ManagerDisconnectMonitor(Contact, Tasks, time),
+            new ManagerDisconnectMonitor(Contact, Tasks, UpdateRoutingAsync, time),
             Session,
         ];
+
+        Task UpdateRoutingAsync(bool isCutOff, CancellationToken ct)
+        {
+            Routes.UseFallbacks(isCutOff);
+            return mesh.SuspectPeersAsync(isCutOff, ct);
+        }
 
         async Task<EngineRegistryAuth?> GetRegistryLoginAsync(string host, string? stack, CancellationToken ct)
         {

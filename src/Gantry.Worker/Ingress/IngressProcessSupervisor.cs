@@ -63,7 +63,8 @@ internal sealed partial class IngressProcessSupervisor(
     private string? _missing;
 
     /// <summary>Returns the backends of a service that get requests from this node. It is asked every second.</summary>
-    public Func<IReadOnlyList<string>, IReadOnlyList<string>> SelectBackends { get; init; } = backends => backends;
+    public Func<IngressBackendService, IReadOnlyList<string>> SelectBackends { get; init; } =
+        service => service.Backends;
 
     /// <summary>Why requests do not reach the ingress, for display; null if they do, or if it is not needed.</summary>
     public string? Problem { get; private set; }
@@ -217,7 +218,7 @@ internal sealed partial class IngressProcessSupervisor(
         };
 
     private List<IngressBackendService> SelectServices(IngressConfig desired) =>
-        [.. desired.Services.Select(service => service with { Backends = SelectBackends(service.Backends) })];
+        [.. desired.Services.Select(service => service with { Backends = SelectBackends(service), Fallbacks = null })];
 
     // Services that publish a port themselves, such as another proxy, go first: they were written for it.
     private void Yield(IngressConfig desired)

@@ -46,6 +46,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
     private volatile ServiceDiscoveryState? _state;
     private volatile string? _problem;
     private volatile bool _ownsRules;
+    private volatile bool _usesFallbacks;
     private volatile IReadOnlyList<ConflictingPort>? _conflicts;
     private readonly ChangeSignal _heldChanged = new();
     private readonly ChangeSignal _applied = new();
@@ -173,6 +174,19 @@ internal sealed partial class ServiceDiscoveryReconciler(
         }
     }
 
+    /// <summary>Sets whether a service without a ready container is routed to those that were restarting.</summary>
+    public void UseFallbacks(bool isOn)
+    {
+        lock (_lock)
+        {
+            if (isOn == _usesFallbacks)
+                return;
+            _usesFallbacks = isOn;
+            if (_state is { } state)
+                Become(state, isNews: false);
+        }
+    }
+
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
         await using var ipv6 = new Ipv6PortForwarder(log);
@@ -193,7 +207,7 @@ internal sealed partial class ServiceDiscoveryReconciler(
             if (_ownsRules)
             {
                 var (state, version) = GetLatest();
-                await ApplyAsync(state, isDue, ipv6, stoppingToken);
+                await ApplyAsync(SelectBackends(state), isDue, ipv6, stoppingToken);
 
                 // Acknowledge even after a failure, so that other nodes do not wait for a node that cannot apply
                 // updates.
@@ -347,10 +361,13 @@ internal sealed partial class ServiceDiscoveryReconciler(
         return true;
     }
 
+    private ServiceDiscoveryState SelectBackends(ServiceDiscoveryState state) =>
+        _usesFallbacks ? state.WithFallbacks() : state;
+
     private void Become(ServiceDiscoveryState state, bool isNews)
     {
         _state = state;
-        dns.Names = state.BuildNameTable(_mesh ?? _assumedMesh);
+        dns.Names = SelectBackends(state).BuildNameTable(_mesh ?? _assumedMesh);
         host.ServeDns(dns, state.Resolvers);
         _changed.Writer.TryWrite(true);
         if (isNews)

@@ -13,8 +13,6 @@ internal sealed record ServiceDiscoveryState(
     IReadOnlyList<DnsClientContainer> Clients
 )
 {
-    private const int DnsPort = 53;
-
     public static readonly ServiceDiscoveryState None = new([], [], []);
 
     /// <summary>Null until the manager sends the mesh configuration.</summary>
@@ -37,11 +35,29 @@ internal sealed record ServiceDiscoveryState(
         Ranged
             .Select(n => new IPEndPoint(
                 NetworkSubnetCalculator.GetGateway(IPNetwork.Parse(n.Subnet ?? ""), n.Gateway),
-                DnsPort
+                DnsSettings.StandardPort
             ))
             .ToHashSet();
 
     private IEnumerable<AssignedNetwork> Ranged => Networks.Where(n => n.Subnet is not null);
+
+    /// <summary>Returns the state for a node that no manager can tell when a restarted container is ready.</summary>
+    public ServiceDiscoveryState WithFallbacks() =>
+        this with
+        {
+            Routes = [.. Routes.Select(route => route with { Backends = route.Fallbacks ?? route.Backends })],
+            Networks =
+            [
+                .. Networks.Select(network =>
+                    network with
+                    {
+                        Services = network
+                            .Services?.Select(s => s with { Replicas = s.Fallbacks ?? s.Replicas })
+                            .ToList(),
+                    }
+                ),
+            ],
+        };
 
     /// <summary>The names that resolve to containers here or on nodes that can be reached.</summary>
     public NameTable BuildNameTable(AppliedMeshConfig? mesh) =>

@@ -3,10 +3,12 @@ using Microsoft.Extensions.Hosting;
 
 namespace Gantry.Worker.Session;
 
-/// <summary>Notifies the node's tasks how long the manager has been unreachable: some must stop after a timeout.</summary>
+/// <summary>Tells the node's tasks, routes and mesh when no manager is reachable, so that they decide alone.</summary>
+/// <param name="updateRouting">Called every second, with whether the node is cut off.</param>
 internal sealed class ManagerDisconnectMonitor(
     ManagerContactTracker contact,
     NodeTaskReconciler tasks,
+    Func<bool, CancellationToken, Task> updateRouting,
     TimeProvider time
 ) : BackgroundService
 {
@@ -22,6 +24,7 @@ internal sealed class ManagerDisconnectMonitor(
                     new NodeTaskReconcilerMessage.ManagerUnreachable(contact.TotalSilence),
                     stoppingToken
                 );
+            await updateRouting(contact.IsCutOff, stoppingToken);
         }
     }
 }

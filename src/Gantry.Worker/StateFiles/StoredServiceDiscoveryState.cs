@@ -51,7 +51,7 @@ internal sealed record StoredServiceDiscoveryState(
                 ParseAddress(gateway);
             foreach (
                 var replica in (network.Services ?? []).SelectMany(s =>
-                    s.Replicas.Concat(s.Ipv6Replicas ?? []).Concat(s.Hostnames ?? [])
+                    s.Replicas.Concat(s.Ipv6Replicas ?? []).Concat(s.Hostnames ?? []).Concat(s.Fallbacks ?? [])
                 )
             )
                 ParseAddress(replica.Address);

@@ -67,7 +67,8 @@ internal sealed partial class TaskRunner(
     public ObservedTaskContainer? Container => _container;
 
     /// <summary>The addresses from which the task sends DNS queries.</summary>
-    public IReadOnlyList<TaskAddress> ClientAddresses => _init.Addresses ?? _container?.Addresses ?? [];
+    public IReadOnlyList<TaskAddress> ClientAddresses =>
+        _init.Addresses ?? [.. _container?.Addresses ?? [], .. ReservedAddresses];
 
     /// <summary>The process ended while the engine was down: its exit must be read once the engine is back.</summary>
     public bool IsMissed => _isMissed;

@@ -70,6 +70,7 @@ public sealed class BootTests
     [InlineData("volumes: ['data:/d'], x-gantry: {standby: {interval: 1h}}")]
     [InlineData("volumes: ['shared:/d']")]
     [InlineData("volumes: ['/srv/db:/d'], x-gantry: {shared_folders: [/srv/db]}")]
+    [InlineData("volumes: ['/var/tmp/db:/d'], x-gantry: {shared_folders: [/var/tmp/db]}")]
     [InlineData("x-gantry: {node_loss: {stop_after: 1h}}")]
     [InlineData("restart: on-failure, deploy: {mode: replicated-job}")]
     public async Task What_may_run_elsewhere_by_now_waits_for_a_manager(string keys)
@@ -92,6 +93,54 @@ public sealed class BootTests
 
         await cluster["one"].StartAsync();
         await cluster.AdvanceUntilAsync(() => cluster.RunningContainers().Count == 1);
+    }
+
+    [Theory]
+    [InlineData(2)]
+    [InlineData(7)]
+    public async Task A_container_that_was_down_or_starting_at_the_last_contact_gets_traffic(int secondsSinceCrash)
+    {
+        await using var cluster = await StartAsync(
+            """
+            services:
+              web:
+                image: sim:healthy-after-5s
+                ports: ['8080:80']
+                deploy: {restart_policy: {delay: 5s}, placement: {constraints: [node.hostname == two]}}
+            """
+        );
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
+        var (node, web) = (cluster["two"], Assert.Single(cluster.RunningContainers()));
+        web.Exit(1);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(secondsSinceCrash));
+        Assert.Empty(node.GetBackends(8080));
+
+        await BootAloneAsync(cluster);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        Assert.Equal(web.Id, Assert.Single(node.GetBackends(8080))?.Id);
+        Assert.True(web.HasAddress(Assert.Single(Assert.Single(node.Kernel.Rules.Virtual.All).Backends)));
+    }
+
+    [Fact]
+    public async Task Without_a_manager_a_dead_node_loses_its_share_of_a_port_until_it_is_back()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync(
+            "shop",
+            "services: {web: {image: 'sim:runs', ports: ['8080:80'], deploy: {replicas: 3}}}"
+        );
+
+        cluster["one"].PowerOff();
+        cluster["three"].PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        Assert.Equal(["two"], ListBackends());
+
+        await cluster["three"].StartAsync();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
+        Assert.Equal(["three", "two"], ListBackends());
+
+        IEnumerable<string?> ListBackends() => cluster["two"].GetBackends(8080).Select(b => b?.Node.Name).Order();
     }
 
     [Fact]

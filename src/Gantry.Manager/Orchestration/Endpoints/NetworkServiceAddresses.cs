@@ -62,6 +62,7 @@ internal sealed class NetworkServiceAddresses
             {
                 Ipv6Replicas = addresses.GetIpv6Addresses(network),
                 Hostnames = addresses.GetHostnames(network),
+                Fallbacks = addresses.GetFallbacks(network),
                 IsForming = addresses.IsForming,
                 VirtualAddress = service.VirtualAddresses.GetValueOrDefault(network),
                 Ports = ports.ReuseIfEqual(same?.Ports),

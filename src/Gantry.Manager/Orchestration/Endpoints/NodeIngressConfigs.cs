@@ -64,17 +64,7 @@ internal sealed class NodeIngressConfigs
             ? IngressConfig.None
             : _input.Shared with
             {
-                Services = [.. _input.Services.Zip(_endpoints, (s, endpoints) => new IngressBackendService(
-                            s.Stack,
-                            s.Name,
-                            s.Spec.Ingress,
-                            [.. endpoints.Where(e => e.IsReachableFrom(node)).Select(e => e.Address)]
-                        )
-                        {
-                            IsPaused = s.IsIngressPaused,
-                            EarlierPorts = GetPreviousPorts(s, endpoints),
-                            AuthServices = GetAuthServices(s),
-                        })],
+                Services = [.. _input.Services.Zip(_endpoints, (s, endpoints) => CreateService(s, endpoints, node))],
             };
 
     /// <summary>Whether the node's ingress needs this version: other nodes get neither passwords nor keys.</summary>
@@ -86,6 +76,19 @@ internal sealed class NodeIngressConfigs
                 : kind == SecretKind.Secret
                     && _input.Shared.Passwords.Any(p => p.Secret == name && p.Version == version)
         );
+
+    private IngressBackendService CreateService(Service service, IReadOnlyList<ServiceEndpoint> endpoints, NodeId node)
+    {
+        var backends = endpoints.Where(e => e.IsReachableFrom(node)).Select(e => e.Address).ToList();
+        var isFallback = endpoints is [{ IsFallback: true }, ..];
+        return new(service.Stack, service.Name, service.Spec.Ingress, isFallback ? [] : backends)
+        {
+            Fallbacks = isFallback ? backends : null,
+            IsPaused = service.IsIngressPaused,
+            EarlierPorts = GetPreviousPorts(service, endpoints),
+            AuthServices = GetAuthServices(service),
+        };
+    }
 
     private static IngressRouteInputs CollectInputs(Snapshot state, TableVersions read, NodeIngressConfigs? before)
     {

@@ -49,14 +49,18 @@ internal sealed class PublishedPortRoutes
                 .Select(e => new PortRouteBackend(e.Address, GetTargetPort(port, e), e.Node != node))
                 .ToList()
             where backends.Count > 0 || port.OnlyRevision is null
+            let isFallback = pair.Second is [{ IsFallback: true }, ..]
             select new AssignedPortRoute(
                 port.Service.Stack,
                 port.Service.Name,
                 port.Port.Published,
                 port.Port.Protocol,
                 port.Port.HostIp,
-                backends
-            ),
+                isFallback ? [] : backends
+            )
+            {
+                Fallbacks = isFallback ? backends : null,
+            },
         ];
 
     private static List<ServicePort> CollectPorts(Snapshot state)

@@ -48,16 +48,21 @@ internal sealed class ServiceEndpoints
 
         // A node that misses heartbeats still routes its local clients to its own tasks.
         var selected = ServingTaskSelector.Select(_state, service.Id, serving);
+        var local = ServiceTask.FilterServing(_state.GetTasks(service.Id), serving);
+        var isFallback = selected.Count + local.Count == 0;
+        if (isFallback)
+            selected = [.. ServingTaskSelector.SelectFallbacks(_state, service.Id, serving)];
         var sharedIds = selected.Select(t => t.Id).ToHashSet();
         List<ServiceEndpoint> all =
         [
-            .. from task in selected.UnionBy(ServiceTask.FilterServing(_state.GetTasks(service.Id), serving), t => t.Id)
+            .. from task in selected.UnionBy(local, t => t.Id)
             orderby task.Slot, task.CreatedAt, task.Id
             let endpoint = CreateEndpoint(service, task)
             where endpoint is not null
             select endpoint with
             {
                 Revision = task.Revision,
+                IsFallback = isFallback,
                 IsShared = endpoint.IsShared && sharedIds.Contains(task.Id),
             },
         ];
@@ -111,6 +116,9 @@ internal sealed record ServiceEndpoint(NodeId Node, string Address, bool IsShare
     /// The service revision that the container runs. During an update, it determines the container's ports.
     /// </summary>
     public int Revision { get; init; }
+
+    /// <summary>It gets traffic only from nodes that reach no manager. This holds for all endpoints of a service, or for none.</summary>
+    public bool IsFallback { get; init; }
 
     public bool IsReachableFrom(NodeId node) => IsShared || Node == node;
 

@@ -58,6 +58,8 @@ internal sealed class ServiceTaskAddresses
         foreach (var task in servingTasks.Concat(forming))
             Add(networks, task, publishedNodes);
 
+        if (servingTasks.Count == 0)
+            AddFallbacks(networks, ServingTaskSelector.SelectFallbacks(state, service, serving), publishedNodes);
         if (HasHostnames(state, service))
             AddHostnames(networks, state, service, [.. servingTasks.Select(t => t.Id)], publishedNodes);
         return new ServiceTaskAddresses(
@@ -111,6 +113,19 @@ internal sealed class ServiceTaskAddresses
         if (!networks.TryGetValue(key, out var replicas))
             networks[key] = replicas = [];
         replicas.Add(replica);
+    }
+
+    private static void AddFallbacks(
+        Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> networks,
+        IEnumerable<ServiceTask> tasks,
+        IReadOnlyDictionary<NodeId, PublishedNode> publishedNodes
+    )
+    {
+        Dictionary<(string Network, AddressKind Kind), List<ReplicaAddress>> fallbacks = [];
+        foreach (var task in tasks)
+            Add(fallbacks, task, publishedNodes);
+        foreach (var (key, replicas) in fallbacks.Where(entry => entry.Key.Kind == AddressKind.Ipv4))
+            networks[(key.Network, AddressKind.Fallback)] = replicas;
     }
 
     // Hostnames resolve before their tasks are ready, as in Docker, because members of a clustered application must
@@ -174,6 +189,10 @@ internal sealed class ServiceTaskAddresses
     public IReadOnlyList<ReplicaAddress>? GetHostnames(string network) =>
         _networks.GetValueOrDefault((network, AddressKind.Hostname));
 
+    /// <inheritdoc cref="ServiceNetworkEndpoints.Fallbacks"/>
+    public IReadOnlyList<ReplicaAddress>? GetFallbacks(string network) =>
+        _networks.GetValueOrDefault((network, AddressKind.Fallback));
+
     private static ReplicaAddress ToReplicaAddress(ServiceTask task, string node, TaskAddress address) =>
         new(task.Slot > 0 ? $"{task.Slot}" : node, address.Address);
 
@@ -182,5 +201,6 @@ internal sealed class ServiceTaskAddresses
         Ipv4,
         Ipv6,
         Hostname,
+        Fallback,
     }
 }

@@ -17,6 +17,7 @@ internal static partial class HostFolderRules
     public static bool OwnsAll(Snapshot state, Service service, ServiceTask task, ContainerSpec container) =>
         HostPaths
             .GetWritable(container)
+            .Concat(service.Spec.Placement.SharedFolders ?? [])
             .All(path =>
                 GetMounted(state, service).Any(folder => folder.Path == path && folder.Node == task.NodeId)
                 && (KeepsOnNode(state, task) || ParseNamedNodes(service.Spec).Any(named => named.IsRequired))

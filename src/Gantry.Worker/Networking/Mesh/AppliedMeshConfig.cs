@@ -15,9 +15,16 @@ internal sealed record AppliedMeshConfig(MeshConfig Plan, string Interface)
     /// <inheritdoc cref="SilentPeerDetector.Silent"/>
     public IReadOnlyList<string> SilentPeers { get; init; } = [];
 
+    /// <summary>The nodes that have missed their last ping while no manager is reachable.</summary>
+    public IReadOnlyList<string> SuspectedPeers { get; init; } = [];
+
     /// <summary>Leaves out the backends on silent and broken nodes, unless there are no others: the link may be back already.</summary>
     public IReadOnlyList<T> PreferResponding<T>(IReadOnlyList<T> backends, Func<T, IPAddress> getAddress) =>
-        Avoid(Plan.Others.Where(node => node.IsUnreachable || SilentPeers.Contains(node.Name)), backends, getAddress);
+        Avoid(
+            Plan.Others.Where(node => node.IsUnreachable || SilentPeers.Concat(SuspectedPeers).Contains(node.Name)),
+            backends,
+            getAddress
+        );
 
     /// <summary>Leaves out the backends on these nodes, unless there are no others.</summary>
     public static IReadOnlyList<T> Avoid<T>(

@@ -9,10 +9,10 @@ namespace Gantry.Worker.Networking.Mesh;
 /// <summary>Reads WireGuard's counters for the other nodes, and pings them.</summary>
 internal static class MeshPeerReader
 {
+    public const int SmallPacketBytes = 60;
+
     /// <summary>The headers of IPv4 and ICMP.</summary>
     private const int HeaderBytes = 28;
-
-    private const int SmallPacketBytes = 60;
 
     private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(2);
 

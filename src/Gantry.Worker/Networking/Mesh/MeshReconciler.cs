@@ -28,6 +28,7 @@ internal sealed partial class MeshReconciler(
     private static readonly TimeSpan RepairInterval = TimeSpan.FromSeconds(3);
 
     private static readonly TimeSpan MaxWait = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan PingTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ChangeSignal _changed = new();
     private readonly ChangeSignal _settled = new();
@@ -38,6 +39,7 @@ internal sealed partial class MeshReconciler(
     private IReadOnlyList<string> _foreign = [];
     private volatile AppliedMeshConfig? _appliedMesh;
     private volatile string? _problem;
+    private volatile IReadOnlyList<string> _suspected = [];
 
     /// <summary>Null while there are no other nodes, or none can be reached.</summary>
     public AppliedMeshConfig? Link => _appliedMesh;
@@ -92,6 +94,21 @@ internal sealed partial class MeshReconciler(
     /// <inheritdoc cref="IMeshInterface.ReadPeersAsync"/>
     public async Task<IReadOnlyList<MeshPeer>> ReadPeersAsync(CancellationToken ct) =>
         _appliedMesh is { } mesh ? await _mtu.ReadPeersAsync(mesh, ct) : [];
+
+    /// <summary>Pings the other nodes, and avoids those that do not answer, until the next call. Takes up to a second.</summary>
+    /// <param name="isCutOff">If false, no node is suspected: a manager withdraws the containers of a dead one.</param>
+    public async Task SuspectPeersAsync(bool isCutOff, CancellationToken ct)
+    {
+        var peers = isCutOff && _appliedMesh is { } mesh ? mesh.Plan.Others : [];
+        var answers = await Task.WhenAll(
+            peers.Select(peer => link.PingAsync(peer, MeshPeerReader.SmallPacketBytes, PingTimeout, ct))
+        );
+        var suspected = peers.Where((_, index) => !answers[index]).Select(peer => peer.Name).ToList();
+        if (suspected.SequenceEqual(_suspected))
+            return;
+        _suspected = suspected;
+        _changed.Raise();
+    }
 
     protected override async Task ExecuteAsync(CancellationToken stoppingToken)
     {
@@ -159,7 +176,15 @@ internal sealed partial class MeshReconciler(
                 await link.RemoveAsync(ct);
             else if (await link.ApplyAsync(desired.Plan, ct) && isRepair)
                 RecordRepair();
-            onJoined(_appliedMesh = desired is null ? null : desired with { SilentPeers = _peers.Silent });
+            onJoined(
+                _appliedMesh = desired is null
+                    ? null
+                    : desired with
+                    {
+                        SilentPeers = _peers.Silent,
+                        SuspectedPeers = _suspected,
+                    }
+            );
             (_applied, _foreign, _problem) = (mesh, foreign, null);
         }
         catch (NetworkingException ex)

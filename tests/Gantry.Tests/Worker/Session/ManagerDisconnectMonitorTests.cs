@@ -16,7 +16,12 @@ public sealed class ManagerDisconnectMonitorTests : IAsyncDisposable
     public ManagerDisconnectMonitorTests()
     {
         _contact = _worker.Node.Contact;
-        _watch = new ManagerDisconnectMonitor(_contact, _worker.Tasks, _worker.Time);
+        _watch = new ManagerDisconnectMonitor(
+            _contact,
+            _worker.Tasks,
+            (_, _) => System.Threading.Tasks.Task.CompletedTask,
+            _worker.Time
+        );
     }
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
