@@ -64,6 +64,21 @@ public static class HostPaths
             )
             .Distinct();
 
+    /// <summary>Like <see cref="GetUnshared"/>, with the read-only paths.</summary>
+    public static IEnumerable<string> GetMounted(ServiceSpec spec) =>
+        spec.Mode.IsGlobal || spec.Container.Mounts.Count == 0
+            ? []
+            : spec
+                .Container.Mounts.Where(mount => mount is { Type: MountType.Bind, ReadOnly: true } && !IsSystem(mount))
+                .Select(mount => mount.Source)
+                .OfType<string>()
+                .Concat(GetUnshared(spec));
+
+    /// <summary>Whether two paths are equal, or one is below the other.</summary>
+    public static bool Overlap(string one, string other) =>
+        $"{one}/".StartsWith($"{other}/", StringComparison.Ordinal)
+        || $"{other}/".StartsWith($"{one}/", StringComparison.Ordinal);
+
     /// <summary>Returns the writable paths that a task would leave behind on a move. Global tasks never move.</summary>
     public static IEnumerable<string> GetUnshared(ServiceSpec spec) =>
         spec.Mode.IsGlobal || spec.Container.Mounts.Count == 0

@@ -79,17 +79,41 @@ public sealed class HostFolderTests
         Assert.Equal([home, home, home, home], started.Select(container => container.Node));
     }
 
-    [Fact]
-    public async Task Services_that_write_to_the_same_folder_start_on_the_same_node()
+    [Theory]
+    [InlineData("resize", "/srv/uploads:/d")]
+    [InlineData("resize", "/srv/uploads/thumbs:/d")]
+    [InlineData("backup", "/srv:/d:ro")]
+    [InlineData("web", "/srv/uploads:/d:ro")]
+    public async Task Services_that_see_the_same_files_run_on_the_same_node(string name, string mount)
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3);
-
         await cluster.DeployAsync(
             "shop",
-            "services: {up: &up {image: 'sim:runs', volumes: ['/srv/uploads:/d']}, resize: *up}"
+            $$"""
+            services:
+              up: {image: 'sim:runs', volumes: ['/srv/uploads:/d']}
+              {{name}}: {image: 'sim:runs', volumes: ['{{mount}}']}
+            """
         );
+        var first = cluster.RunningContainers($"shop_{name}").Single();
+        Assert.Equal(GetNode(cluster), first.Node);
 
-        Assert.Equal(GetNode(cluster), cluster.RunningContainers("shop_resize").Single().Node);
+        await first.Node.Engine.Containers.RemoveAsync(first.Id, force: true, volumes: false, Ct);
+        await cluster.AdvanceAsync(Failover);
+
+        Assert.Equal(GetNode(cluster), cluster.RunningContainers($"shop_{name}").Single().Node);
+    }
+
+    [Fact]
+    public async Task Replicas_that_a_scale_adds_get_the_same_folder()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync("shop", Compose());
+        var home = GetNode(cluster);
+
+        await cluster.RunAsync("service scale shop_up=3");
+
+        Assert.Equal([home, home, home], cluster.RunningContainers().Select(container => container.Node));
     }
 
     [Fact]

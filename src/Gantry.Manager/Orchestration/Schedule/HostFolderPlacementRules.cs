@@ -11,7 +11,7 @@ internal static class HostFolderPlacementRules
     /// <summary>Adds the rules of host folders to a request that has those of volumes.</summary>
     public static PlacementRequest Apply(PlacementRequest request, Snapshot state, Service service)
     {
-        if (!HostPaths.GetUnshared(service.Spec).Any() && !HostFolderRules.HasFolders(state, service))
+        if (!HostPaths.GetMounted(service.Spec).Any() && !HostFolderRules.HasFolders(state, service))
             return request;
 
         // Only a user gives a volume another home, and a failover must not wait for the lost node.
@@ -21,21 +21,19 @@ internal static class HostFolderPlacementRules
             return Restrict(request, state, pin);
 
         var owner = HostFolderRules.GetOwner(state, service);
+        var neighbour = FindNeighbourNode(state, service);
         return request with
         {
             Slots =
             [
                 .. request.Slots.Select(slot =>
-                    FindPreferredNode(state, owner, service.OneOffSlot ?? slot.Slot) is { } node
+                    (FindPreferredNode(state, owner, service.OneOffSlot ?? slot.Slot) ?? neighbour) is { } node
                         ? slot with
                         {
                             Preferred = node,
                             HasDataOnPreferred = true,
                         }
-                        : slot with
-                        {
-                            Preferred = slot.Preferred ?? FindNeighbourNode(state, service),
-                        }
+                        : slot
                 ),
             ],
         };
@@ -58,23 +56,37 @@ internal static class HostFolderPlacementRules
             : home.Node;
     }
 
-    // On one machine, the services of a file that mount the same path see the same data.
+    // On one machine, a service sees what another one of its file writes to, above or below a path that it mounts.
     private static NodeId? FindNeighbourNode(Snapshot state, Service service) =>
-        (
-            from other in state.GetServices(service.Stack)
-            where
-                other.Id != service.Id
-                && service.Spec is { Replicas: <= 1, Placement: { AntiAffinities: [], Preferences: [] } }
-            let paths = HostPaths.GetUnshared(other.Spec).Intersect(HostPaths.GetUnshared(service.Spec)).ToList()
-            where paths.Count > 0
-            select other
-                .HostFolders?.LastOrDefault(folder => folder.LeftAt is null && paths.Contains(folder.Path))
-                ?.Node
+        service.Spec is { Replicas: <= 1, Placement: { AntiAffinities: [], Preferences: [] } }
+            ? state
+                .GetServices(service.Stack)
+                .Where(other => other.Id != service.Id)
+                .Select(other => FindWriterNode(state, other, service) ?? FindReaderNode(state, other, service))
+                .FirstOrDefault(node => node is not null)
+            : null;
+
+    private static NodeId? FindWriterNode(Snapshot state, Service writer, Service reader) =>
+        ListCommonPaths(writer, reader) is [_, ..] paths
+            ? writer.HostFolders?.LastOrDefault(folder => folder.LeftAt is null && paths.Contains(folder.Path))?.Node
                 ?? state
-                    .GetTasks(other.Id)
+                    .GetTasks(writer.Id)
                     .LastOrDefault(task => task.Observed.LocalFolders?.Intersect(paths).Any() ?? task.HoldsResources)
                     ?.NodeId
-        ).FirstOrDefault(node => node is not null);
+            : null;
+
+    // In a first deploy, the reader may be placed before the writer.
+    private static NodeId? FindReaderNode(Snapshot state, Service reader, Service writer) =>
+        ListCommonPaths(writer, reader) is [_, ..] && state.GetTasks(writer.Id).All(task => task.NodeId is null)
+            ? state.GetTasks(reader.Id).LastOrDefault(task => task.HoldsResources)?.NodeId
+            : null;
+
+    private static List<string> ListCommonPaths(Service writer, Service reader) =>
+        [
+            .. HostPaths
+                .GetUnshared(writer.Spec)
+                .Where(path => HostPaths.GetMounted(reader.Spec).Any(other => HostPaths.Overlap(path, other))),
+        ];
 
     private static PlacementRequest Restrict(PlacementRequest request, Snapshot state, HostFolder pin)
     {

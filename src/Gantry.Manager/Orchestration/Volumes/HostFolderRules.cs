@@ -92,7 +92,11 @@ internal static partial class HostFolderRules
         from member in GetMembers(state, owner)
         from folder in GetMounted(state, member)
         where folder.Slot == slot && folder.LeftAt is null
-        select (folder, owner.Spec.Replicas <= 1 && member.PinningPaths?.Contains(folder.Path) == true);
+        select (
+            folder,
+            (owner.FileSpec.Replicas <= 1 || owner.Spec.Replicas <= 1)
+                && member.PinningPaths?.Contains(folder.Path) == true
+        );
 
     [GeneratedRegex(
         @"^node\.(?:id|name|hostname)\s*(?<operator>==|!=)\s*(?<node>.+)$",
