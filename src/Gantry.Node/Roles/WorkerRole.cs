@@ -197,7 +197,7 @@ internal sealed partial class WorkerRole(NodeContext node, NodeRole joinAs)
         }
     }
 
-    [LoggerMessage(LogLevel.Information, "Node {Node} ({Id}) connected to {Managers}")]
+    [LoggerMessage(LogLevel.Information, "Node {Node} ({Id}) is a worker of {Managers}")]
     private partial void LogReady(string node, NodeId id, string managers);
 
     [LoggerMessage(LogLevel.Information, "This node was promoted, and starts its manager")]
