@@ -18,7 +18,11 @@ internal static class RestartRecorder
         task = task with { ReservedAddresses = FindReservedAddresses(before, task) };
         if (CountNew(before, task) > 0)
         {
-            var restart = new RecordedRestart(now, (before with { EndedAt = now }).TimeInService);
+            var restart = new RecordedRestart(
+                now,
+                (before with { EndedAt = now }).TimeInService,
+                IsInterruption: task.Observed.LocalRestarts is { InARow: 0 }
+            );
             task = task with
             {
                 Restarts = [.. (task.Restarts ?? []).Append(restart).TakeLast(MaxRecorded)],

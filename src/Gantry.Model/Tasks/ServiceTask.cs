@@ -183,4 +183,5 @@ public sealed record TaskMove(NodeId To, DateTimeOffset Since);
 /// <summary>A restart of a task's container in place.</summary>
 /// <param name="At">When the manager learned of it, on the manager's clock.</param>
 /// <param name="TimeInService">That of the process before it.</param>
-public sealed record RecordedRestart(DateTimeOffset At, TimeSpan TimeInService);
+/// <param name="IsInterruption">The container had not failed, but was stopped, as by a reboot.</param>
+public sealed record RecordedRestart(DateTimeOffset At, TimeSpan TimeInService, bool IsInterruption = false);

@@ -24,6 +24,8 @@ internal sealed partial class TaskRunner(
     ILogger log
 )
 {
+    private const string PostStartWarning = "post_start has failed after a restart. The log of the node says why.";
+
     private static readonly Backoff RetryBackoff = new(TimeSpan.FromSeconds(1), TimeSpan.FromSeconds(10));
 
     private readonly WakeSignal _wake = new();
@@ -345,8 +347,15 @@ internal sealed partial class TaskRunner(
             && await RunPostStartAsync(ct) is { } problem
         )
         {
-            End(TaskState.Failed, problem);
-            return true;
+            if (!_needsPostStart)
+            {
+                End(TaskState.Failed, problem);
+                return true;
+            }
+
+            // Docker's own restart does not run the hook, so it may be written to work only once.
+            _observed = _observed with { EngineWarnings = [.. _observed.EngineWarnings.Union([PostStartWarning])] };
+            LogPostStartFailed(_desired.ContainerName, problem);
         }
 
         _needsPostStart = false;
@@ -713,6 +722,9 @@ internal sealed partial class TaskRunner(
 
     [LoggerMessage(LogLevel.Warning, "Could not restart container {Container}, so a new task replaces it: {Reason}")]
     private partial void LogNotRestarted(string container, string reason);
+
+    [LoggerMessage(LogLevel.Warning, "Container {Container} keeps running after its restart: {Problem}")]
+    private partial void LogPostStartFailed(string container, string problem);
 
     [LoggerMessage(LogLevel.Warning, "Handling container {Container} failed; retrying")]
     private partial void LogFailed(string container, Exception failure);

@@ -89,6 +89,23 @@ public sealed class RestartTests
     }
 
     [Fact]
+    public async Task Restarts_of_Docker_are_no_frequent_failures()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await DeployAsync(cluster, Web);
+
+        for (var round = 0; round < 4; round++)
+        {
+            await cluster["one"].RestartEngineAsync();
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(70));
+        }
+
+        Assert.DoesNotContain(await cluster.ListConditionsAsync(), condition =>
+            condition.Contains("shop_web", StringComparison.Ordinal)
+        );
+    }
+
+    [Fact]
     public async Task A_container_that_waits_for_its_restart_is_shown_as_down_and_keeps_its_address()
     {
         await using var cluster = await TestCluster.StartAsync();
@@ -106,6 +123,26 @@ public sealed class RestartTests
         Assert.Contains(
             (before.Id, before.Address),
             cluster.RunningContainers().Select(container => (container.Id, container.Address))
+        );
+    }
+
+    [Fact]
+    public async Task A_post_start_that_works_only_once_does_not_end_a_restarted_container()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        var before = await DeployAsync(
+            cluster,
+            "services: {web: {image: 'sim:runs', post_start: [{command: [mkdir, /made]}]}}"
+        );
+
+        before.Exit(1);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+
+        Assert.Equal([before.Id], cluster.ListContainerIds());
+        Assert.Contains(
+            "post_start has failed",
+            (await cluster.TryRunAsync("explain shop_web.1")).Out,
+            StringComparison.Ordinal
         );
     }
 

@@ -17,6 +17,7 @@ internal static class FrequentRestartTracker
             from task in context.Tx.State.GetTasks(service.Id)
             where !task.IsStopRequested && task.Revision == service.Revision
             from failure in ListFailures(task)
+            where !failure.IsInterruption
             where failure.At > context.Now - Window && failure.TimeInService >= RestartPolicy.BackoffResetUptime
             select (task.Slot, task.NodeId, EndedAt: (DateTimeOffset?)failure.At)
         ).ToList();

@@ -137,7 +137,7 @@ internal abstract record RestartDecision
 
     private static int CountRestartsSince(ServiceTask task, DateTimeOffset since) =>
         (task.RestartCount > 0 && task.CreatedAt >= since ? 1 : 0)
-        + (task.Restarts ?? []).Count(restart => restart.At >= since);
+        + (task.Restarts ?? []).Count(restart => restart.At >= since && !restart.IsInterruption);
 
     // Counted back from the end, not from now: a decision to give up must not change when it is evaluated again later.
     private static bool IsSpent(

@@ -46,7 +46,7 @@ internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExec
                     $"Container {container.Id} is not running, or the exec {exec} has already run"
                 );
             var outcome = container.Image.Exec(body.Cmd);
-            _execs[exec] = (container, body, outcome.ExitCode);
+            _execs[exec] = (container, body, IsRepeatedMkdir(container, body) ? 1 : outcome.ExitCode);
             return new ExecProcessConnection(
                 new SimulatedProcessConnection(BuildFrame(Encoding.UTF8.GetBytes(outcome.Output), tty)),
                 tty,
@@ -85,6 +85,12 @@ internal sealed class SimulatedExecApi(SimulatedEngineState state) : IEngineExec
             };
         }
     }
+
+    private bool IsRepeatedMkdir(SimulatedContainer container, CreateExecRequest body) =>
+        body.Cmd is ["mkdir", _]
+        && _execs.Values.Any(done =>
+            done.ExitCode == 0 && done.Container == container && done.Body.Cmd.SequenceEqual(body.Cmd)
+        );
 
     private static byte[] BuildFrame(byte[] output, bool tty)
     {
