@@ -8,12 +8,28 @@ public sealed record RestartRules
     /// <summary>After a boot, it starts only if a manager agrees: it may have been replaced while the node was off.</summary>
     public bool WaitsAtBoot { get; init; }
 
-    /// <summary>Whether its writable host folders are all on the node's own disks, and no replacement can run without them.</summary>
-    public bool OwnsHostFolders { get; init; }
+    /// <summary>The host folders that were found on the node's own disks, and without which no replacement can run. Null: none.</summary>
+    public IReadOnlyList<string>? OwnedFolders { get; init; }
+
+    /// <summary>Whether the file says that other nodes see one of its host folders.</summary>
+    public bool HasSharedFolders { get; init; }
+
+    /// <summary>The container's ports that are published or have an ingress route. Null: none.</summary>
+    public IReadOnlyList<int>? ServedPorts { get; init; }
 
     /// <summary>Whether the worker checks for <see cref="Model.Tasks.ObservedTaskStatus.AnswersHttp"/>.</summary>
     public bool MayServeWhileUnhealthy { get; init; }
 
     /// <summary>After a boot, the node's tasks of these services start first. Null: none.</summary>
     public IReadOnlyList<Dependency>? DependsOn { get; init; }
+
+    public static bool AreEqual(RestartRules? one, RestartRules? other) =>
+        one == other
+        || (
+            one is not null
+            && other is not null
+            && one with { OwnedFolders = other.OwnedFolders, ServedPorts = other.ServedPorts } == other
+            && (one.OwnedFolders ?? []).SequenceEqual(other.OwnedFolders ?? [])
+            && (one.ServedPorts ?? []).SequenceEqual(other.ServedPorts ?? [])
+        );
 }

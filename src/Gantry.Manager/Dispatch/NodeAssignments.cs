@@ -343,7 +343,9 @@ internal sealed record NodeAssignments(
             {
                 WaitsAtBoot =
                     assigned.StopAfter is not null || state.GetUses(task).Any(use => use.Volume.Standby is not null),
-                OwnsHostFolders = HostFolderRules.OwnsAll(state, service, task, assigned.Container),
+                OwnedFolders = HostFolderRules.FindOwned(state, service, task),
+                HasSharedFolders = service.Spec.Placement.SharedFolders is [_, ..],
+                ServedPorts = FindServedPorts(service.Spec),
                 MayServeWhileUnhealthy = QuorumGroup.Find(state, service).Count == 0,
                 DependsOn = service.FileSpec.DependsOn is [_, ..] dependencies ? dependencies : null,
             },
@@ -353,6 +355,12 @@ internal sealed record NodeAssignments(
                 : task.RestartVerdict,
         };
     }
+
+    private static List<int>? FindServedPorts(ServiceSpec spec) =>
+        spec.GetAllPorts().Select(port => port.Target).Union(spec.Ingress.Select(route => route.Port)).ToList()
+            is [_, ..] ports
+            ? ports
+            : null;
 
     // A service that others wait for is a job: its replacement on another node may have completed it.
     private static RestartPolicy? FindLocalRestartPolicy(Snapshot state, Service service) =>
@@ -374,8 +382,8 @@ internal sealed record NodeAssignments(
         || reported.Image != task.Image
         || reported.StopAfter != task.StopAfter
         || reported.StartTimeout != task.StartTimeout
-        || reported.LocalRestartPolicy != task.LocalRestartPolicy
-        || (reported.RestartRules, reported.RestartVerdict) != (task.RestartRules, task.RestartVerdict)
+        || (reported.LocalRestartPolicy, reported.RestartVerdict) != (task.LocalRestartPolicy, task.RestartVerdict)
+        || !RestartRules.AreEqual(reported.RestartRules, task.RestartRules)
         || reported.AwaitsStartApproval != task.AwaitsStartApproval
         || reported.DrainFor != task.DrainFor
         || reported.IsAnnounced != task.IsAnnounced;

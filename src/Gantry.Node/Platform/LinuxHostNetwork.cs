@@ -38,8 +38,8 @@ internal sealed class LinuxHostNetwork(TimeProvider time, ILoggerFactory logs) :
 
     public bool IsListening(int pid) => InboundConnectionCounter.ListPorts(pid).Count > 0;
 
-    public Task<bool> AnswersHttpAsync(int pid, string address, CancellationToken ct) =>
-        HttpLivenessProbe.AnswersAsync(address, InboundConnectionCounter.ListPorts(pid), time, ct);
+    public Task<bool> AnswersHttpAsync(int pid, string address, IReadOnlyList<int> served, CancellationToken ct) =>
+        HttpLivenessProbe.AnswersAsync(address, InboundConnectionCounter.ListPorts(pid), served, time, ct);
 
     public bool ForgetEndedConnections(IEnumerable<TaskAddress> container) => ConntrackTable.ForgetEnded(container);
 

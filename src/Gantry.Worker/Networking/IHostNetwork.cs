@@ -37,7 +37,8 @@ internal interface IHostNetwork
     bool IsListening(int pid);
 
     /// <summary>Whether the container with this first process and address is a web server that still answers.</summary>
-    Task<bool> AnswersHttpAsync(int pid, string address, CancellationToken ct);
+    /// <param name="served">The ports that clients are known to use.</param>
+    Task<bool> AnswersHttpAsync(int pid, string address, IReadOnlyList<int> served, CancellationToken ct);
 
     /// <inheritdoc cref="ConntrackTable.ForgetEnded"/>
     bool ForgetEndedConnections(IEnumerable<TaskAddress> container);

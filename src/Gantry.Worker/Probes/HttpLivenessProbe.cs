@@ -11,9 +11,12 @@ internal static class HttpLivenessProbe
     /// Whether a port answers <c>GET /</c> with any status, and none keeps the request waiting: a port for metrics often
     /// outlives a deadlock. A database gets no request.
     /// </summary>
+    /// <param name="ports">The ports on which the container listens.</param>
+    /// <param name="served">If there are any, only these are asked. The port of a debugger, for example, never answers.</param>
     public static async Task<bool> AnswersAsync(
         string address,
         IReadOnlyCollection<int> ports,
+        IReadOnlyCollection<int> served,
         TimeProvider time,
         CancellationToken ct
     )
@@ -25,7 +28,9 @@ internal static class HttpLivenessProbe
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
         try
         {
-            return (await Task.WhenAll(ports.Select(IsHttpAsync))).Contains(true);
+            return (
+                await Task.WhenAll((served.Count > 0 ? ports.Intersect(served) : ports).Select(IsHttpAsync))
+            ).Contains(true);
         }
         catch (OperationCanceledException) when (!ct.IsCancellationRequested)
         {

@@ -170,7 +170,7 @@ internal sealed partial class LocalRestarter
         var answers =
             rules.MayServeWhileUnhealthy
             && container is { Addresses: [var own, ..] }
-            && await _context.AnswersHttpAsync(container.Pid, own.Address, ct);
+            && await _context.AnswersHttpAsync(container.Pid, own.Address, rules.ServedPorts ?? [], ct);
         return status with { AnswersHttp = answers, RestartRequestedAt = Ask(task) };
     }
 
@@ -359,7 +359,7 @@ internal sealed partial class LocalRestarter
     /// <summary>Returns the task of this node that must start first; null if there is none.</summary>
     private TaskRunner? FindAwaitedTask(AssignedTask task)
     {
-        if (FindHost(task) is { Container: not { Phase: ContainerPhase.Running } } host)
+        if (FindHost(task) is { } host and not { Container.Phase: ContainerPhase.Running, Status.HasExited: false })
             return host;
         if (_plan!.Status.InARow > 0 || _time.GetElapsedTime(_plan.Since) > DependencyTimeout)
             return null;

@@ -5,6 +5,7 @@ using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
+using Gantry.Worker.Volumes;
 
 namespace Gantry.Worker.Tasks;
 
@@ -19,13 +20,27 @@ internal sealed class RestartPreparer(TaskRunnerContext context)
         // The task of a global service is never replaced on another node.
         if (task.Slot == 0)
             return false;
-        var writesToHost = task.Container.Mounts.Any(m =>
-            m is { Type: MountType.Bind, ReadOnly: false } && Path.GetExtension(m.Source) != ".sock"
-        );
-        return (writesToHost && task.RestartRules is not { OwnsHostFolders: true })
-            || (await ListVolumesAsync(task, mount => mount.Writable, ct)).Any(volume =>
-                volume is not { Driver: "local", Options.Count: 0 }
-            );
+        // A manager of an earlier version sends no rules.
+        var binds = task
+            .Container.Mounts.Where(m =>
+                m is { Type: MountType.Bind, ReadOnly: false } && Path.GetExtension(m.Source) != ".sock"
+            )
+            .Select(m => m.Source!)
+            .ToList();
+        if (binds.Count > 0 && task.RestartRules is null or { HasSharedFolders: true })
+            return true;
+
+        // A folder that only looks local may be the mount point of a file server that is not back yet.
+        var unowned = HostPaths.GetWritable(task.Container).Except(task.RestartRules?.OwnedFolders ?? []).ToHashSet();
+        foreach (var path in binds)
+        {
+            var kind = await context.HostFolders.ClassifyAsync(path, ct);
+            if (kind == HostPathKind.Network || (kind == HostPathKind.Folder && unowned.Contains(path)))
+                return true;
+        }
+
+        var volumes = await ListVolumesAsync(task, mount => mount.Writable, ct);
+        return (await Task.WhenAll(volumes.Select(volume => IsLocalAsync(volume, ct)))).Contains(false);
     }
 
     /// <summary>Whether another container has taken over the slot. A data folder from a backup still names the older one.</summary>
@@ -90,6 +105,18 @@ internal sealed class RestartPreparer(TaskRunnerContext context)
 
         return null;
     }
+
+    private async Task<bool> IsLocalAsync(VolumeDetails volume, CancellationToken ct) =>
+        volume is { Driver: "local", Options: { } options }
+        && (
+            options.Count == 0
+            || options.GetValueOrDefault("type") == "tmpfs"
+            || (
+                options.GetValueOrDefault("o", "").Split(',').Contains("bind")
+                && options.TryGetValue("device", out var path)
+                && await context.HostFolders.ClassifyAsync(path, ct) != HostPathKind.Network
+            )
+        );
 
     private async Task<VolumeDetails[]> ListVolumesAsync(
         AssignedTask task,

@@ -46,8 +46,8 @@ internal sealed record TaskRunnerContext(
     public Func<IReadOnlyList<TaskRunner>> GetRunners { get; set; } = static () => [];
 
     /// <inheritdoc cref="IHostNetwork.AnswersHttpAsync"/>
-    public Func<int, string, CancellationToken, Task<bool>> AnswersHttpAsync { get; init; } =
-        static (_, _, _) => Task.FromResult(false);
+    public Func<int, string, IReadOnlyList<int>, CancellationToken, Task<bool>> AnswersHttpAsync { get; init; } =
+        static (_, _, _, _) => Task.FromResult(false);
 
     public HostFolderInspector HostFolders { get; init; } = new("/", TimeProvider.System);
 

@@ -50,31 +50,42 @@ internal sealed class HostFolderInspector(string root, TimeProvider time)
             }
             : status;
 
-    // A path that cannot be examined counts as a local folder.
-    private async Task<IReadOnlyList<string>> FindLocalAsync(ContainerSpec container, CancellationToken ct)
+    /// <summary>Tells what a path is, following links. Takes at most two seconds.</summary>
+    public async Task<HostPathKind> ClassifyAsync(string path, CancellationToken ct)
     {
         var mounts = ParseMounts(await File.ReadAllLinesAsync(Path.Join(root, "proc/self/mountinfo"), ct));
-        List<string> local = [];
-        foreach (var path in HostPaths.GetWritable(container).Where(path => !IsOnNetwork(path, mounts)))
+        if (IsOnNetwork(path, mounts))
+            return HostPathKind.Network;
+        try
         {
-            try
-            {
-                // A link may lead to a file server that does not answer.
-                if (await Task.Run(() => IsLocalFolder(path, mounts), ct).WaitAsync(LookupTimeout, time, ct))
-                    local.Add(path);
-            }
-            catch (TimeoutException)
-            {
+            // A link may lead to a file server that does not answer.
+            return await Task.Run(() => ClassifyTarget(path, mounts), ct).WaitAsync(LookupTimeout, time, ct);
+        }
+        catch (TimeoutException)
+        {
+            return HostPathKind.Folder;
+        }
+    }
+
+    private async Task<IReadOnlyList<string>> FindLocalAsync(ContainerSpec container, CancellationToken ct)
+    {
+        List<string> local = [];
+        foreach (var path in HostPaths.GetWritable(container))
+        {
+            if (await ClassifyAsync(path, ct) == HostPathKind.Folder)
                 local.Add(path);
-            }
         }
 
         return local;
     }
 
-    private bool IsLocalFolder(string path, List<(string Point, string Type)> mounts) =>
-        UnixFileSystem.GetRealPath(Path.Join(root, path)) is not { } real
-        || (Directory.Exists(real) && !IsOnNetwork($"/{Path.GetRelativePath(root, real)}", mounts));
+    private HostPathKind ClassifyTarget(string path, List<(string Point, string Type)> mounts) =>
+        UnixFileSystem.GetRealPath(Path.Join(root, path)) switch
+        {
+            null => HostPathKind.Folder,
+            var real when IsOnNetwork($"/{Path.GetRelativePath(root, real)}", mounts) => HostPathKind.Network,
+            var real => Directory.Exists(real) ? HostPathKind.Folder : HostPathKind.File,
+        };
 
     // Of two mounts at one point, the later hides the earlier.
     private static bool IsOnNetwork(string path, List<(string Point, string Type)> mounts) =>

@@ -18,6 +18,8 @@ public sealed class BootTests
         volumes: {data: {}}
         """;
 
+    private static CancellationToken Ct => TestContext.Current.CancellationToken;
+
     [Fact]
     public async Task A_worker_alone_serves_what_it_ran_after_each_boot_and_restarts_nothing_when_the_manager_returns()
     {
@@ -141,6 +143,40 @@ public sealed class BootTests
         Assert.Equal(["three", "two"], ListBackends());
 
         IEnumerable<string?> ListBackends() => cluster["two"].GetBackends(8080).Select(b => b?.Node.Name).Order();
+    }
+
+    [Theory]
+    [InlineData("/srv/app.conf", true)]
+    [InlineData("/var/log/shop", true)]
+    [InlineData("bound", true)]
+    [InlineData("memory", true)]
+    [InlineData("/var/tmp/nas/shop", false)]
+    [InlineData("remote", false)]
+    public async Task Storage_needs_a_manager_only_if_it_is_on_the_network(string source, bool starts)
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 2);
+        Directory.CreateDirectory(cluster["two"].GetPath("/srv"));
+        await File.WriteAllTextAsync(cluster["two"].GetPath("/srv/app.conf"), "", Ct);
+        await File.WriteAllTextAsync(
+            cluster["two"].GetPath("/proc/self/mountinfo"),
+            "3 2 0:3 / /var/tmp/nas rw - nfs4 nas:/export rw",
+            Ct
+        );
+        await cluster.DeployAsync(
+            "shop",
+            $$$"""
+            services:
+              db: {image: 'sim:runs', volumes: ['{{{source}}}:/d'], {{{OnTwo}}} }
+            volumes:
+              bound: {driver_opts: {type: none, o: bind, device: /srv}}
+              remote: {driver_opts: {type: none, o: bind, device: /var/tmp/nas}}
+              memory: {driver_opts: {type: tmpfs, device: tmpfs}}
+            """
+        );
+
+        await BootAloneAsync(cluster);
+
+        Assert.Equal(starts, cluster.RunningContainers() is [_]);
     }
 
     [Fact]

@@ -13,15 +13,12 @@ internal static partial class HostFolderRules
     public static bool KeepsOnNode(Snapshot state, ServiceTask task) =>
         state.Find(task.ServiceId) is { } service && FindPin(state, service) is { } pin && pin.Node == task.NodeId;
 
-    /// <summary>Whether each writable host folder of the task is known to be local, and the task cannot move away from them.</summary>
-    public static bool OwnsAll(Snapshot state, Service service, ServiceTask task, ContainerSpec container) =>
-        HostPaths
-            .GetWritable(container)
-            .Concat(service.Spec.Placement.SharedFolders ?? [])
-            .All(path =>
-                GetMounted(state, service).Any(folder => folder.Path == path && folder.Node == task.NodeId)
-                && (KeepsOnNode(state, task) || ParseNamedNodes(service.Spec).Any(named => named.IsRequired))
-            );
+    /// <returns>The task's folders on its node's own disks; null if it has none, or can move away from them.</returns>
+    public static List<string>? FindOwned(Snapshot state, Service service, ServiceTask task) =>
+        service.HostFolders is not null
+        && (KeepsOnNode(state, task) || ParseNamedNodes(service.Spec).Any(named => named.IsRequired))
+            ? [.. GetMounted(state, service).Where(folder => folder.Node == task.NodeId).Select(folder => folder.Path)]
+            : null;
 
     /// <returns>The folder whose node is the only one on which the service may run; null if there is none.</returns>
     public static HostFolder? FindPin(Snapshot state, Service service) =>

@@ -75,7 +75,7 @@ internal sealed class SimulatedHostNetwork(SimulatedSwitch network, string addre
 
     public bool IsListening(int pid) => AreContainersListening;
 
-    public Task<bool> AnswersHttpAsync(int pid, string container, CancellationToken ct) =>
+    public Task<bool> AnswersHttpAsync(int pid, string container, IReadOnlyList<int> served, CancellationToken ct) =>
         Task.FromResult(DoContainersAnswerHttp);
 
     public bool ForgetEndedConnections(IEnumerable<TaskAddress> container) => false;
