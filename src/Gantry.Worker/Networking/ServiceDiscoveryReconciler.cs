@@ -128,6 +128,9 @@ internal sealed partial class ServiceDiscoveryReconciler(
                 )
                 {
                     Mesh = assignments.Mesh ?? state.Mesh,
+                    DownPeers = assignments.Mesh is { } mesh
+                        ? DownPeerView.Update(state.DownPeers, state.Networks, mesh)
+                        : state.DownPeers,
                 },
                 isNews: true
             );
@@ -308,7 +311,12 @@ internal sealed partial class ServiceDiscoveryReconciler(
         {
             Routes = result.Routes with
             {
-                Mesh = mesh is null ? null : MeshFirewallRules.Build(mesh, state.Networks, state.Clients),
+                Mesh = mesh is null
+                    ? null
+                    : MeshFirewallRules.Build(mesh, state.Networks, state.Clients) with
+                    {
+                        Refused = DownPeerView.FindMisdirected(state.DownPeers, state.Networks, mesh.Plan),
+                    },
                 Virtual = ServiceVirtualAddresses.Build(state.Networks, state.Clients, mesh),
                 Closed = InternalNetworkSubnets.Build(state.Networks, state.Clients),
                 Bridges = BridgeSubnet.FromNetworks(state.Networks),

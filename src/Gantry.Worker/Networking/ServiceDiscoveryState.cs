@@ -18,6 +18,8 @@ internal sealed record ServiceDiscoveryState(
     /// <summary>Null until the manager sends the mesh configuration.</summary>
     public AssignedMesh? Mesh { get; init; }
 
+    public IReadOnlyList<DownPeerView> DownPeers { get; init; } = [];
+
     public bool HasClients(IReadOnlyList<DnsClientContainer> clients) =>
         Clients.Count == clients.Count
         && Clients

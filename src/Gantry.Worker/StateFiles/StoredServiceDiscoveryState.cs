@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using Gantry.Wire;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Networking;
+using Gantry.Worker.Networking.Mesh;
 
 namespace Gantry.Worker.StateFiles;
 
@@ -14,6 +15,8 @@ internal sealed record StoredServiceDiscoveryState(
 )
 {
     public AssignedMesh? Mesh { get; init; }
+
+    public IReadOnlyList<DownPeerView>? DownPeers { get; init; }
 
     public static StoredServiceDiscoveryState From(ServiceDiscoveryState state) =>
         new(
@@ -31,6 +34,7 @@ internal sealed record StoredServiceDiscoveryState(
         )
         {
             Mesh = state.Mesh,
+            DownPeers = state.DownPeers,
         };
 
     /// <exception cref="FormatException">
@@ -71,7 +75,15 @@ internal sealed record StoredServiceDiscoveryState(
         )
         {
             Mesh = Mesh,
+            DownPeers = CheckDownPeers(),
         };
+    }
+
+    private IReadOnlyList<DownPeerView> CheckDownPeers()
+    {
+        foreach (var address in (DownPeers ?? []).SelectMany(view => view.Owners.Keys))
+            ParseAddress(address);
+        return DownPeers ?? [];
     }
 
     private static IPEndPoint ParseServer(string text) =>

@@ -23,6 +23,9 @@ internal sealed record MeshFirewallRules(
     IReadOnlyList<(IPAddress From, IPNetwork To, IPAddress As)> Sources
 )
 {
+    /// <summary>New connections that are refused although they come from an allowed source. See <see cref="DownPeerView"/>.</summary>
+    public IReadOnlyList<(IPNetwork From, IPNetwork To)> Refused { get; init; } = [];
+
     public static MeshFirewallRules Build(
         AppliedMeshConfig appliedMesh,
         IReadOnlyList<AssignedNetwork> networks,
@@ -97,6 +100,7 @@ internal sealed record MeshFirewallRules(
                 {{FormatRules(fromOwn, "snat to ip saddr")}}
               }
               chain inbound {
+                {{FormatRules(SubnetMatchBuilder.MatchAnyPair(Refused), "ct state new reject")}}
                 {{FormatRules(SubnetMatchBuilder.MatchAnyPair(Allowed), $"{mark} accept")}}
                 ip saddr @node_addresses {{mark}} accept
                 drop
