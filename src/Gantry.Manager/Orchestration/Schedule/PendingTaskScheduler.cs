@@ -302,7 +302,7 @@ internal sealed class PendingTaskScheduler
         var request = CreateRequest(_state, service, container, tasks, waiting, _affinities, _now);
 
         // A service follows one with the same host folder, which may have been placed in this round.
-        var state = HostPaths.GetUnshared(service.Spec).Any() ? _tx.State : _state;
+        var state = HostPaths.GetMounted(service.Spec).Any() ? _tx.State : _state;
         var result = _placer.Place(VolumePlacementRules.Apply(request, state, service, container, waiting[0].Slot));
         for (var i = 0; i < waiting.Count; i++)
             Record(waiting[i], result.Decisions[i]);
