@@ -2,6 +2,7 @@ using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 
@@ -245,6 +246,8 @@ internal sealed class PendingTaskScheduler
             return;
         var tasks = _state.GetTasks(service.Id).ToList();
         var waiting = tasks.FindAll(task => task.WantsNode && !IsEarly(task) && !IsWaitingForVolume(service, task));
+        foreach (var returned in tasks.Where(HasJustReturned))
+            waiting.RemoveAll(task => (task.Run, task.Slot) == (returned.Run, returned.Slot));
         foreach (var alike in GroupByRevision(waiting))
         {
             if (_state.FindRevision(service.Id, alike[0].Revision) is not { } revision)
@@ -279,6 +282,11 @@ internal sealed class PendingTaskScheduler
             MarkUnschedulable(task, reason);
         return true;
     }
+
+    // A round can see that a node is back before it is told so. The next one gives the lost task its slot again.
+    private bool HasJustReturned(ServiceTask task) =>
+        task is { IsLost: true, HasEnded: false, Desired: <= DesiredTaskState.Running, NodeId: { } node }
+        && _state.Find(node) is { State: NodeState.Ready };
 
     private bool IsEarly(ServiceTask task)
     {

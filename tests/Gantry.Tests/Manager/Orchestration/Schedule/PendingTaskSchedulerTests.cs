@@ -1,6 +1,7 @@
 using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
+using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
@@ -74,6 +75,23 @@ public sealed class PendingTaskSchedulerTests
         Place();
 
         Assert.Equal(["api"], _tx.State.Tasks.Where(t => t.NodeId is not null).Select(t => t.Service));
+    }
+
+    [Theory]
+    [InlineData(NodeState.Down, "n2")]
+    [InlineData(NodeState.Ready, null)]
+    public void A_lost_task_is_not_replaced_once_its_node_is_back(NodeState state, string? expected)
+    {
+        var first = Waiting(1);
+        Place();
+        _tx.Put(_tx.Find(first)! with { LostAt = SampleObjects.Time });
+        _tx.Put(_tx.State.Nodes.Single() with { State = state });
+        _tx.Put(_samples.Node("n2"));
+        var replacement = Waiting(1);
+
+        Place();
+
+        Assert.Equal(expected, GetNode(replacement));
     }
 
     private void Place() =>
