@@ -80,14 +80,25 @@ public sealed class DiskPressureTests
         Assert.True(alerts.Heartbeats > 1);
     }
 
-    [Fact]
-    public async Task A_stack_that_takes_every_free_block_can_be_removed_and_the_reserve_returns()
+    [Theory]
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task A_stack_that_takes_every_free_block_can_be_removed_and_the_reserve_returns(bool isSparseCopy)
     {
         await using var disk = await Ext4Disk.MountAsync(mebibytes: 64);
         await using var cluster = await StartAsync(disk);
         await cluster.DeployAsync("noisy", "services: {web: {image: 'sim:stops-after-5s'}}");
         var reserve = $"{cluster["one"].Settings.StorePath}.reserve";
         var size = new FileInfo(reserve).Length;
+        if (isSparseCopy)
+        {
+            cluster["one"].Kill();
+            await using (var copy = File.Create(reserve))
+                copy.SetLength(size);
+            await cluster["one"].StartAsync();
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        }
+
         cluster.Stepped += Fill;
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(90));
 

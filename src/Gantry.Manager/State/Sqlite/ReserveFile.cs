@@ -55,7 +55,8 @@ internal sealed class ReserveFile(string databasePath, TimeProvider time)
         {
             var disk = new DriveInfo(Path.GetDirectoryName(_path)!);
             var size = Math.Min(MaxBytes, disk.TotalSize / 20);
-            if (GetLength() < size && disk.AvailableFreeSpace > 2 * size)
+            // Also if it has its length: the file of a data directory that was copied may hold no space.
+            if (disk.AvailableFreeSpace > 2 * size)
                 Allocate(size);
             _isComplete = GetLength() >= size;
         }
