@@ -27,7 +27,25 @@ internal sealed class Ext4Disk : IAsyncDisposable
     /// <summary>Writes until only this many bytes are available.</summary>
     public void Fill(long leaving = 0)
     {
-        var (drive, block) = (new DriveInfo(Folder), new byte[16 << 10]);
+        // A large write that fails leaves room for small files.
+        foreach (var size in (int[])[16 << 10, 1 << 10])
+            AppendBallast(size, leaving);
+    }
+
+    public void Free() => File.Delete(Ballast);
+
+    public async ValueTask DisposeAsync()
+    {
+        await RunAsync("umount --lazy disk");
+        _root.Delete(recursive: true);
+    }
+
+    private void AppendBallast(int blockSize, long leaving)
+    {
+        var drive = new DriveInfo(Folder);
+        if (drive.AvailableFreeSpace <= leaving)
+            return;
+        var block = new byte[blockSize];
         using var file = new FileStream(Ballast, FileMode.Append, FileAccess.Write, FileShare.None, bufferSize: 0);
         try
         {
@@ -38,14 +56,6 @@ internal sealed class Ext4Disk : IAsyncDisposable
         {
             // The disk is full, as intended.
         }
-    }
-
-    public void Free() => File.Delete(Ballast);
-
-    public async ValueTask DisposeAsync()
-    {
-        await RunAsync("umount --lazy disk");
-        _root.Delete(recursive: true);
     }
 
     private async Task RunAsync(string script)

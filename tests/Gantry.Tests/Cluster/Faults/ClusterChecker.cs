@@ -34,23 +34,14 @@ internal sealed class ClusterChecker(TestCluster cluster, Workload workload, Ale
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(100));
         if (await FindLeaderAsync() is not { } leader)
             return;
-        foreach (var node in (await cluster.GetAsync<ListResponse<NodeItem>>("node ls", leader)).Items)
+        if (leader.IsDiskFull)
         {
-            var works =
-                cluster[node.Name] is { IsRunning: true, Engine.Gate.IsDown: false } machine
-                && cluster.Network.CanReach(machine.Address, leader.Address);
-            workload.Check(
-                works == (node.State == NodeState.Ready),
-                $"Truth: node {node.Name} is shown as {node.State}"
-            );
-            workload.Check(
-                works
-                    || node.Availability == NodeAvailability.Drain
-                    || alerts.Open.Exists(alert => alert.Subject == node.Name),
-                $"Truth: nobody was told that node {node.Name} is down"
-            );
+            await CheckFullStoreAsync(leader);
+            return;
         }
 
+        foreach (var node in (await cluster.GetAsync<ListResponse<NodeItem>>("node ls", leader)).Items)
+            CheckNode(node, leader);
         foreach (
             var service in (await cluster.GetAsync<ListResponse<ServiceItem>>("service ls", leader)).Items.Where(
                 service => service.Name == "app"
@@ -96,10 +87,12 @@ internal sealed class ClusterChecker(TestCluster cluster, Workload workload, Ale
                 $"Convergence: {node} has wrong backends"
             );
 
-        // A manager that is demoted or set back cannot resolve its own alert.
+        // A manager that is demoted, set back or restarted on a full disk cannot resolve its own alert.
         foreach (
             var messages in alerts
-                .Messages.Where(message => message.Alert.Kind != ConditionType.QuorumLost)
+                .Messages.Where(message =>
+                    message.Alert.Kind is not (ConditionType.QuorumLost or ConditionType.StoreUnwritable)
+                )
                 .GroupBy(message => message.Alert.GetKey())
         )
             workload.Check(
@@ -116,6 +109,39 @@ internal sealed class ClusterChecker(TestCluster cluster, Workload workload, Ale
             workload.Check(
                 cluster.RunningContainers(container.Service).Exists(other => other.Slot == container.Slot),
                 $"Availability: nothing runs in the place of {container}"
+            );
+    }
+
+    // The stored state is out of date, so these two must say so.
+    private async Task CheckFullStoreAsync(TestNode leader)
+    {
+        var conditions = await cluster.GetAsync<ListResponse<Condition>>("conditions", leader);
+        workload.Check(
+            conditions.Items.Any(condition => condition.Type == ConditionType.StoreUnwritable),
+            $"Truth: {leader} cannot save changes, and there is no condition"
+        );
+        workload.Check(
+            alerts.Open.Exists(alert => alert.Kind == ConditionType.StoreUnwritable),
+            $"Truth: nobody was told that {leader} cannot save changes"
+        );
+    }
+
+    private void CheckNode(NodeItem node, TestNode leader)
+    {
+        var works =
+            cluster[node.Name] is { IsRunning: true, Engine.Gate.IsDown: false } machine
+            && cluster.Network.CanReach(machine.Address, leader.Address);
+        workload.Check(works == (node.State == NodeState.Ready), $"Truth: node {node.Name} is shown as {node.State}");
+        workload.Check(
+            works
+                || node.Availability == NodeAvailability.Drain
+                || alerts.Open.Exists(alert => alert.Subject == node.Name),
+            $"Truth: nobody was told that node {node.Name} is down"
+        );
+        if (works && cluster[node.Name].IsDiskFull)
+            workload.Check(
+                alerts.Open.Exists(alert => (alert.Kind, alert.Subject) == (ConditionType.DiskFilling, node.Name)),
+                $"Truth: nobody was told that the disk of {node.Name} is full"
             );
     }
 

@@ -30,6 +30,8 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
         try
         {
             await using var cluster = await TestCluster.StartAsync(Step.Nodes, managers);
+            if (steps.Exists(step => Step.DiskKinds.Contains(step.Kind)))
+                await MoveToSmallDisksAsync(cluster);
             await using var alerts = await AlertReceiver.StartAsync(cluster);
             var workload = new Workload(cluster, protectsData: steps.Any(step => Step.DataKinds.Contains(step.Kind)));
             await new SimulationRun(cluster, workload, new ClusterChecker(cluster, workload, alerts)).RunAsync(steps);
@@ -41,9 +43,23 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
         }
     }
 
-    private async Task RunAsync(IEnumerable<Step> steps)
+    private static async Task MoveToSmallDisksAsync(TestCluster cluster)
     {
-        foreach (var stack in Workload.Stacks)
+        foreach (var node in cluster.Nodes)
+        {
+            await node.MoveToSmallDiskAsync();
+            await cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        }
+    }
+
+    private static IEnumerable<string> SelectStacks(List<Step> steps) =>
+        steps.Exists(step => step.Choice == Workload.HostFolderStack || Step.OutageKinds.Contains(step.Kind))
+            ? Workload.Stacks
+            : Workload.Stacks.Take(Workload.HostFolderStack);
+
+    private async Task RunAsync(List<Step> steps)
+    {
+        foreach (var stack in SelectStacks(steps))
             await DeployAsync(stack);
 
         // The first migration still runs when the steps begin.
@@ -164,6 +180,7 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
         {
             { Kind: StepKind.Clone } => CloneAsync(node),
             { Kind: StepKind.LoseRegistry } => LoseRegistryAsync(step),
+            { Kind: StepKind.CrashOnFullDisk } => CrashOnFullDiskAsync(node, step),
             _ => SetBackAsync(isRestore: step.Kind == StepKind.Restore),
         };
 
@@ -204,6 +221,21 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
             node.Engine.Gate.Fault = _ => null;
     }
 
+    private async Task CrashOnFullDiskAsync(TestNode node, Step step)
+    {
+        var safe = cluster.RunningContainers().FindAll(Workload.IsWorkingService);
+        var victims = safe.FindAll(container => container.Service == $"{Workload.Stacks[step.Choice]}_app");
+        var keepsQuorum = !node.IsRunningManager || Nodes.Count(other => other.IsRunningManager) > 2;
+        workload.DisturbedAt = cluster.Time.Clock.GetUtcNow();
+        node.FillDisk(affectsEngine: true);
+        victims.ForEach(victim => victim.Exit(1));
+        await AdvanceDisturbedAsync(seconds: 70);
+        checker.CheckAvailability(
+            safe.Except(victims.Where(victim => victim.Node == node && !(keepsQuorum && Workload.IsStateless(victim))))
+        );
+        await checker.CheckTruthAsync();
+    }
+
     private Task AdvanceDisturbedAsync(int seconds)
     {
         workload.DisturbedAt = cluster.Time.Clock.GetUtcNow().AddSeconds(seconds);
@@ -219,9 +251,11 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
         else if (step.Kind == StepKind.Unplug)
             node.Disconnect();
         else if (step.Kind == StepKind.CutLink)
-            node.Disconnect(cluster.Nodes[step.Choice]);
+            node.Disconnect(cluster.Nodes[step.Choice % Step.Nodes]);
         else if (step.Kind == StepKind.StopEngine)
             node.Engine.GoDown(withContainers: step.Choice > 0);
+        else if (step.Kind == StepKind.FillDisk)
+            node.FillDisk(affectsEngine: step.Choice % 2 == 1);
         else if (node.IsRunning)
             node.Kernel.MeshFault = "WireGuard cannot be set up.";
     }
@@ -247,6 +281,7 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
     private async Task HealAsync(TestNode node)
     {
         workload.DisturbedAt = cluster.Time.Clock.GetUtcNow();
+        node.FreeDisk();
         node.Reconnect();
         foreach (var other in Nodes)
             node.Reconnect(other);
@@ -281,7 +316,9 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
             cluster.RunningContainers("newer_each").Count == Step.Nodes,
             "Durability: a stack was removed unasked"
         );
-        await TryRunAsync("cluster confirm-restore --force --yes");
+
+        // Until a restore is confirmed, the other managers have a leader of their own.
+        await TryRunAsync("cluster confirm-restore --force --yes", isRestore ? leader : null);
     }
 
     private async Task CloneAsync(TestNode original)
@@ -337,11 +374,18 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
                 Type: ConditionType.ReleaseFailed or ConditionType.CrashLoop or ConditionType.FrequentRestarts,
                 Stack: { } stack
             } => DeployAsync(stack),
+            { Type: ConditionType.TasksRejected } => RestartEngineAsync(cluster[condition.Subject]),
             { Type: ConditionType.BackupFailed } => TryRunAsync($"backup run {condition.Subject}"),
             { Type: ConditionType.NodeCloned or ConditionType.JobFailed or ConditionType.ReplicasNotSpread } =>
                 TryRunAsync(condition.Fix.Split(": gantry ")[^1]),
             _ => Task.CompletedTask,
         };
+
+    private Task RestartEngineAsync(TestNode node)
+    {
+        workload.DisturbedAt = cluster.Time.Clock.GetUtcNow();
+        return node.RestartEngineAsync();
+    }
 
     private async Task DeployAsync(string stack)
     {
@@ -363,9 +407,9 @@ internal sealed class SimulationRun(TestCluster cluster, Workload workload, Clus
         return TryRunAsync(command);
     }
 
-    private async Task<bool> TryRunAsync(string command)
+    private async Task<bool> TryRunAsync(string command, TestNode? on = null)
     {
-        if (await checker.FindLeaderAsync() is not { } leader)
+        if ((on ?? await checker.FindLeaderAsync()) is not { } leader)
             return false;
         var result = await cluster.TryRunAsync(command, leader);
         workload.Check(

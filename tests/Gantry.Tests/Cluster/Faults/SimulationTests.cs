@@ -8,11 +8,11 @@ namespace Gantry.Tests.Cluster.Faults;
 [Trait(Needs.Name, Needs.Root)]
 public sealed class SimulationTests
 {
-    /// <summary><c>./dev simulate</c> sets <c>GANTRY_SEEDS</c> to the first seed and their number.</summary>
+    /// <summary><c>GANTRY_SEEDS</c> has the first seed, their number, and optionally the distance between them.</summary>
     public static TheoryData<int> Seeds =>
         Array.ConvertAll((Environment.GetEnvironmentVariable("GANTRY_SEEDS") ?? "1 4").Split(' '), int.Parse)
-            is [var first, var count]
-            ? [.. Enumerable.Range(first, count)]
+            is [var first, var count, .. var rest]
+            ? [.. Enumerable.Range(0, count).Select(index => first + (index * rest.FirstOrDefault(1)))]
             : [];
 
     [Theory]
@@ -31,6 +31,7 @@ public sealed class SimulationTests
     [InlineData(1, "Blackout 0 0 0")]
     [InlineData(1, "SetBack 0 0 0, Clone 1 0 0, StopContainer 0 1 0")]
     [InlineData(1, "LoseRegistry 0 1 0, BootAlone 0 0 0")]
+    [InlineData(1, "CrashOnFullDisk 3 4 0")]
     [InlineData(1, "PowerOff 1 0 0")]
     [InlineData(1, "Unplug 4 0 0")]
     [InlineData(3, "Scale 0 0 30, BackUp 0 0 30, FailOver 0 0 10")]

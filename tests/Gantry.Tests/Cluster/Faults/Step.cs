@@ -14,8 +14,11 @@ internal sealed record Step(StepKind Kind, int Node, int Choice, int Seconds)
     private const int StepsPerRun = 24;
     private static readonly int[] Pauses = [0, 1, 1, 2, 4, 10, 30];
 
-    /// <summary>Each takes minutes of virtual time, so only every fifth seed has these.</summary>
-    private static readonly StepKind[] OutageKinds = [StepKind.BootAlone, StepKind.LoseRegistry];
+    /// <summary>These need real file systems.</summary>
+    public static StepKind[] DiskKinds { get; } = [StepKind.FillDisk, StepKind.CrashOnFullDisk];
+
+    /// <summary>Most take minutes of virtual time, so only every fifth seed has these, and the stack with a host folder.</summary>
+    public static StepKind[] OutageKinds { get; } = [StepKind.BootAlone, StepKind.LoseRegistry, .. DiskKinds];
 
     /// <summary>restic takes real time, so only every fourth seed has these.</summary>
     public static StepKind[] DataKinds { get; } = [StepKind.BackUp, StepKind.FailOver];
@@ -23,7 +26,7 @@ internal sealed record Step(StepKind Kind, int Node, int Choice, int Seconds)
     /// <summary>Each run uses only some kinds of steps and prefers one stack, so that they meet more often (source: Groce et al., Swarm Testing).</summary>
     public static List<Step> Generate(int seed)
     {
-        var random = new Random(seed);
+        var (random, hasOutages) = (new Random(seed), seed % 5 == 1);
         StepKind[] kinds =
         [
             StepKind.Deploy,
@@ -32,9 +35,10 @@ internal sealed record Step(StepKind Kind, int Node, int Choice, int Seconds)
             StepKind.Heal,
             .. random.GetItems<StepKind>([.. Enum.GetValues<StepKind>().Except([.. DataKinds, .. OutageKinds])], 7),
             .. seed % 4 == 0 ? DataKinds : [],
-            .. seed % 5 == 1 ? OutageKinds : [],
+            .. hasOutages ? random.GetItems(OutageKinds, 3) : [],
         ];
-        var preferred = random.Next(Nodes);
+        var choices = hasOutages ? Workload.Stacks.Count : Workload.HostFolderStack;
+        var preferred = random.Next(choices);
         return
         [
             .. random
@@ -42,7 +46,7 @@ internal sealed record Step(StepKind Kind, int Node, int Choice, int Seconds)
                 .Select(kind => new Step(
                     kind,
                     kind > StepKind.Heal && random.Next(2) == 0 ? Latest : random.Next(Nodes),
-                    random.Next(2) == 0 ? preferred : random.Next(Nodes),
+                    random.Next(2) == 0 ? preferred : random.Next(choices),
                     Pauses[random.Next(Pauses.Length)]
                 )),
         ];
@@ -82,6 +86,7 @@ internal enum StepKind
     CutLink,
     StopEngine,
     BreakMesh,
+    FillDisk,
     Crash,
     StopContainer,
     Blackout,
@@ -90,4 +95,5 @@ internal enum StepKind
     Restore,
     Clone,
     LoseRegistry,
+    CrashOnFullDisk,
 }

@@ -9,6 +9,9 @@ internal sealed class Workload
 {
     public const int Members = 3;
 
+    /// <summary>The index of the last of <see cref="Stacks"/>. Only runs that choose it or have outages deploy it.</summary>
+    public const int HostFolderStack = 4;
+
     /// <summary>Gantry may need this long to learn of a fault, and for a stop that it had decided before.</summary>
     private static readonly TimeSpan DetectionTime = TimeSpan.FromSeconds(25);
 
@@ -19,6 +22,9 @@ internal sealed class Workload
 
     /// <summary>Everything that was written to <c>db_data</c>, in order.</summary>
     private readonly List<(DateTimeOffset At, string Rows)> _ledger = [];
+
+    /// <summary>The node on which <c>files_app</c> has first written to its host folder.</summary>
+    private TestNode? _folderHome;
 
     /// <param name="protectsData">Whether <c>db_app</c> has backups and a standby copy.</param>
     public Workload(TestCluster cluster, bool protectsData)
@@ -37,7 +43,7 @@ internal sealed class Workload
     }
 
     /// <summary>Each has a service <c>app</c>.</summary>
-    public static IReadOnlyList<string> Stacks { get; } = ["web", "db", "quorum", "migrated"];
+    public static IReadOnlyList<string> Stacks { get; } = ["web", "db", "quorum", "migrated", "files"];
 
     /// <summary>When a fault last began or ended.</summary>
     public DateTimeOffset DisturbedAt { get; set; }
@@ -52,6 +58,11 @@ internal sealed class Workload
 
     private static TimeSpan StartTime => TimeSpan.FromSeconds(3);
 
+    public static bool IsWorkingService(TestContainer container) =>
+        container.IsHealthy && container.Service.EndsWith("_app", StringComparison.Ordinal);
+
+    public static bool IsStateless(TestContainer container) => container.Service is "web_app" or "migrated_app";
+
     public string Compose(string stack, string version) =>
         $"services:\n  app:\n    image: app\n    pull_policy: always\n    environment: [V={version}]\n    "
         + stack switch
@@ -61,17 +72,16 @@ internal sealed class Workload
             "db" when ProtectsData =>
                 "restart: on-failure\n    x-gantry: {standby: {interval: 20s}, backup: {schedule: 'off', pause: true, keep: 2}}\n    volumes: ['data:/d']\nvolumes: {data: {}}",
             "db" => "restart: on-failure\n    volumes: ['data:/d']\nvolumes: {data: {}}",
+            "files" => "volumes: ['/srv/uploads:/d']",
             "quorum" =>
                 "deploy: {replicas: 3}\n    volumes: ['data:/d']\nvolumes: {data: {name: 'quorum_{{.Task.Slot}}'}}",
             _ =>
                 $"restart: on-failure\n    depends_on: {{job: {{condition: service_completed_successfully}}}}\n  job: {{image: migration, environment: [V={version}]}}",
         };
 
-    /// <summary>Whether it is a working service without a standby copy.</summary>
+    /// <summary>Whether it is a working service without a standby copy, on a node that can save and start it.</summary>
     public bool MayBootAlone(TestContainer container) =>
-        container.IsHealthy
-        && container.Service.EndsWith("_app", StringComparison.Ordinal)
-        && !(ProtectsData && container.Service == "db_app");
+        IsWorkingService(container) && !container.Node.IsDiskFull && !(ProtectsData && container.Service == "db_app");
 
     public void Check(bool holds, string violation)
     {
@@ -112,6 +122,7 @@ internal sealed class Workload
                 Write(container, volume);
             }
 
+            CheckHostFolder(container);
             Check(
                 container.Service != "migrated_job" || peers.Count == 0,
                 $"Budget: {container} overlaps another migration"
@@ -123,6 +134,13 @@ internal sealed class Workload
                 );
         }
     }
+
+    // No step releases the folder.
+    private void CheckHostFolder(TestContainer container) =>
+        Check(
+            container.Service != "files_app" || container.Node == (_folderHome ??= container.Node),
+            $"Data: {container} has left its host folder on {_folderHome}"
+        );
 
     private void Write(TestContainer container, string volume)
     {

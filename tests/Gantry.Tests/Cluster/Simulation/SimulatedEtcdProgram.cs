@@ -7,7 +7,12 @@ using Grpc.Core;
 namespace Gantry.Tests.Cluster.Simulation;
 
 /// <summary>Gives one node's process its member of the <see cref="SimulatedEtcd"/>.</summary>
-internal sealed class SimulatedEtcdProgram(SimulatedEtcd etcd, SimulatedTransport host) : IEtcdProgram
+/// <param name="watchDisk">Returns a token that is cancelled when the disk is full. etcd exits if it cannot write.</param>
+internal sealed class SimulatedEtcdProgram(
+    SimulatedEtcd etcd,
+    SimulatedTransport host,
+    Func<CancellationToken> watchDisk
+) : IEtcdProgram
 {
     public string? FindBinary(ReplicationSettings settings, string dataDirectory) => "etcd";
 
@@ -19,8 +24,10 @@ internal sealed class SimulatedEtcdProgram(SimulatedEtcd etcd, SimulatedTranspor
 
     public async Task<string?> RunAsync(EtcdLaunch launch, CancellationToken ct)
     {
-        await etcd.RunAsync(launch, host, ct);
-        return "killed";
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(ct, watchDisk());
+        if (!ending.IsCancellationRequested)
+            await etcd.RunAsync(launch, host, ending.Token);
+        return ct.IsCancellationRequested ? "killed" : "no space left on device";
     }
 
     private sealed class Invoker(Func<object, object> serve) : CallInvoker

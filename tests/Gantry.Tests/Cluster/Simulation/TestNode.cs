@@ -9,6 +9,7 @@ using Gantry.Nodes;
 using Gantry.Nodes.Platform;
 using Gantry.Nodes.Roles;
 using Gantry.Nodes.Settings;
+using Gantry.Tests.Testing;
 using Gantry.Tests.Worker.Docker.Simulated;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Provisioning;
@@ -41,6 +42,11 @@ internal sealed class TestNode : IAsyncDisposable
 
     /// <summary>What the next process finds in the data directory; null for what is there.</summary>
     private FolderSnapshot? _disk;
+
+    private Ext4Disk? _smallDisk;
+
+    /// <summary>Cancelled while the disk is full.</summary>
+    private CancellationTokenSource _diskSpace = new();
 
     public TestNode(TestCluster cluster, string name, string address, string root)
     {
@@ -93,6 +99,8 @@ internal sealed class TestNode : IAsyncDisposable
 
     public bool IsRunning => _process is { IsRunning: true };
 
+    public bool IsDiskFull => _diskSpace.IsCancellationRequested;
+
     public bool IsRunningManager => IsRunning && File.Exists(Settings.SocketPath);
 
     /// <summary>Powers the machine on if it is off, starts Gantry, and waits until it serves.</summary>
@@ -101,7 +109,7 @@ internal sealed class TestNode : IAsyncDisposable
     public async Task StartAsync(ClusterArchive? backup = null, RecoveryKey? key = null)
     {
         await WaitForExitAsync();
-        Interlocked.Exchange(ref _disk, null)?.WriteTo(Settings.DataDirectory);
+        RestoreDataDirectory();
         var transport = _cluster.Network.Transports[Address] = new SimulatedTransport(_cluster.Network, Address, Clock);
         var process = _process = new SimulatedProcess(transport, $"{_root}/gantry", Clock, (level, message, ex) =>
         {
@@ -113,7 +121,7 @@ internal sealed class TestNode : IAsyncDisposable
             Engine = Engine,
             Network = _kernel ??= Boot(),
             Transport = transport,
-            Etcd = new SimulatedEtcdProgram(_cluster.Etcd, transport),
+            Etcd = new SimulatedEtcdProgram(_cluster.Etcd, transport, () => _diskSpace.Token),
             Process = process,
             Time = Clock,
             Logs = process,
@@ -170,6 +178,39 @@ internal sealed class TestNode : IAsyncDisposable
         Engine.ComeUp();
     }
 
+    /// <summary>Restarts Gantry with its data directory on a disk that can fill up. The engine reports the same disk. It needs root.</summary>
+    public async Task MoveToSmallDiskAsync()
+    {
+        _smallDisk = await Ext4Disk.MountAsync(mebibytes: 64);
+        Kill();
+        Settings = Settings with { DataDirectory = $"{_smallDisk.Folder}/data" };
+        Engine.Info = Engine.Info with { DockerRootDir = _smallDisk.Folder };
+        await StartAsync();
+    }
+
+    /// <summary>Takes every block that is or becomes free, as a runaway log does. Volumes still have room.</summary>
+    /// <param name="affectsEngine">Whether the engine can no longer pull, create or start anything.</param>
+    public void FillDisk(bool affectsEngine)
+    {
+        if (affectsEngine)
+            Engine.RunOutOfSpace();
+        if (IsDiskFull)
+            return;
+        _diskSpace.Cancel();
+        TakeFreeBlocks();
+        _cluster.Stepped += TakeFreeBlocks;
+    }
+
+    public void FreeDisk()
+    {
+        if (!IsDiskFull)
+            return;
+        _cluster.Stepped -= TakeFreeBlocks;
+        _smallDisk!.Free();
+        Engine.Gate.Fault = _ => null;
+        Interlocked.Exchange(ref _diskSpace, new()).Dispose();
+    }
+
     /// <summary>Restarts a single manager with a change in its store that no request could make.</summary>
     public async Task DamageStoreAsync(Action<Transaction> change)
     {
@@ -224,6 +265,19 @@ internal sealed class TestNode : IAsyncDisposable
     {
         await StopAsync();
         RemoveSecretFiles();
+        _diskSpace.Dispose();
+        if (_smallDisk is not null)
+            await _smallDisk.DisposeAsync();
+    }
+
+    private void TakeFreeBlocks() => _smallDisk!.Fill();
+
+    private void RestoreDataDirectory()
+    {
+        _smallDisk?.Free();
+        Interlocked.Exchange(ref _disk, null)?.WriteTo(Settings.DataDirectory);
+        if (IsDiskFull)
+            TakeFreeBlocks();
     }
 
     private SimulatedHostNetwork Boot()

@@ -177,6 +177,13 @@ internal sealed class SimulatedEngine : IEngine
                 ? SimulatedErrorFactory.ServerError(call, "connection refused")
                 : null;
 
+    /// <summary>Lets the calls fail that need disk space, until the fault of the gate is reset.</summary>
+    public void RunOutOfSpace() =>
+        Gate.Fault = call =>
+            call.Operation.Split(' ')[0] is "pull" or "load" or "create" or "start"
+                ? SimulatedErrorFactory.ServerError(call, "no space left on device")
+                : null;
+
     public void SetHealth(string id, bool isHealthy)
     {
         lock (_state.Lock)
