@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using System.Net;
@@ -6,6 +7,7 @@ using System.Threading.Channels;
 using Gantry.Nodes.Platform;
 using Gantry.Worker.Session.Https;
 using Microsoft.AspNetCore.Connections;
+using Microsoft.AspNetCore.Connections.Features;
 using Microsoft.Extensions.DependencyInjection;
 
 namespace Gantry.Tests.Cluster.Simulation;
@@ -95,7 +97,7 @@ internal sealed class SimulatedTransport(SimulatedSwitch network, string address
         }
     }
 
-    private sealed class Connection : DefaultConnectionContext, IDuplexPipe
+    private sealed class Connection : DefaultConnectionContext, IDuplexPipe, IMemoryPoolFeature
     {
         private readonly SimulatedSocket _socket;
         private readonly CancellationTokenSource _closed = new();
@@ -105,8 +107,11 @@ internal sealed class SimulatedTransport(SimulatedSwitch network, string address
         {
             (_socket, Input, Output) = (socket, PipeReader.Create(socket), PipeWriter.Create(socket));
             (Transport, ConnectionClosed) = (this, _closed.Token);
+            Features.Set<IMemoryPoolFeature>(this);
             _closing = socket.Ended.ContinueWith(_ => _closed.Cancel(), TaskScheduler.Default);
         }
+
+        public MemoryPool<byte> MemoryPool => BlockMemoryPool.Instance;
 
         public PipeReader Input { get; }
 
