@@ -60,12 +60,20 @@ public sealed class RestartTests
     [InlineData("max_attempts: 2", 3)]
     [InlineData("max_attempts: 5", 6)]
     [InlineData("max_attempts: 5, window: 1h", 6)]
-    public async Task Restarts_in_place_and_new_tasks_use_the_same_attempts(string policy, int starts)
+    [InlineData("max_attempts: 5", 6, "sim:healthy-after-3s")]
+    public async Task Restarts_in_place_and_new_tasks_use_the_same_attempts(
+        string policy,
+        int starts,
+        string image = "sim:runs"
+    )
     {
         await using var cluster = await TestCluster.StartAsync();
-        await DeployAsync(cluster, "services: {web: {image: 'sim:runs', deploy: {restart_policy: {" + policy + "}}}}");
+        await DeployAsync(
+            cluster,
+            "services: {web: {image: '" + image + "', deploy: {restart_policy: {" + policy + "}}}}"
+        );
 
-        cluster.Stepped += () => cluster.RunningContainers().ForEach(container => container.Exit(1));
+        cluster.Stepped += () => cluster.RunningContainers().FindAll(c => c.IsHealthy).ForEach(c => c.Exit(1));
         await cluster.AdvanceAsync(TimeSpan.FromMinutes(2));
 
         Assert.Equal(starts, cluster.History.Count(container => container.IsRunning));
@@ -223,8 +231,10 @@ public sealed class RestartTests
         Assert.Equal(unhealthy, cluster.History.Count(container => container.IsRunning));
     }
 
-    [Fact]
-    public async Task A_release_fails_if_its_task_turns_unhealthy_although_it_answers()
+    [Theory]
+    [InlineData("unhealthy-after-5s")]
+    [InlineData("exit-1-after-20s")]
+    public async Task A_release_fails_at_the_first_failure_of_its_task_although_it_answers(string failure)
     {
         await using var cluster = await TestCluster.StartAsync();
         await DeployAsync(cluster, Web);
@@ -232,9 +242,35 @@ public sealed class RestartTests
 
         await cluster.DeployAsync(
             "shop",
-            "services: {web: {image: 'sim:healthy-after-1s.unhealthy-after-5s', deploy: {update_config: {monitor: 30s}}}}",
+            "services: {web: {image: 'sim:healthy-after-1s." + failure + "', deploy: {update_config: {monitor: 30s}}}}",
             exitCode: ExitCode.DeploymentFailed
         );
+
+        Assert.Distinct(cluster.History.Where(c => c.IsRunning).Select(c => c.Id));
+    }
+
+    [Fact]
+    public async Task An_answer_from_before_a_task_was_replaced_starts_no_second_writer()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        var before = await DeployAsync(
+            cluster,
+            """
+            services:
+              web:
+                image: sim:runs
+                volumes: ['/srv/shared:/d']
+                x-gantry: {shared_folders: [/srv/shared]}
+                deploy: {restart_policy: {delay: 60s}, placement: {constraints: [node.role == worker]}}
+            """
+        );
+        before.Exit(1);
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(1));
+
+        before.Node.Disconnect();
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(90));
+
+        Assert.NotEqual(before.Node, Assert.Single(cluster.RunningContainers()).Node);
     }
 
     /// <returns>The first container of <c>web</c>, when it has run long enough to be restarted at once.</returns>
