@@ -56,6 +56,9 @@ internal sealed partial class LocalRestarter
 
     public InterruptionDetector Interruption { get; }
 
+    /// <summary>Whether the last <see cref="Save"/> has failed, usually on a full disk.</summary>
+    public bool HasUnsavedChanges { get; private set; }
+
     public bool IsRequested => _request is not null;
 
     /// <summary>Whether the container has exited, and its policy allows a restart.</summary>
@@ -100,6 +103,7 @@ internal sealed partial class LocalRestarter
     /// <summary>Saves what a worker without a manager would need, or deletes it if the task must not run on. Idempotent.</summary>
     public void Save(AssignedTask task, TaskState state)
     {
+        HasUnsavedChanges = false;
         if (
             task.Desired > DesiredTaskState.Running
             || state.IsTerminal()
@@ -124,9 +128,9 @@ internal sealed partial class LocalRestarter
         );
         if (state != TaskState.Running || next == _saved)
             return;
-        if (_file.TryWrite(next))
-            _saved = next;
-        else if (task.RestartRules is { WaitsAtBoot: true })
+        HasUnsavedChanges = !_file.TryWrite(next);
+        _saved = HasUnsavedChanges ? null : next;
+        if (HasUnsavedChanges && task.RestartRules is { WaitsAtBoot: true })
             _file.Delete();
     }
 

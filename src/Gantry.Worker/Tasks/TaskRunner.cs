@@ -182,7 +182,9 @@ internal sealed partial class TaskRunner(
         if (IsActive && _restarter.RemainingDelay is { Ticks: > 0 } delay && delay < RetryBackoff.Initial)
             return _wake.ConsumeAsync(delay + TimeSpan.FromMilliseconds(1), time, ct);
         var changesWithTime = _client.IsHolding || (IsActive && (_probes.IsDeferringFailure || _restarter.IsRequested));
-        return changesWithTime ? _wake.ConsumeAsync(RetryBackoff.Initial, time, ct) : _wake.ConsumeAsync(ct);
+        if (changesWithTime)
+            return _wake.ConsumeAsync(RetryBackoff.Initial, time, ct);
+        return _restarter.HasUnsavedChanges ? _wake.ConsumeAsync(RetryBackoff.Max, time, ct) : _wake.ConsumeAsync(ct);
     }
 
     /// <param name="lease">The start turn of a container that was just created; null if none is held.</param>
