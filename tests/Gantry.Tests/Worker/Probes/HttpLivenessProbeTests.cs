@@ -9,7 +9,7 @@ public sealed class HttpLivenessProbeTests
 {
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
-    [Theory(Timeout = 60_000)]
+    [Theory]
     [InlineData(true)]
     [InlineData(false)]
     public async Task A_silent_port_means_a_hang_unless_clients_use_only_another(bool isWebPortPublished)
@@ -26,7 +26,7 @@ public sealed class HttpLivenessProbeTests
         if (!isWebPortPublished)
             time.Advance(TimeSpan.FromSeconds(3));
 
-        Assert.Equal(isWebPortPublished, await probe);
+        Assert.Equal(isWebPortPublished, await probe.WaitAsync(TimeSpan.FromMinutes(1), TimeProvider.System, Ct));
     }
 
     private static int Listen(TcpListener listener)
