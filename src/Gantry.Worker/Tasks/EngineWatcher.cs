@@ -27,6 +27,7 @@ internal sealed partial class EngineWatcher(
 
     private static readonly TimeSpan ReconnectDelay = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan PingInterval = TimeSpan.FromSeconds(5);
+    private static readonly TimeSpan PingIntervalWhileDown = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan ListInterval = TimeSpan.FromSeconds(15);
 
     private readonly ChangeSignal _stateChanged = new();
@@ -97,10 +98,13 @@ internal sealed partial class EngineWatcher(
         _problem = problem;
         if (turns)
             _stateChanged.Raise();
-        if (problem is null)
-            return;
         foreach (var runner in tasks.Current)
-            runner.CheckProcess();
+        {
+            if (problem is not null)
+                runner.CheckProcess();
+            else if (turns)
+                runner.MarkStale();
+        }
     }
 
     // Our own creates and starts were already handled; execs and top change nothing.
@@ -110,8 +114,7 @@ internal sealed partial class EngineWatcher(
 
     private async Task PingAsync(CancellationToken ct)
     {
-        using var timer = new PeriodicTimer(PingInterval, time);
-        do
+        while (true)
         {
             try
             {
@@ -128,7 +131,11 @@ internal sealed partial class EngineWatcher(
                 Become(ex.Message);
                 LogBroken(ex);
             }
-        } while (await timer.WaitForNextTickAsync(ct));
+
+            // Containers wait for their restart until the engine is seen again, and are replaced if that takes long.
+            await Task.WhenAny(Turn, Task.Delay(_problem is null ? PingInterval : PingIntervalWhileDown, time, ct));
+            ct.ThrowIfCancellationRequested();
+        }
     }
 
     // Detects a deadlocked engine. A ping takes none of the engine's locks, but listing networks takes the locks that
