@@ -40,7 +40,7 @@ public sealed class LabClusterTests
             "all three run again",
             ct
         );
-        Assert.Empty(cluster.Running().Select(c => c.TaskId).Intersect(before.Select(c => c.TaskId)));
+        Assert.Equal(before.Select(c => c.Id).Order(), cluster.Running().Select(c => c.Id).Order());
         await sampler.AssertHeldAsync();
     }
 
