@@ -77,6 +77,7 @@ public sealed class ThreeNodesTourTests
         await _cluster.WaitUntilReadyAsync(Eventually.WaitTimeout, Ct);
         await NextAsync("m1 +m3 ", isSoon: true);
         await NextAsync("", isSoon: true);
+        await NextAsync("mesh MTU at most 1320");
         Assert.Empty(commands);
 
         async Task NextAsync(string expected, bool isSoon = false)
