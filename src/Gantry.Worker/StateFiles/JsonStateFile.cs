@@ -14,6 +14,8 @@ namespace Gantry.Worker.StateFiles;
 internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> typeInfo, TimeProvider time, ILogger log)
     where T : class
 {
+    private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+
     /// <summary>A deploy changes names many times in a row; only the last change needs to be written.</summary>
     private static readonly TimeSpan DebounceDelay = TimeSpan.FromMilliseconds(250);
 
@@ -107,7 +109,7 @@ internal sealed partial class JsonStateFile<T>(string path, JsonTypeInfo<T> type
         try
         {
             if (CreatesFolder)
-                Directory.CreateDirectory(Path.GetDirectoryName(path)!);
+                Directory.CreateDirectory(Path.GetDirectoryName(path)!, OwnerOnly);
             DurableFile.Write(path, bytes);
             _written = bytes;
             return true;
