@@ -13,7 +13,7 @@ public sealed class ComposeKeyTests(SharedServer shared) : IClassFixture<SharedS
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
 
     [Fact]
-    public async Task Probe_results_decide_whether_a_task_serves_and_failed_tasks_are_replaced()
+    public async Task Probe_results_decide_whether_a_task_serves_and_a_last_replica_that_answers_recovers_in_place()
     {
         var stack = RandomStack.CreateName("probed");
         var compose = Composes.Shell(
@@ -35,17 +35,15 @@ public sealed class ComposeKeyTests(SharedServer shared) : IClassFixture<SharedS
         );
 
         await RunInsideAsync(stack, "rm /www/ok");
-        var second = await _server.TaskAsync(stack, t => t.Id != first.Id && t.Observed.HealthOutput is not null, Ct);
-        var ended = await _server.TaskAsync(stack, t => t.Id == first.Id && t.Observed.State.IsTerminal(), Ct);
-        Assert.Equal(TaskHealth.Unhealthy, ended.Observed.Health);
-        Assert.Contains("404", ended.Observed.HealthOutput, StringComparison.Ordinal);
-        Assert.Equal((first.Slot, false), (second.Slot, second.InService));
+        var failed = await _server.TaskAsync(stack, t => t.Observed.Health == TaskHealth.Unhealthy, Ct);
+        Assert.Contains("404", failed.Observed.HealthOutput, StringComparison.Ordinal);
+        Assert.Equal((first.Id, false, true), (failed.Id, failed.InService, failed.Observed.AnswersHttp));
 
         await RunInsideAsync(stack, "mkdir -p /www && touch /www/ok");
         await _server.WaitUntilAsync(
             token => _server.IsInServiceAsync(stack, token),
             Eventually.WaitTimeout,
-            "its successor comes into service",
+            "it comes into service again",
             Ct
         );
     }

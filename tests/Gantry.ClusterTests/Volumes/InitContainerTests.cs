@@ -16,11 +16,13 @@ public sealed class InitContainerTests(VolumeCluster lab) : IClassFixture<Volume
         await DeployAsync(GetKeys("v1"));
         var (node, first) = await lab.WaitForTaskAsync(_stack);
         await lab.GetMachine(node).Engine.RunDockerAsync(Ct, "stop", first.Id);
+        await lab.Cluster.Server.TaskAsync(_stack, task => task is { InService: true, RestartCount: 1 }, Ct);
+        await lab.GetMachine(node).Engine.RunDockerAsync(Ct, "rm", "--force", first.Id);
         await lab.WaitForTaskAsync(_stack, otherThan: first);
         await DeployAsync(GetKeys("v2"));
         await lab.WaitForTaskAsync(_stack);
 
-        Assert.Equal("v1,own 7 /etc,start,stop,start,stop,v2,own 7 /etc,start,", await ReadLogAsync());
+        Assert.Equal("v1,own 7 /etc,start,stop,start,start,stop,v2,own 7 /etc,start,", await ReadLogAsync());
         await RemoveAsync();
 
         static string GetKeys(string version) =>
