@@ -33,7 +33,8 @@ internal static class NodeRemovalCommands
                         ct
                     );
                     NodeCommands.Print(context, removed, "removed");
-                    if (context.Get(force) && removed.State != NodeState.Ready)
+                    // A node that has just lost power still looks ready.
+                    if (context.Get(force) && (removed.State != NodeState.Ready || removed.Warnings is [_, ..]))
                         context.Printer.WriteWarning(OldHomeWarning.Text);
                     return ExitCode.Ok;
                 },
