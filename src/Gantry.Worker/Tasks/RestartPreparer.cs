@@ -35,7 +35,7 @@ internal sealed class RestartPreparer(TaskRunnerContext context)
         foreach (var path in binds)
         {
             var kind = await context.HostFolders.ClassifyAsync(path, ct);
-            if (kind == HostPathKind.Network || (kind == HostPathKind.Folder && unowned.Contains(path)))
+            if (kind == HostPathKind.Network || (kind != HostPathKind.File && unowned.Contains(path)))
                 return true;
         }
 
@@ -114,7 +114,7 @@ internal sealed class RestartPreparer(TaskRunnerContext context)
             || (
                 options.GetValueOrDefault("o", "").Split(',').Contains("bind")
                 && options.TryGetValue("device", out var path)
-                && await context.HostFolders.ClassifyAsync(path, ct) != HostPathKind.Network
+                && await context.HostFolders.ClassifyAsync(path, ct) == HostPathKind.Folder
             )
         );
 

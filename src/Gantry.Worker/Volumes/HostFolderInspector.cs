@@ -61,9 +61,9 @@ internal sealed class HostFolderInspector(string root, TimeProvider time)
             // A link may lead to a file server that does not answer.
             return await Task.Run(() => ClassifyTarget(path, mounts), ct).WaitAsync(LookupTimeout, time, ct);
         }
-        catch (TimeoutException)
+        catch (Exception ex) when (ex is TimeoutException or IOException or UnauthorizedAccessException)
         {
-            return HostPathKind.Folder;
+            return HostPathKind.EmptyFolder;
         }
     }
 
@@ -72,7 +72,7 @@ internal sealed class HostFolderInspector(string root, TimeProvider time)
         List<string> local = [];
         foreach (var path in HostPaths.GetWritable(container))
         {
-            if (await ClassifyAsync(path, ct) == HostPathKind.Folder)
+            if (await ClassifyAsync(path, ct) is HostPathKind.Folder or HostPathKind.EmptyFolder)
                 local.Add(path);
         }
 
@@ -82,9 +82,12 @@ internal sealed class HostFolderInspector(string root, TimeProvider time)
     private HostPathKind ClassifyTarget(string path, List<(string Point, string Type)> mounts) =>
         UnixFileSystem.GetRealPath(Path.Join(root, path)) switch
         {
-            null => HostPathKind.Folder,
+            null => HostPathKind.EmptyFolder,
             var real when IsOnNetwork($"/{Path.GetRelativePath(root, real)}", mounts) => HostPathKind.Network,
-            var real => Directory.Exists(real) ? HostPathKind.Folder : HostPathKind.File,
+            var real when !Directory.Exists(real) => HostPathKind.File,
+            var real => Directory.EnumerateFileSystemEntries(real).Any()
+                ? HostPathKind.Folder
+                : HostPathKind.EmptyFolder,
         };
 
     // Of two mounts at one point, the later hides the earlier.

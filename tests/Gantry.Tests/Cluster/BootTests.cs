@@ -152,10 +152,11 @@ public sealed class BootTests
     [InlineData("memory", true)]
     [InlineData("/var/tmp/nas/shop", false)]
     [InlineData("remote", false)]
+    [InlineData("unmounted", false)]
     public async Task Storage_needs_a_manager_only_if_it_is_on_the_network(string source, bool starts)
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 2);
-        Directory.CreateDirectory(cluster["two"].GetPath("/srv"));
+        Directory.CreateDirectory(cluster["two"].GetPath("/srv/nas"));
         await File.WriteAllTextAsync(cluster["two"].GetPath("/srv/app.conf"), "", Ct);
         await File.WriteAllTextAsync(
             cluster["two"].GetPath("/proc/self/mountinfo"),
@@ -170,6 +171,7 @@ public sealed class BootTests
             volumes:
               bound: {driver_opts: {type: none, o: bind, device: /srv}}
               remote: {driver_opts: {type: none, o: bind, device: /var/tmp/nas}}
+              unmounted: {driver_opts: {type: none, o: bind, device: /srv/nas}}
               memory: {driver_opts: {type: tmpfs, device: tmpfs}}
             """
         );
