@@ -40,6 +40,11 @@ internal sealed class EngineException : Exception
 
     public bool IsConflict => Status == HttpStatusCode.Conflict;
 
+    /// <summary>Whether the cause is on this node, so that the same request may succeed on another.</summary>
+    public bool IsCausedByNode =>
+        Failure is EngineFailureReason.PullStalled or EngineFailureReason.NodeFault
+        || Reason.Contains("no space left on device", StringComparison.Ordinal);
+
     public static EngineException CreateRefused(HttpStatusCode? status, EngineCallDescription call, string reason) =>
         new(
             // An engine that shuts down still answers on open connections after it has closed its stores.

@@ -506,15 +506,15 @@ internal sealed partial class TaskRunner(
             _observed = prepared.ApplyTo(_observed with { State = TaskState.Preparing, PullingSince = null });
             return prepared.Turn;
         }
-        catch (EngineException ex) when (ex.Failure is EngineFailureReason.Refused or EngineFailureReason.Unsupported)
-        {
-            End(TaskState.Failed, ex.Message);
-            return null;
-        }
-        catch (EngineException ex) when (ex.Failure is EngineFailureReason.PullStalled or EngineFailureReason.NodeFault)
+        catch (EngineException ex) when (ex.IsCausedByNode)
         {
             // Trying again here could take for ever, while another node may succeed.
             End(TaskState.Rejected, ex.Message);
+            return null;
+        }
+        catch (EngineException ex) when (ex.Failure is EngineFailureReason.Refused or EngineFailureReason.Unsupported)
+        {
+            End(TaskState.Failed, ex.Message);
             return null;
         }
     }

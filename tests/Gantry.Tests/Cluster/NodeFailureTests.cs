@@ -1,7 +1,9 @@
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
+using Gantry.Tests.Cluster.Backups;
 using Gantry.Tests.Cluster.Simulation;
+using Gantry.Tests.Worker.Docker.Simulated;
 
 namespace Gantry.Tests.Cluster;
 
@@ -23,6 +25,26 @@ public sealed class NodeFailureTests
         await cluster.RunAsync("stack rm shop --yes");
 
         Assert.Empty((await cluster.RunAsync("stack ls -q")).Out);
+    }
+
+    [Fact]
+    public async Task A_node_that_has_no_space_for_a_container_is_tried_only_once()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        await cluster.DeployAsync("shop", Shop);
+        var attempts = 0;
+        cluster["two"].Engine.Gate.Fault = call =>
+        {
+            if (call.Operation != "create container")
+                return null;
+            attempts++;
+            return SimulatedErrorFactory.ServerError(call, "no space left on device");
+        };
+
+        await cluster.RunAsync("service scale shop_web=6 --detach");
+        await cluster.AdvanceUntilAsync(() => cluster.RunningContainers().Count == 6);
+
+        Assert.Equal(1, attempts);
     }
 
     [Fact]
