@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 
 namespace Gantry.Model.Volumes;
@@ -8,6 +9,10 @@ namespace Gantry.Model.Volumes;
 /// </param>
 public sealed record VolumeHome(NodeId Node, long Generation, VolumeHomeState State)
 {
+    /// <summary>Which data this is. See decision 0069. Null until its node has confirmed it.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Lineage { get; init; }
+
     /// <summary>
     /// The slots that use this copy, for example <c>shop_db.2</c>. They stay with it if the volume has copies of its
     /// own on other nodes. A service whose replicas share one copy is listed with slot 1.
