@@ -36,7 +36,9 @@ namespace Gantry.Wire;
 [JsonDerivedType(typeof(ReceiveVolume), "receiveVolume")]
 [JsonDerivedType(typeof(SendVolumeCopy), "sendVolumeCopy")]
 [JsonDerivedType(typeof(ReceiveVolumeCopy), "receiveVolumeCopy")]
-[JsonDerivedType(typeof(EnsureLineages), "ensureLineages")]
+[JsonDerivedType(typeof(MeasureKeptCopy), "measureKeptCopy")]
+[JsonDerivedType(typeof(ExpireKeptCopy), "expireKeptCopy")]
+[JsonDerivedType(typeof(GetLineages), "getLineages")]
 [JsonDerivedType(typeof(AssignStandby), "assignStandby")]
 [JsonDerivedType(typeof(ReceiveStandby), "receiveStandby")]
 [JsonDerivedType(typeof(SettleStandby), "settleStandby")]
@@ -187,8 +189,20 @@ public abstract record NodeCommand
     /// <summary>The target of a move, see <see cref="VolumeCopyPass"/>.</summary>
     public sealed record ReceiveVolumeCopy(VolumeSpec Spec, long RequiredBytes) : StreamCommand;
 
+    /// <summary>Makes the node report the <see cref="VolumeCopy.Kept"/> of a copy that no task uses.</summary>
+    public sealed record MeasureKeptCopy(string Name, DateTimeOffset Now) : NodeCommand<NoResult>
+    {
+        public override TimeSpan GetTimeout() => DiskTimeout;
+    }
+
+    /// <summary>Removes a kept copy, and returns true. If its files have changed, it stays, and loses its lineage.</summary>
+    public sealed record ExpireKeptCopy(string Name, KeptCopy Expected) : NodeCommand<bool>
+    {
+        public override TimeSpan GetTimeout() => DiskTimeout;
+    }
+
     /// <summary>Returns the <see cref="VolumeCopy.Lineage"/> of each volume. The node must have their current data.</summary>
-    public sealed record EnsureLineages(IReadOnlyList<string> Names) : NodeCommand<IReadOnlyList<string>>;
+    public sealed record GetLineages(IReadOnlyList<string> Names) : NodeCommand<IReadOnlyList<string>>;
 
     /// <summary>
     /// Makes standby copies follow these lineages, one for each volume. Files of another lineage move to a new volume.

@@ -91,7 +91,9 @@ public sealed class FolderBackupStorage(string root) : IBackupStorage
 
     public Task DeleteAsync(string path, CancellationToken ct) => TranslateErrorsAsync(path, location =>
         {
-            File.Delete(location);
+            // As in S3, a missing folder is no error.
+            if (Directory.Exists(Path.GetDirectoryName(location)))
+                File.Delete(location);
             return Task.CompletedTask;
         });
 

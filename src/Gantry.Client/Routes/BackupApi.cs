@@ -13,6 +13,9 @@ public static class BackupApi
     public static ApiRoute<RestoreBackupRequest, RestorePlan> Restore => new(HttpMethod.Post, "/v1/backups/restore");
     public static ApiRoute<Stream> ReadFile => new(HttpMethod.Get, "/v1/backups/{backup}/file");
     public static ApiRoute<BackupFileItem> Remove => new(HttpMethod.Delete, "/v1/backups/{backup}");
+    public static ApiRoute<BackupFileItem> Pin => new(HttpMethod.Post, "/v1/backups/{backup}/pin");
+    public static ApiRoute<BackupFileItem> Unpin => new(HttpMethod.Post, "/v1/backups/{backup}/unpin");
+    public static ApiRoute<BackupFileItem> AcceptShrink => new(HttpMethod.Post, "/v1/backups/{backup}/accept-shrink");
     public static ApiRoute<RecoveryKeyItem> RotateRecoveryKey =>
         new(HttpMethod.Post, "/v1/backups/recovery-key/rotate");
     public static ApiRoute<BackupSettingsRequest, BackupItem> Configure => new(HttpMethod.Post, "/v1/backups/settings");

@@ -56,7 +56,7 @@ internal static class CloneRules
                 volume.FindHome(node) is { State: VolumeHomeState.Confirmed } home
                 && state.FindCopies(volume.Name).Exists(copy => copy.Node.Id == node && copy.Matches(home))
             )
-                tx.Put(volume.AddHome(node, VolumeHomeState.Chosen, home.Slots));
+                tx.Put(volume.AddHome(node, VolumeHomeState.Chosen, home.Slots, home.Lineage));
         }
     }
 

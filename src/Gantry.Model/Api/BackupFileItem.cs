@@ -13,4 +13,20 @@ public sealed record BackupFileItem(string Name, string Location, long Bytes, Da
 
     /// <summary>Whether it is stored on the machine that had the data.</summary>
     public bool IsOnSameMachine { get; init; }
+
+    /// <summary>Whether one of its volumes was restored, reset or created again since.</summary>
+    public bool IsOtherLineage { get; init; }
+
+    /// <summary>Returns why the retention does not apply to it, for display; empty if it does.</summary>
+    public IEnumerable<string> DescribeHolds()
+    {
+        if (Backup is { IsPinned: true })
+            yield return "pinned";
+        if (Backup is { PrecedesShrink: true })
+            yield return "last before shrinking";
+        if (Backup is { Lineages: null })
+            yield return "unknown lineage";
+        if (IsOtherLineage)
+            yield return "other lineage";
+    }
 }

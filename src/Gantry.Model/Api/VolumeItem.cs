@@ -43,6 +43,14 @@ public sealed record VolumeItem(
         init => field = value ?? [];
     } = [];
 
+    /// <summary>Its copies that no task uses; null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<KeptCopyItem>? KeptCopies { get; init; }
+
+    /// <summary>Whether the standby copy is of other data than the current, as just after a restore.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsStandbyOtherLineage { get; init; }
+
     /// <summary>Why tasks cannot use it, and what to do; null if they can.</summary>
     public string? Problem { get; init; }
 

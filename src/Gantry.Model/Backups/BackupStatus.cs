@@ -21,6 +21,12 @@ public sealed record BackupStatus(string Name)
     /// <summary>The value of <see cref="Requests"/> when the last attempt began.</summary>
     public int StartedRequests { get; init; }
 
+    /// <summary>The value of <see cref="Requests"/> after the last request for a pinned backup.</summary>
+    public int PinnedRequest { get; init; }
+
+    /// <summary>Whether the backups of the last attempt are pinned.</summary>
+    public bool PinsBackups { get; init; }
+
     /// <summary>When a user last downloaded a backup of the cluster.</summary>
     public DateTimeOffset? LastDownloadAt { get; init; }
 

@@ -10,6 +10,9 @@ public static class SnapshotTag
     public const string Revision = "revision";
     public const string PerNode = "per-node";
 
+    /// <summary>See <see cref="FormatLineages"/>.</summary>
+    public const string Lineages = "lineages";
+
     /// <summary>Read from a volume that seemed idle. If its backup has a volume without this tag, it is a draft.</summary>
     public const string Idle = "idle";
 
@@ -21,4 +24,12 @@ public static class SnapshotTag
 
     /// <summary>Made ahead of a pause, to keep that short. It is part of no backup.</summary>
     public const string Draft = "draft";
+
+    /// <summary>Returns, for example, <c>shop_data:9f2c+shop_log:41d0</c>. restic would split a tag at commas.</summary>
+    public static string FormatLineages(IReadOnlyDictionary<string, string> lineages) =>
+        string.Join('+', lineages.Select(pair => $"{pair.Key}:{pair.Value}").Order(StringComparer.Ordinal));
+
+    /// <returns>Null for null.</returns>
+    public static Dictionary<string, string>? ParseLineages(string? tag) =>
+        tag?.Split('+').Select(pair => pair.Split(':')).Where(pair => pair.Length == 2).DistinctBy(pair => pair[0]).ToDictionary(pair => pair[0], pair => pair[1]);
 }

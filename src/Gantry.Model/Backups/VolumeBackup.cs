@@ -1,3 +1,5 @@
+using Gantry.Model.Volumes;
+
 namespace Gantry.Model.Backups;
 
 /// <summary>A complete backup of the volumes of one task. The store has a copy of what its repository says about it.</summary>
@@ -27,10 +29,32 @@ public sealed record VolumeBackup(
     /// <summary>Null if it was never drilled.</summary>
     public DrillResult? Drill { get; init; }
 
+    /// <summary>
+    /// The lineage of each volume that it was made from, by name. Shared volumes have none. Null if an earlier version of
+    /// Gantry made it. See decision 0069.
+    /// </summary>
+    public IReadOnlyDictionary<string, string>? Lineages { get; init; }
+
+    /// <summary>It never expires, and does not count towards the retention.</summary>
+    public bool IsPinned { get; init; }
+
+    /// <summary>The next backup was much smaller. This one stays until an operator accepts that.</summary>
+    public bool PrecedesShrink { get; init; }
+
+    /// <summary>The retention under which it was made; null if that is unknown.</summary>
+    public RetentionTerm? Term { get; init; }
+
     /// <summary>Tells apart the backups of equally named volumes; empty if there is only one of each.</summary>
     public string CopyName => IsPerNode ? Node : "";
 
-    /// <summary>Whether the other one is an earlier or later backup of the same data.</summary>
+    /// <summary>Whether a volume is known to have had other data in the other backup.</summary>
+    public bool HasOtherLineage(VolumeBackup other) =>
+        Lineages?.Any(own => other.Lineages?.GetValueOrDefault(own.Key) is { } lineage && lineage != own.Value) is true;
+
+    public DataVersion GetVersion() =>
+        new(Lineages is null ? null : SnapshotTag.FormatLineages(Lineages), CreatedAt, IsHeld: IsPinned || PrecedesShrink);
+
+    /// <summary>Whether the other one is an earlier or later backup of the same volumes, of whichever lineage.</summary>
     public bool HasSameVolumes(VolumeBackup other) =>
         (Service, CopyName) == (other.Service, other.CopyName)
         && Snapshots.Select(s => s.Volume).ToHashSet().SetEquals(other.Snapshots.Select(s => s.Volume));

@@ -29,6 +29,7 @@ public static class ConditionReason
     public const string RulesFailed = nameof(RulesFailed);
     public const string SetBack = nameof(SetBack);
     public const string SingleNode = nameof(SingleNode);
+    public const string SizeFell = nameof(SizeFell);
     public const string StoreProblem = nameof(StoreProblem);
     public const string Suspected = nameof(Suspected);
     public const string TaskMoved = nameof(TaskMoved);

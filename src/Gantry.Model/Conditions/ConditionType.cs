@@ -4,6 +4,7 @@ namespace Gantry.Model.Conditions;
 public static class ConditionType
 {
     public const string BackupFailed = "backup_failed";
+    public const string BackupShrunk = "backup_shrunk";
     public const string CertificateExpiring = "certificate_expiring";
     public const string ClockAhead = "clock_ahead";
     public const string CommitRefused = "commit_refused";

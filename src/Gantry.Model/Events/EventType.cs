@@ -47,6 +47,7 @@ public static class EventType
     public const string UserLoggedIn = "user.logged_in";
     public const string UserRemoved = "user.removed";
     public const string UserUpdated = "user.updated";
+    public const string VolumeCopyExpired = "volume.copy_expired";
     public const string VolumeHomeChanged = "volume.home_changed";
     public const string VolumeMoveFailed = "volume.move_failed";
     public const string VolumeMoveStarted = "volume.move_started";

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Networks;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
@@ -30,6 +31,10 @@ public sealed record StackRevision(
 
     /// <summary>Whether a rollback runs the <c>pre_deploy</c> commands and other one-time jobs again.</summary>
     public bool RunsJobs { get; init; }
+
+    /// <summary>Whether an operator of the cluster has deployed it by hand, so that its retention of backups applies at once.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsRetentionApproved { get; init; }
 
     byte[] IEncryptedObject.Ciphertext => Bundle;
 

@@ -47,13 +47,14 @@ public sealed record Volume(string? Stack, VolumeSpec Spec, IReadOnlyList<NodeId
     public VolumeHome? FindHome(NodeId? node) => Homes.FirstOrDefault(home => home.Node == node);
 
     /// <summary>Returns the volume with the node as a home of a new generation.</summary>
-    public Volume AddHome(NodeId node, VolumeHomeState state, IReadOnlyList<string> slots) =>
+    /// <param name="lineage">The one that the node's copy continues; null begins another.</param>
+    public Volume AddHome(NodeId node, VolumeHomeState state, IReadOnlyList<string> slots, string? lineage = null) =>
         this with
         {
             Homes =
             [
                 .. Homes.Where(home => home.Node != node),
-                new VolumeHome(node, Generation + 1, state) { Slots = slots },
+                new VolumeHome(node, Generation + 1, state) { Slots = slots, Lineage = lineage },
             ],
             StaleNodes = [.. StaleNodes.Where(stale => stale != node)],
             Nodes = [.. Nodes.Union([node]).Order()],

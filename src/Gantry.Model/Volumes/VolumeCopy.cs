@@ -16,11 +16,15 @@ public sealed record VolumeCopy(string Name, long Generation, VolumeCopyState St
     } = [];
 
     /// <summary>
-    /// Identifies this data to its standby copies; null until one asks. Unlike a generation, it is never used again for
-    /// other data. It lasts as long as the copy stays the current one.
+    /// Which data it is; null if that is unknown. Unlike a generation, it is never used again for other data. See
+    /// decision 0069.
     /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Lineage { get; init; }
+
+    /// <summary>Null unless it is stale or was set aside, and has been measured.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public KeptCopy? Kept { get; init; }
 
     /// <summary>The copy was restored from a backup, and no task has used it since.</summary>
     public bool IsUnusedRestore { get; init; }

@@ -9,7 +9,10 @@ namespace Gantry.Model.Volumes;
 /// </param>
 public sealed record VolumeHome(NodeId Node, long Generation, VolumeHomeState State)
 {
-    /// <summary>Which data this is. See decision 0069. Null until its node has confirmed it.</summary>
+    /// <summary>
+    /// The <see cref="VolumeCopy.Lineage"/> that its node has reported. Before that, the one that the node must continue,
+    /// or null to begin another.
+    /// </summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Lineage { get; init; }
 

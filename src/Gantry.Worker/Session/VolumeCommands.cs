@@ -33,6 +33,9 @@ internal sealed class VolumeCommands(TaskRunnerContext context, RepositoryConnec
                     throw new NodeOperationException(problem);
             }
         );
+        var kept = new KeptCopyInspector(volumes);
+        table.Add<MeasureKeptCopy>((measure, call) => kept.MeasureAsync(measure, call.Aborted));
+        table.Add<ExpireKeptCopy, bool>((expire, call) => kept.ExpireAsync(expire, call.Aborted));
         table.AddStream<SendVolumes>(archiver.SendAsync);
         table.AddStream<ReceiveVolume>(
             (receive, stream, ct) =>
@@ -45,8 +48,8 @@ internal sealed class VolumeCommands(TaskRunnerContext context, RepositoryConnec
                 new VolumeMoveTarget(engine, volumes, time).RunAsync(receive.Spec, receive.RequiredBytes, stream, ct)
         );
         var standbys = new StandbyTarget(volumes, time);
-        table.Add<EnsureLineages, IReadOnlyList<string>>(
-            (ensure, call) => source.EnsureLineagesAsync(ensure.Names, call.Aborted)
+        table.Add<GetLineages, IReadOnlyList<string>>(
+            (get, call) => source.GetLineagesAsync(get.Names, call.Aborted)
         );
         table.Add<AssignStandby, IReadOnlyList<string>>((assign, call) => standbys.AssignAsync(assign, call.Aborted));
         table.AddStream<ReceiveStandby>(standbys.ReceiveAsync);

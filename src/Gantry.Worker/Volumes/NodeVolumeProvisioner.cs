@@ -248,6 +248,13 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
                 throw new InvalidDataException(
                     $"The volume was not created by Gantry. If nothing else uses it, remove it on the node: docker volume rm {volume}"
                 );
+            await RemoveUnusedAsync(volume, ct);
+        });
+
+    /// <summary>Removes a volume. The caller must hold its transfer lock.</summary>
+    /// <exception cref="InvalidDataException">A container needs it.</exception>
+    public async Task RemoveUnusedAsync(string volume, CancellationToken ct)
+    {
             var users = await engine.Containers.ListAsync(
                 EngineObjectFilter.None.With("volume", volume),
                 all: true,
@@ -263,7 +270,7 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
                 await engine.Containers.RemoveAsync(ended.Id, force: false, volumes: true, ct);
             await engine.Volumes.RemoveAsync(volume, force: false, ct);
             RequestReport();
-        });
+    }
 
     public bool IsOurs(VolumeDetails volume) =>
         volume.Labels.GetValueOrDefault(GantryObjectLabels.Cluster) == clusterId;

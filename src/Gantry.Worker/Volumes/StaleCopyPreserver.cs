@@ -22,7 +22,7 @@ internal sealed class StaleCopyPreserver(NodeVolumeProvisioner volumes, TimeProv
         var path = VolumeFolder.GetPlain(volume).DataPath;
         var aside =
             Directory.Exists(path) && Directory.EnumerateFileSystemEntries(path).Any()
-                ? await CreateAsideAsync(volume.Name, stack, ct)
+                ? await CreateAsideAsync(volume.Name, stack, VolumeFolder.GetPlain(volume).ReadMarker()?.Lineage, ct)
                 : null;
         volumes.Markers.Write(volume, _ => new VolumeCopy(volume.Name, 0, VolumeCopyState.Incomplete));
         if (aside is null)
@@ -41,12 +41,15 @@ internal sealed class StaleCopyPreserver(NodeVolumeProvisioner volumes, TimeProv
     }
 
     /// <summary>Creates the empty volume that takes replaced data.</summary>
-    public Task<VolumeDetails> CreateAsideAsync(string volume, string? stack, CancellationToken ct) =>
-        volumes.CreateAsync(
-            new VolumeSpec(SetAsideVolumeName.Create(volume, time.GetUtcNow())) { Stack = stack },
-            mustBePlain: false,
-            ct
-        );
+    /// <param name="lineage">That of the data; null if it is unknown, or only a part of a volume.</param>
+    public async Task<VolumeDetails> CreateAsideAsync(string volume, string? stack, string? lineage, CancellationToken ct)
+    {
+        var spec = new VolumeSpec(SetAsideVolumeName.Create(volume, time.GetUtcNow())) { Stack = stack };
+        var aside = await volumes.CreateAsync(spec, mustBePlain: false, ct);
+        // Not stale, because a service may mount it under this name.
+        volumes.Markers.Write(aside, _ => new VolumeCopy(aside.Name, 0, VolumeCopyState.Current) { Lineage = lineage });
+        return aside;
+    }
 
     public static string Describe(string replaced, VolumeDetails aside) =>
         $"The earlier copy of {replaced} on the target is kept as volume {aside.Name}. "

@@ -13,7 +13,7 @@ internal static class VolumeCopyRules
             return IsAccepted(home, marker)
                 ? CreateCurrent(assigned.Name, home) with
                 {
-                    Lineage = marker?.Lineage,
+                    Lineage = IsCurrent(home, marker) ? marker!.Lineage : home.Lineage,
                 }
                 : marker;
 
@@ -23,7 +23,7 @@ internal static class VolumeCopyRules
             ? copy with
             {
                 State = VolumeCopyState.Stale,
-                Lineage = null,
+                Kept = null,
             }
             : marker;
     }

@@ -19,10 +19,11 @@ internal sealed class VolumeCopySource(
     /// <summary>What the standby copies have: the last sync that a target has confirmed, and the one after it.</summary>
     private readonly ConcurrentDictionary<(string Volume, DateTimeOffset? SyncedAt), FolderSyncSender> _synced = new();
 
-    /// <inheritdoc cref="NodeCommand.EnsureLineages"/>
-    public async Task<IReadOnlyList<string>> EnsureLineagesAsync(IReadOnlyList<string> names, CancellationToken ct) =>
-        await Task.WhenAll(
-            names.Select(async name => volumes.Markers.EnsureLineage(await volumes.GetCurrentAsync(name, ct)))
+    /// <inheritdoc cref="NodeCommand.GetLineages"/>
+    public async Task<IReadOnlyList<string>> GetLineagesAsync(IReadOnlyList<string> names, CancellationToken ct) =>
+        Array.ConvertAll(await GetFoldersAsync(names, ct), folder =>
+            folder.ReadMarker()?.Lineage
+            ?? throw new InvalidDataException($"The node has not marked its copy in {folder.ParentPath} yet. Check that its disk has space.")
         );
 
     public async Task RunAsync(NodeCommand.SendVolumeCopy command, Stream stream, CancellationToken ct)

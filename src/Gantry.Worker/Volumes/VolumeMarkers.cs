@@ -6,7 +6,7 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Worker.Volumes;
 
-/// <summary>Keeps the generation and state that are stored with each of this node's volumes. Thread-safe.</summary>
+/// <summary>Keeps the generation, lineage and state that are stored with each of this node's volumes. Thread-safe.</summary>
 internal sealed class VolumeMarkers
 {
     private const int LineageLength = 16;
@@ -43,26 +43,6 @@ internal sealed class VolumeMarkers
         }
     }
 
-    /// <summary>Returns the <see cref="VolumeCopy.Lineage"/> of the current copy, and begins one if it has none.</summary>
-    /// <exception cref="InvalidDataException">It is not the current copy.</exception>
-    public string EnsureLineage(VolumeDetails volume)
-    {
-        lock (_lock)
-        {
-            var folder = VolumeFolder.GetPlain(volume);
-            if (folder.ReadMarker() is not { State: VolumeCopyState.Current } marker)
-                throw new InvalidDataException(
-                    $"The copy of volume {volume.Name} on this node is not the current one."
-                );
-            if (marker.Lineage is not null)
-                return marker.Lineage;
-
-            var lineage = RandomNumberGenerator.GetHexString(LineageLength, lowercase: true);
-            folder.WriteMarker(marker with { Lineage = lineage });
-            return lineage;
-        }
-    }
-
     // Without access to the engine's folders, a volume of that name is taken to match the manager's assignment.
     private static VolumeCopy? AssumeCopy(VolumeSpec assigned) =>
         assigned.Home is { } home
@@ -72,7 +52,10 @@ internal sealed class VolumeMarkers
     private static VolumeCopy? Update(VolumeFolder folder, VolumeSpec assigned)
     {
         var marker = folder.ReadMarker();
-        if (VolumeCopyRules.GetNextMarker(assigned, marker) is not { } next || AreEqual(marker, next))
+        var next = VolumeCopyRules.GetNextMarker(assigned, marker);
+        if (assigned.Home is not null && next is { State: VolumeCopyState.Current, Lineage: null })
+            next = next with { Lineage = RandomNumberGenerator.GetHexString(LineageLength, lowercase: true) };
+        if (next is null || AreEqual(marker, next))
             return marker;
         try
         {
@@ -88,7 +71,7 @@ internal sealed class VolumeMarkers
 
     private static bool AreEqual(VolumeCopy? one, VolumeCopy other) =>
         one is not null
-        && (one.Generation, one.State) == (other.Generation, other.State)
+        && (one.Generation, one.State, one.Lineage) == (other.Generation, other.State, other.Lineage)
         && one.Slots.SequenceEqual(other.Slots);
 
     private static VolumeCopy? AddOwner(VolumeDetails volume, VolumeCopy? copy) =>

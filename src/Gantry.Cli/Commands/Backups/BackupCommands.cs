@@ -1,3 +1,4 @@
+using Gantry.Client;
 using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Cluster;
@@ -23,6 +24,9 @@ internal static class BackupCommands
             BackupRestoreCommands.CreateRestore(shared),
             BackupRestoreCommands.CreateCat(shared),
             BackupVerifyCommand.Create(shared),
+            CreateHold(shared, new("pin", "Keep backups of volumes from expiring"), BackupApi.Pin),
+            CreateHold(shared, new("unpin", "Let pinned backups expire"), BackupApi.Unpin),
+            CreateHold(shared, new("accept-shrink", "Accept that the data has shrunk after these backups, and let them expire"), BackupApi.AcceptShrink),
             CreateRm(shared),
             CreateConfigure(shared),
             CreateKey(shared)
@@ -49,12 +53,13 @@ internal static class BackupCommands
             Description = "Full name of a service that is backed up (default: cluster)",
             Arity = ArgumentArity.ZeroOrOne,
         };
+        var noPin = new Option<bool>("--no-pin") { Description = "Let the backup of volumes expire like a scheduled one" };
         return new Command("run", "Run a scheduled backup now, wait for it to finish, and print its ID or location")
-            .With(service)
+            .With(service, noPin)
             .WithAction(shared, async (context, ct) =>
             {
                 var name = context.Get(service) ?? BackupStatus.Cluster;
-                await context.Api.SendAsync(BackupApi.Run.Bind(new RunBackupRequest(name)), ct);
+                await context.Api.SendAsync(BackupApi.Run.Bind(new RunBackupRequest(name, context.Get(noPin))), ct);
                 var bar = new TransferBar(context.Printer);
                 var status = await ClusterStatusCommand.WaitAsync(
                     context,
@@ -176,13 +181,30 @@ internal static class BackupCommands
             });
     }
 
+    private static Argument<string[]> CreateIdsArgument() => new("ID") { Description = "IDs of backups of volumes", Arity = ArgumentArity.OneOrMore };
+
+    private static Command CreateHold(SharedArguments shared, Command command, ApiRoute<BackupFileItem> route)
+    {
+        var ids = CreateIdsArgument();
+        return command.With(ids).WithAction(shared, (context, ct) => ChangeEachAsync(context, context.Get(ids), route, ct));
+    }
+
+    private static Task<int> ChangeEachAsync(CommandContext context, string[] ids, ApiRoute<BackupFileItem> route, CancellationToken ct) =>
+        PerObjectCommandRunner.RunAsync(
+            context,
+            ids,
+            async id =>
+            {
+                await context.Api.SendAsync(route.Bind(id), ct);
+                context.Printer.WriteLine(id);
+                return ExitCode.Ok;
+            },
+            ct
+        );
+
     private static Command CreateRm(SharedArguments shared)
     {
-        var ids = new Argument<string[]>("ID")
-        {
-            Description = "IDs of backups of volumes",
-            Arity = ArgumentArity.OneOrMore,
-        };
+        var ids = CreateIdsArgument();
         return new Command("rm", "Remove backups of volumes. Their space is freed within a day")
             .With(ids, shared.Common.Yes)
             .WithAction(shared, async (context, ct) =>
@@ -193,17 +215,7 @@ internal static class BackupCommands
                     && !await ConfirmationPrompt.ConfirmAsync(context.Printer, question, ct)
                 )
                     return ExitCode.Error;
-                return await PerObjectCommandRunner.RunAsync(
-                    context,
-                    context.Get(ids),
-                    async id =>
-                    {
-                        await context.Api.SendAsync(BackupApi.Remove.Bind(id), ct);
-                        context.Printer.WriteLine(id);
-                        return ExitCode.Ok;
-                    },
-                    ct
-                );
+                return await ChangeEachAsync(context, context.Get(ids), BackupApi.Remove, ct);
             });
     }
 
@@ -222,6 +234,7 @@ internal static class BackupCommands
                     ByteSizeFormatter.Format(file.Backup?.Snapshots.Sum(s => s.AddedBytes) ?? file.Bytes)
                 ),
                 new("LAST RESTORED", (file, cell) => FormatDrill(file.Backup?.Drill, cell.Now)),
+                new("KEPT", (file, _) => string.Join(", ", file.DescribeHolds().DefaultIfEmpty("-"))),
                 new("LOCATION", (file, _) => file.Location + (file.IsOnSameMachine ? " (same machine)" : "")),
             ],
             new Dictionary<string, FilterKeyDefinition<BackupFileItem>>

@@ -78,6 +78,7 @@ internal sealed partial class BackupLoop(
                 LastAttemptAt = now,
                 BackupTime = plan.GetBackupTime(now),
                 StartedRequests = plan.Status.Requests,
+                PinsBackups = plan.Status.PinnedRequest > plan.Status.StartedRequests,
                 KeyState = plan.KeyState,
             }
         );

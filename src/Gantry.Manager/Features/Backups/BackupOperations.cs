@@ -17,7 +17,7 @@ internal sealed class BackupOperations(
 )
 {
     /// <summary>Makes a scheduled backup, or its drill, due now.</summary>
-    public ValueTask<BackupItem> RequestAsync(string name, bool isDrill, RequestContext call, CancellationToken ct) =>
+    public ValueTask<BackupItem> RequestAsync(string name, bool isDrill, bool pins, RequestContext call, CancellationToken ct) =>
         store.UpdateAsync(
             tx =>
             {
@@ -25,7 +25,7 @@ internal sealed class BackupOperations(
                     throw ApiProblemFactory.CreateNotFound(
                         $"No service '{name}' with x-gantry.backup found. List the backups with 'gantry cluster status'."
                     );
-                tx.RequestRun(isDrill ? BackupStatus.DrillPrefix + name : name);
+                tx.RequestRun(isDrill ? BackupStatus.DrillPrefix + name : name, pins);
                 RecordEvent(
                     tx,
                     call.Actor,

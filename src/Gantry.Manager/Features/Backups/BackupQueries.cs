@@ -49,9 +49,9 @@ internal static class BackupQueries
     }
 
     /// <summary>Makes the plan with this <see cref="BackupStatus.Name"/> due now.</summary>
-    public static void RequestRun(this Transaction tx, string name)
+    public static void RequestRun(this Transaction tx, string name, bool pins = false)
     {
         var status = tx.State.GetBackupStatus(name);
-        tx.Put(status with { Requests = status.Requests + 1 });
+        tx.Put(status with { Requests = status.Requests + 1, PinnedRequest = pins ? status.Requests + 1 : status.PinnedRequest });
     }
 }

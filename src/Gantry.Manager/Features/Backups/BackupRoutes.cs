@@ -176,8 +176,8 @@ internal sealed class BackupRoutes(
     private async Task<BackupItem> RequestAsync(MutatingApiRequest<RunBackupRequest> request, bool isDrill)
     {
         request.RejectPrecondition("A backup");
-        var name = request.ReadBody().Name;
-        return await backups.RequestAsync(name, isDrill, request.Context, request.Aborted);
+        var (name, noPin) = request.ReadBody();
+        return await backups.RequestAsync(name, isDrill, pins: !noPin, request.Context, request.Aborted);
     }
 
     private async Task<BackupItem> UpdateSettingsAsync(MutatingApiRequest<BackupSettingsRequest> request)

@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Backup;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Backups.Repositories;
@@ -56,7 +57,7 @@ internal sealed class VolumeBackupHandler(
                     ? latest.Id
                     : await SaveAsync(plan, repository, volumes, latest, attempt, ct)
             );
-            await catalog.ExpireAsync(repository, backups[^1], policy, ct);
+            await catalog.ExpireAsync(repository, backups[^1], BackupRetention.IsApproved(attempt.State, service), ct);
         }
 
         if (VolumeBackupSource.FindProblem(service, sources) is { } problem)
@@ -97,6 +98,8 @@ internal sealed class VolumeBackupHandler(
             Image = task?.Observed.ImageIdentity ?? plan.Service!.Container.Image,
             Revision = plan.Service!.Revision,
             IsPerNode = sources.Exists(source => source.Folder != source.Volume),
+            IsPinned = plan.Status.PinsBackups,
+            Lineages = state.GetLineages(sources.SelectMany(source => source.GetOrigins(state)), node),
         };
 
         // Standard output is dropped: it may be the dump itself, which must not end up in an event.
@@ -127,7 +130,7 @@ internal sealed class VolumeBackupHandler(
             ),
             ct
         );
-        await catalog.CommitAsync(repository, backup, sources.Select(source => source.Volume), ct);
+        await catalog.CommitAsync(repository, backup, sources.Select(source => source.Volume), policy, ct);
         if (warning is not null)
             await RecordLongPauseAsync(plan, node, warning, attempt, ct);
         return backup.Id;

@@ -73,6 +73,9 @@ internal sealed record VolumeBackupSource(string Volume, string Folder, ServiceT
             : null;
     }
 
+    /// <summary>Returns the names of the volumes that its data comes from.</summary>
+    public IEnumerable<string> GetOrigins(Snapshot state) => IsDump ? state.GetUses(Task!).Select(use => use.Volume.Name) : [Volume];
+
     // A global service has no slot on a node that is drained or down, but its data is still there.
     private static IEnumerable<VolumeBackupSource> FindCopiesWithoutTask(
         Snapshot state,

@@ -31,6 +31,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
     private static readonly Dictionary<string, string> Titles = new()
     {
         [ConditionType.BackupFailed] = "The backup of {0} failed",
+        [ConditionType.BackupShrunk] = "The backups of {0} have shrunk",
         [ConditionType.CertificateExpiring] = "Certificate {0} expires",
         [ConditionType.ClockAhead] = "A manager's clock was wrong",
         [ConditionType.CommitRefused] = "A commit for {0} was refused",

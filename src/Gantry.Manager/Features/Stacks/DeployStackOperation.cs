@@ -244,6 +244,7 @@ internal sealed class DeployStackOperation(
             .. NetworkAndVolumeDriftDetector.GetWarnings(tx.State, spec),
             .. OpenDatabasePortFinder.FindWarnings(spec),
             .. StorageSharing.FindWarnings(spec),
+            .. BackupRetention.FindWarnings(tx.State, spec, request.ApprovesRetention(tx.State), context.Now),
             .. DisruptionBudget.FindWarnings(tx.State, spec),
             .. HostFolderMessages.FindWarnings(tx.State, spec),
             .. StorageSharing.FindOtherWriterWarnings(tx.State, spec),
@@ -287,7 +288,7 @@ internal sealed class DeployStackOperation(
                 context.Now,
                 context.Actor.Name,
                 request.Prune
-            )
+            ) { IsRetentionApproved = request.ApprovesRetention(tx.State) }
         );
         tx.Put(
             next with

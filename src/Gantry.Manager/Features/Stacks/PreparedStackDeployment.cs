@@ -1,3 +1,5 @@
+using Gantry.Manager.State;
+using Gantry.Model.Sources;
 using System.Collections.ObjectModel;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Images;
@@ -58,4 +60,8 @@ internal sealed record PreparedStackDeployment(
 
     /// <summary>The project files that the request has brought, which a majority of the managers has.</summary>
     public IReadOnlyList<StoredProjectTree> Trees { get; init; } = [];
+
+    /// <inheritdoc cref="StackRevision.IsRetentionApproved"/>
+    public bool ApprovesRetention(Snapshot state) =>
+        Access >= AccessLevel.Operate && !IsScoped && !IsUnattended && state.FindByName<GitSource>(Stack.Name) is null;
 }

@@ -1,3 +1,4 @@
+using Gantry.Model.Events;
 using Gantry.Manager.Features.VolumeMoves;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.NodeCalls;
@@ -48,6 +49,9 @@ internal sealed partial class StandbyCleanupLoop(
                 );
                 await Store.UpdateAsync(tx => StandbyCalls.Forget(tx, original, node.Id), ct);
                 await nodeClient.CallAsync(node.Id, new NodeCommand.RemoveVolume(name, AllowsForeign: false), ct);
+                var message = $"Deleted {name} on node {node.Name}, which is no longer the standby copy of volume {original}.";
+                var expired = new ClusterEvent(Time.GetUtcNow(), EventType.VolumeCopyExpired, message) { Stack = volume.Stack, NodeId = node.Id };
+                await Store.UpdateAsync(tx => tx.AddEvent(expired), ct);
             }
             catch (NodeOperationException ex)
             {

@@ -31,7 +31,7 @@ internal static class StandbyCalls
     )
     {
         var names = volumes.ConvertAll(volume => volume.Name);
-        var lineages = await nodeClient.CallAsync(nodes.From, new NodeCommand.EnsureLineages(names), ct);
+        var lineages = await nodeClient.CallAsync(nodes.From, new NodeCommand.GetLineages(names), ct);
         var notes = await nodeClient.CallAsync(
             nodes.To,
             new NodeCommand.AssignStandby(GetSpecs(volumes), lineages),

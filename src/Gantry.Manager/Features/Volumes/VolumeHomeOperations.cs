@@ -71,7 +71,7 @@ internal static class VolumeHomeOperations
         {
             Homes = [.. next.Homes.Select(home => home with { Slots = [.. home.Slots.Except(slots)] })],
         };
-        context.Tx.Put(VolumeHomeDecision.Choose(next, copy, copies, slots));
+        context.Tx.Put(VolumeHomeDecision.Choose(next, copy, copies, slots, isNewest: volume.Homes.Any(copy.Matches)));
         var instead =
             replaced.Count == 0
                 ? ""

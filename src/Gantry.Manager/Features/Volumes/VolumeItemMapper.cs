@@ -81,6 +81,7 @@ internal static class VolumeItemMapper
             .SelectMany(service => backups[(service, true)])
             .Concat(backups[(volume.Name, false)])
             .Max();
+        var standby = state.FindStandby(volume);
         var conditions = VolumeConditions.Derive(state, volume);
         return new VolumeItem(
             volume.Name,
@@ -101,8 +102,10 @@ internal static class VolumeItemMapper
             StaleNodes = GetNames(state, volume.StaleNodes.Except(newer)),
             BackedUpAt = backedUpAt,
             LacksBackup = backedUpAt is null && users.Contains(volume.Name) && volume.Spec.IsPersistent,
-            StandbyNode = volume.Standby is { } standby ? state.GetNodeName(standby.Node) : null,
-            StandbySyncedAt = volume.Standby?.SyncedAt,
+            StandbyNode = standby is null ? null : state.GetNodeName(standby.Node),
+            StandbySyncedAt = standby?.SyncedAt,
+            IsStandbyOtherLineage = standby is not null && state.IsOtherLineage(volume, standby),
+            KeptCopies = volume.StaleNodes is [] ? null : FindKeptCopies(state, volume.Name),
             Conditions = conditions,
             Problem = conditions is [var problem, ..] ? $"{problem.Message} {problem.Fix}" : volume.Spec.WaitReason,
             Move = volume.Move is not { } move
@@ -150,8 +153,12 @@ internal static class VolumeItemMapper
                 Kept =
                     original is null && stack is null && !(created[0].Stack is null && HasPrefixOfStack(state, name)),
                 StaleNodes = GetNames(state, byStaleness[true]),
+                KeptCopies = FindKeptCopies(state, name),
             };
     }
+
+    private static List<KeptCopyItem>? FindKeptCopies(Snapshot state, string name) =>
+        state.Nodes.Select(node => KeptCopyRules.Describe(state, node, name)).OfType<KeptCopyItem>().ToList() is [_, ..] copies ? copies : null;
 
     // A volume that was restored for the next deploy has no stack yet.
     private static bool HasPrefixOfStack(Snapshot state, string volume) =>

@@ -17,6 +17,7 @@ internal static class VolumesFeature
             .AddSingleton<VolumeCopyInspector>()
             .AddSingleton<VolumeDiskUsageCollector>()
             .AddSingleton<INodeOperationHandler, VolumeMoveHandler>()
+            .AddSingleton<LeaderLoop, KeptCopyLoop>()
             .AddSingleton<LeaderLoop, VolumeMoveLoop>()
             .AddSingleton<IApiRoutes, VolumeHomeRoutes>()
             .AddSingleton<IApiRoutes, VolumeRoutes>();

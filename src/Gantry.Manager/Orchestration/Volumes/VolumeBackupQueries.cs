@@ -21,13 +21,17 @@ internal static class VolumeBackupQueries
                 )
                 .MaxBy(backup => backup.CreatedAt);
 
-        /// <returns>The time of the data in the volume's standby copy; null if it has none.</returns>
-        public DateTimeOffset? FindStandbyTime(Volume volume) =>
+        /// <returns>The volume's standby copy; null if no node of the cluster reports it.</returns>
+        public VolumeStandby? FindStandby(Volume volume) =>
             volume.Standby is { } standby
             && volume.FindHome(standby.Node) is null
             && state.Find(standby.Node)?.GetVolumeNames().Contains(VolumeStandby.GetName(volume.Name)) is true
-                ? standby.SyncedAt
+                ? standby
                 : null;
+
+        /// <returns>The time of the data in the volume's standby copy; null if it has none of the current lineage.</returns>
+        public DateTimeOffset? FindStandbyTime(Volume volume) =>
+            state.FindStandby(volume) is { } standby && !state.IsOtherLineage(volume, standby) ? standby.SyncedAt : null;
 
         /// <summary>Says what brings back the data of a volume that has neither a standby copy nor a backup of its files.</summary>
         /// <param name="restoreOn">What follows <c>--node</c> in the command.</param>
@@ -47,7 +51,7 @@ internal static class VolumeBackupQueries
         /// <returns>The command that replaces a lost home; null if the volume has neither a standby copy nor a backup.</returns>
         public string? FindFailoverCommand(Volume volume) =>
             volume.Homes.Count == 1
-            && (volume.Standby is not null || state.FindBackupWithFiles(volume.Name) is not null)
+            && (state.FindStandby(volume) is not null || state.FindBackupWithFiles(volume.Name) is not null)
                 ? $"gantry volume failover {volume.Name}"
                 : null;
     }

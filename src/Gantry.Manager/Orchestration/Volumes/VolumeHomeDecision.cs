@@ -83,15 +83,17 @@ internal static class VolumeHomeDecision
     }
 
     /// <summary>Returns the volume with this copy as a home, at a generation above that of every copy.</summary>
+    /// <param name="isNewest">Whether the copy is known to have all writes of its lineage. Otherwise it begins another.</param>
     public static Volume Choose(
         Volume volume,
         NodeVolumeCopy copy,
         List<NodeVolumeCopy> copies,
-        IReadOnlyList<string> slots
+        IReadOnlyList<string> slots,
+        bool isNewest
     )
     {
         var highest = Math.Max(volume.Generation, copies.Max(other => other.Generation));
-        return (volume with { Generation = highest }).AddHome(copy.Node.Id, VolumeHomeState.Chosen, slots);
+        return (volume with { Generation = highest }).AddHome(copy.Node.Id, VolumeHomeState.Chosen, slots, isNewest ? copy.Marker?.Lineage : null);
     }
 
     private static bool CanForget(
@@ -134,7 +136,7 @@ internal static class VolumeHomeDecision
         if (volume.Homes.Count > 0)
             return volume;
         return FindCurrent(candidates, copies, inUseOn) is { } current
-            ? Choose(volume, current, copies, current.Slots)
+            ? Choose(volume, current, copies, current.Slots, isNewest: true)
             : volume;
     }
 
@@ -144,7 +146,7 @@ internal static class VolumeHomeDecision
         {
             var slotHasHome = volume.Homes.Any(home => home.Slots.Intersect(copy.Slots).Any());
             if (!slotHasHome)
-                volume = Choose(volume, copy, copies, copy.Slots);
+                volume = Choose(volume, copy, copies, copy.Slots, isNewest: true);
         }
 
         return volume;
@@ -222,10 +224,13 @@ internal static class VolumeHomeDecision
 
     private static Volume Confirm(Volume volume, List<NodeVolumeCopy> copies)
     {
-        foreach (var home in volume.Homes.Where(home => home.State != VolumeHomeState.Confirmed))
+        foreach (var home in volume.Homes)
         {
-            if (copies.Exists(copy => copy.Node.Id == home.Node && copy.Matches(home)))
-                volume = volume.UpdateHome(home with { State = VolumeHomeState.Confirmed });
+            if (copies.Find(copy => copy.Node.Id == home.Node && copy.Matches(home)) is not { } reported)
+                continue;
+            var confirmed = home with { State = VolumeHomeState.Confirmed, Lineage = reported.Marker?.Lineage };
+            if (confirmed != home)
+                volume = volume.UpdateHome(confirmed);
         }
 
         return volume;

@@ -143,12 +143,11 @@ internal sealed record VolumeProblem(string Reason, string? Fix)
             .Where(c =>
                 c.Marker?.State != VolumeCopyState.Incomplete && (volume.FindHome(c.Node.Id) is null || !c.IsUsable)
             )
-            .Select(c => c.Node.Name)
             .ToList();
         var use =
             copies.Count == 0
                 ? ""
-                : $" Or use the copy on {string.Join(" or ", copies)}: gantry volume use {volume.Name} --node {copies[0]}.";
+                : $" Or use the copy on {string.Join(" or ", copies.Select(copy => copy.Describe(volume)))}: gantry volume use {volume.Name} --node {copies[0].Node.Name}.";
 
         // The store does not know of a move that happened after its backup.
         var absent = state.Settings.Restore is null

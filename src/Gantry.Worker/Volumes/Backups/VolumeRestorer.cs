@@ -127,7 +127,7 @@ internal sealed class VolumeRestorer(
         }
 
         var archiver = context.VolumeContents;
-        var aside = await _preserver.CreateAsideAsync(volume.Name, spec.Stack, ct);
+        var aside = await _preserver.CreateAsideAsync(volume.Name, spec.Stack, VolumeFolder.Find(volume)?.ReadMarker()?.Lineage, ct);
         await archiver.ReadAsync(volume, tar => archiver.WriteAsync(aside, tar, write => write(), ct), ct);
         _volumes.Markers.Write(volume, _ => new VolumeCopy(volume.Name, 0, VolumeCopyState.Incomplete));
         using var root = FolderHandle.Open(folder);
@@ -156,7 +156,7 @@ internal sealed class VolumeRestorer(
 
             if (target.FindStatus(names[0]) is not null)
             {
-                var aside = await _preserver.CreateAsideAsync(spec.Name, spec.Stack, ct);
+                var aside = await _preserver.CreateAsideAsync(spec.Name, spec.Stack, lineage: null, ct);
                 using var kept = VolumeFolder.GetPlain(aside).OpenData();
                 Move(target, kept, names[0]);
                 _notes.Add(StaleCopyPreserver.Describe($"/{path}", aside));

@@ -74,7 +74,7 @@ internal sealed class StandbyCopy(VolumeFolder folder)
     /// <param name="createAside">Creates the empty volume that keeps the files of another lineage.</param>
     public async Task AssignAsync(string lineage, Func<Task<VolumeFolder>> createAside)
     {
-        if (State.Lineage == lineage)
+        if (new DataVersion(State.Lineage, State.SyncedAt ?? default).IsSupersededBy(DataVersion.OfHome(lineage)))
             return;
 
         var hasFiles = Directory.Exists(folder.DataPath) && Directory.EnumerateFileSystemEntries(folder.DataPath).Any();

@@ -22,12 +22,13 @@ internal sealed class StandbyTarget(NodeVolumeProvisioner volumes, TimeProvider 
                 var copy = await FindAsync(spec.Name, ct) ?? await CreateAsync(spec, isIncremental: false, ct);
                 await copy.AssignAsync(lineage, async () =>
                 {
-                    var aside = await new StaleCopyPreserver(volumes, time).CreateAsideAsync(spec.Name, spec.Stack, ct);
+                    var aside = await new StaleCopyPreserver(volumes, time).CreateAsideAsync(spec.Name, spec.Stack, copy.State.Lineage, ct);
                     notes.Add(
                         $"The standby copy of {spec.Name} may have data that its home lacks, so it is kept as volume {aside.Name}. Export it with 'gantry volume backup', or remove it with 'gantry volume rm'."
                     );
                     return VolumeFolder.GetPlain(aside);
                 });
+                ReportLineage(VolumeStandby.GetName(spec.Name), copy.Folder, lineage);
             }
 
             return notes;
@@ -140,6 +141,14 @@ internal sealed class StandbyTarget(NodeVolumeProvisioner volumes, TimeProvider 
         DiskReserve.ThrowIfUsedUp(disk, copies.Sum(copy => copy.MeasureChanges()));
         foreach (var copy in copies)
             copy.State = copy.State with { Received = command.SyncedAt };
+    }
+
+    private void ReportLineage(string name, VolumeFolder folder, string lineage)
+    {
+        if (folder.ReadMarker()?.Lineage == lineage)
+            return;
+        folder.WriteMarker(new VolumeCopy(name, 0, VolumeCopyState.Current) { Lineage = lineage });
+        volumes.RequestReport();
     }
 
     // The inode tells a repeated call where the files are.

@@ -51,18 +51,18 @@ internal sealed class Shop(TestCluster cluster) : IAsyncDisposable
     public static List<string> ListVolumes(TestNode node) =>
         [.. Directory.GetDirectories(node.Engine.VolumesFolder!).Select(Path.GetFileName).OfType<string>().Order()];
 
-    public Task DeployAsync(string extension, string keys = "") =>
-        cluster.DeployAsync(
-            "shop",
-            $"services:\n  db: {{image: db, {keys} volumes: ['data:/data', 'log:/log'], x-gantry: {extension}}}\nvolumes: {{data: {{}}, log: {{}}}}"
-        );
+    /// <inheritdoc cref="StartAsync" path="/param"/>
+    public static string Compose(string extension, string keys = "") =>
+        $"services:\n  db: {{image: db, {keys} volumes: ['data:/data', 'log:/log'], x-gantry: {extension}}}\nvolumes: {{data: {{}}, log: {{}}}}";
+
+    public Task DeployAsync(string extension, string keys = "") => cluster.DeployAsync("shop", Compose(extension, keys));
 
     /// <returns>The standard output, or for a failure the error.</returns>
     public async Task<string> RunAsync(string command, int exitCode = 0) =>
         await cluster.RunAsync(command, exitCode) is var result && exitCode == 0 ? result.Out.Trim() : result.Error;
 
-    /// <returns>The ID of the backup.</returns>
-    public Task<string> BackUpAsync() => RunAsync("backup run shop_db");
+    /// <returns>The ID of the backup, which expires like a scheduled one.</returns>
+    public Task<string> BackUpAsync() => RunAsync("backup run shop_db --no-pin");
 
     public async Task<List<VolumeBackup>> ListBackupsAsync() =>
         [.. (await cluster.ListAsync<BackupFileItem>("backup ls")).Select(item => item.Backup).OfType<VolumeBackup>()];

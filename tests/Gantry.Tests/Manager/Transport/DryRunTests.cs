@@ -109,6 +109,9 @@ public sealed partial class DryRunTests
         ["POST /v1/backups/verify"] = "{}",
         ["POST /v1/backups/restore"] = """{"target":"old_data"}""",
         ["DELETE /v1/backups/{backup}"] = "",
+        ["POST /v1/backups/{backup}/pin"] = "",
+        ["POST /v1/backups/{backup}/unpin"] = "",
+        ["POST /v1/backups/{backup}/accept-shrink"] = "",
         ["POST /v1/volumes/{volume}/failover"] = "{}",
         ["POST /v1/stacks/{name}/chunks"] = """{"chunks":["AQ=="]}""",
         ["POST /v1/backups/settings"] = """{"keep":3}""",
@@ -412,7 +415,8 @@ public sealed partial class DryRunTests
 
     private static bool NeedsMissingObject(string pattern) =>
         pattern.StartsWith("/v1/imports", StringComparison.Ordinal)
-        || pattern is "/v1/backups/restore" or "/v1/volumes/{volume}/failover" or "/v1/backups/{backup}";
+        || pattern is "/v1/backups/restore" or "/v1/volumes/{volume}/failover"
+        || pattern.StartsWith("/v1/backups/{backup}", StringComparison.Ordinal);
 
     internal static string FillPattern(string pattern) =>
         pattern

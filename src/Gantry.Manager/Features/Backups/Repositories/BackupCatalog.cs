@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Volumes;
 using System.Globalization;
 using Gantry.Backup;
 using Gantry.Host.Restic;
@@ -37,6 +38,7 @@ internal sealed class BackupCatalog(
             ),
             $"--tag={SnapshotTag.Backup}={backup.Id},{SnapshotTag.Service}={backup.Service}",
             $"--tag={SnapshotTag.Node}={backup.Node}{(backup.IsPerNode ? $",{SnapshotTag.PerNode}=true" : "")}",
+            $"--tag={SnapshotTag.Lineages}={backup.GetVersion().Lineage}",
             .. backup.Image is null
                 ? []
                 : (string[])[$"--tag={SnapshotTag.Image}={backup.Image},{SnapshotTag.Revision}={backup.Revision}"],
@@ -77,6 +79,7 @@ internal sealed class BackupCatalog(
         OpenRepository repository,
         VolumeBackup backup,
         IEnumerable<string> volumes,
+        VolumeBackupPolicy policy,
         CancellationToken ct
     ) =>
         RunLockedAsync(
@@ -91,8 +94,11 @@ internal sealed class BackupCatalog(
                     throw new BackupException(
                         $"The node has reported success, but {repository.Record.Location} lacks its snapshots. Check that the node and the manager reach the same storage."
                     );
-                await repository.WriteLinesAsync(OpenRepository.Complete, backup.Id, parts.Select(part => part.Id), ct);
                 var good = Read(repository.Record, backup.Id, parts);
+                var previous = BackupRetention.FindPrevious(store.Current.GetAll<VolumeBackup>(), good);
+                good = good with { IsPinned = backup.IsPinned, Term = RetentionTerm.Continue(previous?.Term, policy, good.CreatedAt) };
+                await AddHoldsAsync(repository, good, previous, ct);
+                await repository.WriteLinesAsync(OpenRepository.Complete, backup.Id, parts.Select(part => part.Id), ct);
                 await store.UpdateAsync(tx => tx.Put(CountDrafts(good, areDrafts[true])), ct);
                 await repository.DeleteAsync(OpenRepository.Snapshots, areDrafts[true].Select(draft => draft.Id), ct);
                 await repository.DeleteAsync(OpenRepository.Started, [$"{backup.Id}.{backup.Service}"], ct);
@@ -155,6 +161,7 @@ internal sealed class BackupCatalog(
                 }
 
                 await ReplaceAsync(repository.Record.Name, good, ct);
+                await ReadHoldsAsync(repository, good, ct);
                 var failedIds = failed.Select(name => name.Split('.')[0]).Except(complete).ToList();
                 var leftovers = snapshots.Where(snapshot =>
                     failedIds.Contains(snapshot.FindTag(SnapshotTag.Backup) ?? "")
@@ -166,45 +173,47 @@ internal sealed class BackupCatalog(
         );
 
     /// <summary>Removes the backups that a new one displaces.</summary>
-    public async Task ExpireAsync(
-        OpenRepository repository,
-        string added,
-        VolumeBackupPolicy policy,
-        CancellationToken ct
-    )
-    {
-        var state = store.Current;
-
-        // A restore or a drill may be about to read one of them. The next backup catches up.
-        var isRead = state
-            .FindRepositoryUsers(repository.Record.Stack)
-            .Any(o => o.Type is NodeOperationType.RestoreVolumes or NodeOperationType.DrillBackup);
-        if (isRead || state.FindBackup(added) is not { } backup)
-            return;
-        foreach (
-            var expired in BackupRetention.FindExpired(
-                state.GetAll<VolumeBackup>(),
-                backup,
-                policy,
-                state.Settings.Restore
-            )
-        )
-            await RemoveAsync(repository, expired, ct);
-    }
-
-    /// <summary>Removes a backup. The next maintenance frees its space.</summary>
-    public Task RemoveAsync(OpenRepository repository, VolumeBackup backup, CancellationToken ct) =>
+    /// <param name="isApproved">See <see cref="BackupRetention.IsApproved"/>.</param>
+    public Task ExpireAsync(OpenRepository repository, string added, bool isApproved, CancellationToken ct) =>
         RunLockedAsync(
             async () =>
             {
-                await store.UpdateAsync(tx => Forget(tx, backup), ct);
-                await repository.DeleteAsync(OpenRepository.Snapshots, backup.Snapshots.Select(s => s.Id), ct);
-                await repository.DeleteAsync(OpenRepository.Complete, [backup.Id], ct);
+                var state = store.Current;
+                // A restore or a drill may be about to read one of them. The next backup catches up.
+                var isRead = state
+                    .FindRepositoryUsers(repository.Record.Stack)
+                    .Any(o => o.Type is NodeOperationType.RestoreVolumes or NodeOperationType.DrillBackup);
+                if (isRead || state.FindBackup(added) is not { } backup)
+                    return;
+                foreach (var expired in BackupRetention.FindExpired(state.GetAll<VolumeBackup>(), backup, isApproved, state.Settings.Restore))
+                {
+                    var message = $"Backup {expired.Id} of {expired.Service}, from {expired.CreatedAt:u}, has expired.";
+                    await store.UpdateAsync(tx => tx.AddEvent(new ClusterEvent(clock.GetUtcNow(), BackupEventType.Expired, message) { Stack = expired.Stack }), ct);
+                    await DeleteAsync(repository, expired, ct);
+                }
             },
             ct
         );
 
+    /// <summary>Removes a backup. The next maintenance frees its space.</summary>
+    public Task RemoveAsync(OpenRepository repository, VolumeBackup backup, CancellationToken ct) =>
+        RunLockedAsync(() => DeleteAsync(repository, backup, ct), ct);
+
+    /// <summary>Adds a hold to a backup or removes it, and records the event.</summary>
+    public Task SetHoldAsync(OpenRepository repository, VolumeBackup backup, BackupHold hold, bool holds, ClusterEvent recorded, CancellationToken ct) =>
+        RunLockedAsync(() => WriteHoldAsync(repository, backup, hold, holds, recorded, ct), ct);
+
     public void Dispose() => _lock.Dispose();
+
+    private static Task DeleteHoldsAsync(OpenRepository repository, VolumeBackup backup, BackupHold[] holds, CancellationToken ct) =>
+        repository.DeleteAsync(OpenRepository.Holds, holds.Select(hold => hold.GetFileName(backup)), ct);
+
+    // A drill may have changed the record since it was read.
+    private static void Update(Transaction tx, string id, Func<VolumeBackup, VolumeBackup> change)
+    {
+        if (tx.State.FindBackup(id) is { } current)
+            tx.Put(change(current));
+    }
 
     // Most of what a backup adds can come with its drafts.
     private static VolumeBackup CountDrafts(VolumeBackup backup, IEnumerable<ResticSnapshot> drafts)
@@ -268,6 +277,7 @@ internal sealed class BackupCatalog(
         {
             Image = parts[0].FindTag(SnapshotTag.Image),
             Revision = int.TryParse(parts[0].FindTag(SnapshotTag.Revision), out var revision) ? revision : 0,
+            Lineages = SnapshotTag.ParseLineages(parts[0].FindTag(SnapshotTag.Lineages)),
             IsPerNode = parts[0].FindTag(SnapshotTag.PerNode) is not null,
         };
 
@@ -278,6 +288,48 @@ internal sealed class BackupCatalog(
         {
             IsDump = snapshot.FindTag(SnapshotTag.Kind) == SnapshotTag.Dump,
         };
+    }
+
+    // Before the backup counts, so that no crash leaves it without them.
+    private async Task AddHoldsAsync(OpenRepository repository, VolumeBackup added, VolumeBackup? previous, CancellationToken ct)
+    {
+        if (added.IsPinned)
+            await repository.WriteLinesAsync(OpenRepository.Holds, BackupHold.Pin.GetFileName(added), [], ct);
+        if (previous is { Stack: not BackupRepository.Registry } && BackupRetention.DescribeShrink(previous, added) is { } shrink)
+            await WriteHoldAsync(repository, previous, BackupHold.Shrink, holds: true, new ClusterEvent(clock.GetUtcNow(), BackupEventType.Shrunk, shrink), ct);
+    }
+
+    private async Task WriteHoldAsync(OpenRepository repository, VolumeBackup backup, BackupHold hold, bool holds, ClusterEvent recorded, CancellationToken ct)
+    {
+        if (store.Current.FindBackup(backup.Id) is null)
+            throw new BackupException($"Backup {backup.Id} has just expired, or was removed.");
+        if (holds)
+            await repository.WriteLinesAsync(OpenRepository.Holds, hold.GetFileName(backup), [], ct);
+        else
+            await DeleteHoldsAsync(repository, backup, [hold], ct);
+        await store.UpdateAsync(
+            tx =>
+            {
+                Update(tx, backup.Id, current => hold.Set(current, holds));
+                tx.AddEvent(recorded with { Stack = backup.Stack });
+            },
+            ct
+        );
+    }
+
+    private async Task ReadHoldsAsync(OpenRepository repository, List<VolumeBackup> backups, CancellationToken ct)
+    {
+        var files = await repository.ListAsync(OpenRepository.Holds, ct);
+        foreach (var changed in backups.Where(backup => BackupHold.Apply(backup, files) != backup))
+            await store.UpdateAsync(tx => Update(tx, changed.Id, current => BackupHold.Apply(current, files)), ct);
+    }
+
+    private async Task DeleteAsync(OpenRepository repository, VolumeBackup backup, CancellationToken ct)
+    {
+        await store.UpdateAsync(tx => Forget(tx, backup), ct);
+        await repository.DeleteAsync(OpenRepository.Snapshots, backup.Snapshots.Select(s => s.Id), ct);
+        await repository.DeleteAsync(OpenRepository.Complete, [backup.Id], ct);
+        await DeleteHoldsAsync(repository, backup, [BackupHold.Pin, BackupHold.Shrink], ct);
     }
 
     private async Task ReplaceAsync(string repository, List<VolumeBackup> found, CancellationToken ct)

@@ -25,6 +25,9 @@ internal sealed record OpenRepository(
     /// <summary>Has a file <c>ID.SERVICE</c> for each backup that runs, or that has failed and left snapshots.</summary>
     public const string Started = "started";
 
+    /// <summary>Has a file for each <see cref="BackupHold"/>, so that a restored cluster knows them.</summary>
+    public const string Holds = "holds";
+
     /// <summary>A restic that could not refresh its lock has given up by then.</summary>
     private static readonly TimeSpan StaleLockAge = TimeSpan.FromMinutes(30);
 

@@ -44,8 +44,8 @@ internal sealed class RegistryBackups(
             },
         };
         await restic.BackUpAsync(blobs.Folder, view: null, options, ct);
-        await catalog.CommitAsync(repository, backup, [BlobStore.FolderName], ct);
-        await catalog.ExpireAsync(repository, backup.Id, new VolumeBackupPolicy(Schedule: "", Keep: keep), ct);
+        await catalog.CommitAsync(repository, backup, [BlobStore.FolderName], new VolumeBackupPolicy(Keep: keep), ct);
+        await catalog.ExpireAsync(repository, backup.Id, isApproved: true, ct);
     }
 
     /// <summary>Downloads the blobs that the restored state refers to, and that this manager lacks.</summary>

@@ -1,3 +1,4 @@
+using Gantry.Model.Backups;
 using System.Text.RegularExpressions;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Backups.Repositories;
@@ -48,6 +49,7 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
                 selection.Targets.Select(name => new RestoredVolume(name, node.Name, backup.Id, backup.CreatedAt))
             );
             warnings.AddRange(FindWarnings(selection));
+            warnings.AddRange(selection.Snapshots.SelectMany(snapshot => FindHistoryWarnings(state, backup, snapshot)));
             if (request is { As: null, Path: null })
                 warnings.AddRange(FindReplacementWarnings(state, selection));
         }
@@ -166,6 +168,22 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
             yield return $"Volume {snapshot.Volume} has no files in backup {backup.Id}. To use an earlier one: gantry backup restore {snapshot.Volume} --at TIME";
         if (selection.Snapshots.Exists(snapshot => snapshot.IsDump))
             yield return $"A dump becomes a volume with one file, and is not loaded. To load it, pipe 'gantry backup cat {backup.Id}' into the database's client.";
+    }
+
+    // The newest backup is often not the wanted one: it may be of a volume that was emptied or created again.
+    private static IEnumerable<string> FindHistoryWarnings(Snapshot state, VolumeBackup backup, BackupSnapshot snapshot)
+    {
+        var earlier = state
+            .GetAll<VolumeBackup>()
+            .Where(other => other.CreatedAt < backup.CreatedAt && other.CopyName == backup.CopyName && other.Snapshots.Any(s => s.Volume == snapshot.Volume))
+            .OrderByDescending(other => other.CreatedAt)
+            .ToList();
+        if (state.IsOtherLineage(backup, snapshot))
+            yield return $"Backup {backup.Id} is of another lineage than the current data, which was restored, reset or created again since.";
+        else if (earlier.Find(other => other.HasOtherLineage(backup)) is { } last)
+            yield return $"There are earlier backups of another lineage, which may have data that this one lacks. The last has {ByteSizeFormatter.Format(last.Snapshots.Sum(s => s.Bytes))}, from {last.CreatedAt:u}: gantry backup restore {last.Id}";
+        if (earlier.Find(other => other.PrecedesShrink) is { } larger && BackupRetention.DescribeShrink(larger, backup) is { } shrink)
+            yield return $"{shrink} To use the larger one: gantry backup restore {larger.Id}";
     }
 
     private static IEnumerable<string> FindReplacementWarnings(Snapshot state, BackupSelection selection)

@@ -52,6 +52,21 @@ internal sealed class VolumeBackupRoutes(
             new RouteMetadata(AccessLevel.Admin, "Removes a backup of volumes. Its space is freed within a day."),
             RemoveAsync
         );
+        routes.MapMutation(
+            BackupApi.Pin,
+            new RouteMetadata(AccessLevel.Operate, "Keeps a backup of volumes from expiring."),
+            request => SetHoldAsync(request, BackupHold.Pin, holds: true, BackupEventType.Pinned, "pinned")
+        );
+        routes.MapMutation(
+            BackupApi.Unpin,
+            new RouteMetadata(AccessLevel.Admin, "Lets a pinned backup expire."),
+            request => SetHoldAsync(request, BackupHold.Pin, holds: false, BackupEventType.Unpinned, "unpinned")
+        );
+        routes.MapMutation(
+            BackupApi.AcceptShrink,
+            new RouteMetadata(AccessLevel.Operate, "Accepts that the data has shrunk after this backup, and lets it expire."),
+            request => SetHoldAsync(request, BackupHold.Shrink, holds: false, BackupEventType.ShrinkAccepted, "accepted the fall in size after")
+        );
     }
 
     private async Task<RestorePlan> RestoreAsync(MutatingApiRequest<RestoreBackupRequest> request)
@@ -102,14 +117,33 @@ internal sealed class VolumeBackupRoutes(
         }
     }
 
-    private async Task<BackupFileItem> RemoveAsync(MutatingApiRequest request)
+    private static VolumeBackup GetBackup(Snapshot state, MutatingApiRequest request)
     {
         request.RejectPrecondition("A backup");
-        var (id, state, ct) = (request.Http.GetRouteText("backup"), store.Current, request.Aborted);
-        var backup = state.FindBackup(id)
-            ?? throw ApiProblemFactory.CreateNotFound(
-                $"No backup with the ID '{id}' found. List them with 'gantry backup ls'."
-            );
+        var id = request.Http.GetRouteText("backup");
+        return state.FindBackup(id)
+            ?? throw ApiProblemFactory.CreateNotFound($"No backup with the ID '{id}' found. List them with 'gantry backup ls'.");
+    }
+
+    /// <param name="action">What the user did, for the event.</param>
+    private async Task<BackupFileItem> SetHoldAsync(MutatingApiRequest request, BackupHold hold, bool holds, string eventType, string action)
+    {
+        var (state, ct) = (store.Current, request.Aborted);
+        var backup = GetBackup(state, request);
+        if (!request.IsDryRun && hold.Set(backup, holds) != backup)
+        {
+            using var repository = await repositories.OpenAsync(state.GetRepository(backup), ct);
+            var message = $"{request.Actor} {action} backup {backup.Id} of {backup.Service}.";
+            await catalog.SetHoldAsync(repository, backup, hold, holds, request.Actor.CreateEvent(time.GetUtcNow(), eventType, message), ct);
+        }
+
+        return BackupItemMapper.ToItem(state, hold.Set(backup, holds));
+    }
+
+    private async Task<BackupFileItem> RemoveAsync(MutatingApiRequest request)
+    {
+        var (state, ct) = (store.Current, request.Aborted);
+        var backup = GetBackup(state, request);
         if (request.IsDryRun)
             return BackupItemMapper.ToItem(state, backup);
 
@@ -117,7 +151,7 @@ internal sealed class VolumeBackupRoutes(
         var removed = request.Actor.CreateEvent(
             time.GetUtcNow(),
             BackupEventType.Removed,
-            $"{request.Actor} removed backup {id} of {backup.Service}."
+            $"{request.Actor} removed backup {backup.Id} of {backup.Service}."
         );
         await store.UpdateAsync(tx => tx.AddEvent(removed with { Stack = backup.Stack }), ct);
         try

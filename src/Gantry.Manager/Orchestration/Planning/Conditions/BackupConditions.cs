@@ -30,10 +30,12 @@ internal static class BackupConditions
             FindFailedDrill(state, service: null),
             .. state.GetAll<BackupRepository>().Select(repository => FindDamage(state, repository)),
         ];
+        var held = state.GetAll<VolumeBackup>().Where(backup => backup.PrecedesShrink).ToLookup(backup => backup.Service);
         foreach (var service in state.Services.Where(service => !service.IsRemoved))
         {
             conditions.Add(FindFailedBackup(state, service));
             conditions.Add(FindFailedDrill(state, service) ?? FindOverdueDrill(state, service, now));
+            conditions.Add(FindShrink(state, service, held[service.FullName]));
             conditions.Add(FindOldStandby(state, service, now));
         }
 
@@ -55,6 +57,19 @@ internal static class BackupConditions
             backup.BackupTime
         );
     }
+
+    // A restore begins another lineage, and so ends the condition.
+    private static Condition? FindShrink(Snapshot state, Service service, IEnumerable<VolumeBackup> held) =>
+        held.Where(backup => !backup.Snapshots.Any(snapshot => state.IsOtherLineage(backup, snapshot))).MinBy(backup => backup.CreatedAt) is { } last
+            ? Create(
+                service,
+                ConditionType.BackupShrunk,
+                ConditionReason.SizeFell,
+                $"Its data has lost more than half of its size after backup {last.Id}, from {last.CreatedAt:u}. That backup is kept.",
+                $"If data is missing, run 'gantry backup restore {last.Id}'. Otherwise: gantry backup accept-shrink {last.Id}",
+                last.CreatedAt
+            )
+            : null;
 
     private static Condition? FindFailedDrill(Snapshot state, Service? service)
     {

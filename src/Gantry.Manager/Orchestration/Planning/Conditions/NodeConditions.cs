@@ -1,3 +1,5 @@
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Model.Api;
 using Gantry.Manager.Orchestration.Reconcile;
 using Gantry.Manager.State;
 using Gantry.Model.Conditions;
@@ -21,7 +23,7 @@ internal static class NodeConditions
                     FindClones(node),
                     FindFlapping(node),
                     FindRejection(state, node),
-                    FindFullDisk(node),
+                    FindFullDisk(state, node),
                     FindIngressProblem(node),
                 }.OfType<Condition>(),
             ];
@@ -148,7 +150,18 @@ internal static class NodeConditions
                 Since = rejected.EndedAt,
             };
 
-    private static Condition? FindFullDisk(Node node) =>
+    private static string DescribeKeptCopies(Snapshot state, Node node)
+    {
+        var largest = (
+            from name in KeptCopyRules.FindAll(state, node)
+            let bytes = node.FindMarker(name)?.Kept?.Bytes
+            orderby bytes descending
+            select bytes is null ? name : $"{name} ({ByteSizeFormatter.Format(bytes.Value)})"
+        ).Take(3).ToList();
+        return largest is [] ? "" : $" Its largest kept copies of volumes, which 'gantry volume rm NAME --node {node.Name}' removes: {string.Join(", ", largest)}.";
+    }
+
+    private static Condition? FindFullDisk(Snapshot state, Node node) =>
         !NodeDiskPressureDetector.IsFilling(node)
             ? null
             : Create(
@@ -156,7 +169,7 @@ internal static class NodeConditions
                 ConditionType.DiskFilling,
                 node.IsDiskFull ? ConditionReason.DiskFull : ConditionReason.DiskUsageHigh,
                 $"disk {NodeDiskPressureDetector.GetShare(node) * 100:0} % full{(node.IsDiskFull ? ": it cannot pull new images" : "")}",
-                "Free some space. To remove unused images: gantry image prune"
+                $"Free some space.{DescribeKeptCopies(state, node)} To remove unused images: gantry image prune"
             ) with
             {
                 Since = node.DiskFillingSince,

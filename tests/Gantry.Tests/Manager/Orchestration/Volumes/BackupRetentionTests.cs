@@ -1,9 +1,9 @@
-using Gantry.Manager.Features.Backups.Repositories;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Model.Backups;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;
 
-namespace Gantry.Tests.Manager.Features.Backups;
+namespace Gantry.Tests.Manager.Orchestration.Volumes;
 
 public sealed class BackupRetentionTests
 {
@@ -18,7 +18,7 @@ public sealed class BackupRetentionTests
         var backups = Enumerable.Range(0, 60 * 48).Select(age => Create(age * 0.5)).ToList();
         var policy = KeepOne with { KeepHourly = 2, KeepDaily = 2, KeepWeekly = 2, KeepMonthly = 3 };
 
-        var kept = backups.Except(BackupRetention.FindExpired(backups, backups[0], policy, lastRestore: null));
+        var kept = backups.Except(FindExpired(backups, backups[0], policy, lastRestore: null));
 
         Assert.Equal(
             ["03-06 12:00", "03-06 11:30", "03-05 23:30", "03-03 23:30", "02-28 23:30", "01-31 23:30"],
@@ -35,6 +35,10 @@ public sealed class BackupRetentionTests
     [InlineData("another volume", false)]
     [InlineData("a further empty volume", false)]
     [InlineData("no files", false)]
+    [InlineData("another lineage", false)]
+    [InlineData("an unknown lineage", false)]
+    [InlineData("a pin", false)]
+    [InlineData("a shrink", false)]
     public void A_backup_displaces_only_those_of_the_same_data(string difference, bool expires)
     {
         var added = Create(0);
@@ -51,10 +55,14 @@ public sealed class BackupRetentionTests
                 Snapshots = [.. same.Snapshots, new("shop_logs", "b", Files: 0, 0, 0)],
             },
             "no files" => same with { Snapshots = [new("shop_data", "b", Files: 0, 0, 0)] },
+            "another lineage" => same with { Lineages = SnapshotTag.ParseLineages("shop_data:b") },
+            "an unknown lineage" => same with { Lineages = null },
+            "a pin" => same with { IsPinned = true },
+            "a shrink" => same with { PrecedesShrink = true },
             _ => same,
         };
 
-        var expired = BackupRetention.FindExpired([older, added], added, KeepOne, lastRestore: null);
+        var expired = FindExpired([older, added], added, KeepOne, lastRestore: null);
 
         Assert.Equal(expires ? [older] : [], expired);
     }
@@ -73,7 +81,7 @@ public sealed class BackupRetentionTests
         var other = Create(hoursAgo) with { Id = "other" };
         var restore = new ClusterRestore("", Now.AddHours(-8)) { ConfirmedAt = Now.AddHours(-6) };
 
-        Assert.Equal(expires ? [other] : [], BackupRetention.FindExpired([other, added], added, KeepOne, restore));
+        Assert.Equal(expires ? [other] : [], FindExpired([other, added], added, KeepOne, restore));
     }
 
     /// <param name="drills">The result for each backup, oldest first.</param>
@@ -94,7 +102,7 @@ public sealed class BackupRetentionTests
         };
         var backups = drills.Split(' ').Select((drill, i) => Create(2 - i) with { Drill = results[drill] }).ToList();
 
-        var expired = BackupRetention.FindExpired(
+        var expired = FindExpired(
             backups,
             backups[^1],
             KeepOne with
@@ -115,8 +123,24 @@ public sealed class BackupRetentionTests
         var added = Create(0);
         var policy = KeepOne with { KeepWeekly = weekly, KeepMonthly = monthly };
 
-        Assert.Empty(BackupRetention.FindExpired([Create(52 * 7 * 24), added], added, policy, lastRestore: null));
+        Assert.Empty(FindExpired([Create(52 * 7 * 24), added], added, policy, lastRestore: null));
     }
+
+    [Theory]
+    [InlineData(10_000, 5_000, false)]
+    [InlineData(10_000, 4_999, true)]
+    [InlineData(100, 1, false)]
+    [InlineData(100, 0, true)]
+    [InlineData(0, 0, false)]
+    public void A_loss_of_more_than_half_is_a_shrink(long before, long after, bool isShrink)
+    {
+        Assert.Equal(isShrink, BackupRetention.DescribeShrink(WithSize(before), WithSize(after)) is not null);
+
+        static VolumeBackup WithSize(long bytes) => Create(0) with { Snapshots = [new("shop_data", "a", 1, bytes, 1)] };
+    }
+
+    private static List<VolumeBackup> FindExpired(List<VolumeBackup> backups, VolumeBackup added, VolumeBackupPolicy policy, ClusterRestore? lastRestore) =>
+        BackupRetention.FindExpired(backups, added with { Term = RetentionTerm.Continue(previous: null, policy, Now) }, isApproved: true, lastRestore);
 
     private static VolumeBackup Create(double hoursAgo) =>
         new(
@@ -127,5 +151,5 @@ public sealed class BackupRetentionTests
             Now.AddHours(-hoursAgo),
             "one",
             [new("shop_data", "a", 1, 1, 1)]
-        );
+        ) { Lineages = SnapshotTag.ParseLineages("shop_data:a") };
 }
