@@ -9,14 +9,15 @@ namespace Gantry.Host.Restic;
 [JsonSerializable(typeof(ResticLock))]
 public sealed partial class ResticJsonContext : JsonSerializerContext;
 
-/// <summary>A line of progress, a summary or an error.</summary>
+/// <summary>A line of progress, a change, a summary or an error.</summary>
 public sealed record ResticMessage(
     string? Message,
     ResticError? Error,
     string? SnapshotId,
     long TotalBytes,
     long BytesDone,
-    long BytesRestored
+    long BytesRestored,
+    string? Path
 );
 
 public sealed record ResticError(string? Message);

@@ -36,7 +36,8 @@ internal static class VolumeInspector
             : null;
 
     /// <summary>Blocks while it measures.</summary>
-    public static VolumeDiskUsage Inspect(VolumeDetails volume, bool isMeasured, CancellationToken ct)
+    /// <param name="omits">Selects the files whose size does not count.</param>
+    public static VolumeDiskUsage Inspect(VolumeDetails volume, bool isMeasured, CancellationToken ct, Func<ScannedFile, bool>? omits = null)
     {
         if (!isMeasured || VolumeFolder.Find(volume) is not { HasPlainData: true } folder)
             return new VolumeDiskUsage(volume.Name, Bytes: -1, Containers: 0);
@@ -47,7 +48,7 @@ internal static class VolumeInspector
             root,
             file =>
             {
-                bytes += Math.Min(file.Entry.Bytes, file.Status.Sectors * SectorBytes);
+                bytes += omits?.Invoke(file) is true ? 0 : Math.Min(file.Entry.Bytes, file.Status.Sectors * SectorBytes);
                 modifiedAt = Math.Clamp(
                     file.Entry.ModifiedAt.Seconds,
                     modifiedAt,

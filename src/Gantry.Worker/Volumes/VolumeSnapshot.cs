@@ -30,11 +30,11 @@ internal sealed class VolumeSnapshot : IDisposable
     private readonly FolderSyncSender _sender;
     private readonly FolderSyncReceiver _receiver;
 
-    private VolumeSnapshot(VolumeFolder volume, string path, TimeProvider time)
+    private VolumeSnapshot(VolumeFolder volume, string path, BackupIndex saved, TimeProvider time)
     {
-        (Path, _source, _time) = (path, volume.OpenData(), time);
+        (Path, Saved, _source, _time) = (path, saved, volume.OpenData(), time);
         Root = FolderHandle.Open(Directory.CreateDirectory($"{path}/{ResticClient.DataFolder}").FullName);
-        (_sender, _receiver) = (new FolderSyncSender(_source, time), new FolderSyncReceiver(Root));
+        (_sender, _receiver) = (new FolderSyncSender(_source, time) { Omits = saved.CanOmit }, new FolderSyncReceiver(Root));
     }
 
     /// <summary>The folder that contains <see cref="Root"/>, under the name that it has in a volume.</summary>
@@ -43,10 +43,15 @@ internal sealed class VolumeSnapshot : IDisposable
     /// <summary>The copy. It is consistent only after <see cref="CompleteAsync"/>.</summary>
     public FolderHandle Root { get; }
 
+    /// <summary>The copy has no content for the files that are unchanged since this backup.</summary>
+    public BackupIndex Saved { get; }
+
     /// <summary>Copies a volume that is in use. The caller must hold its transfer lock.</summary>
+    /// <param name="parent">restic's snapshot for <see cref="Saved"/>; null for a whole copy.</param>
     /// <exception cref="IOException">The disk has no room for the copy, or cannot hold one of the files.</exception>
     public static async Task<VolumeSnapshot> StartAsync(
         VolumeDetails volume,
+        string? parent,
         string clusterId,
         TimeProvider time,
         CancellationToken ct
@@ -55,16 +60,18 @@ internal sealed class VolumeSnapshot : IDisposable
         if (VolumeFolder.Find(volume) is not { HasPlainData: true } folder)
             throw new IOException($"Only Docker can read the files of volume {volume.Name}.");
         var path = GetPath(folder, clusterId);
-        await BlockingStream.RunAsync(
+        var saved = await BlockingStream.RunAsync(
             Stream.Null,
             _ =>
             {
                 ScratchFolder.Delete(path);
-                ThrowIfNoRoom(volume, new DriveInfo(folder.DataPath), ct);
+                var index = BackupIndex.Read(folder.ParentPath, parent);
+                ThrowIfNoRoom(volume, index, new DriveInfo(folder.DataPath), ct);
+                return index;
             },
             ct
         );
-        var snapshot = new VolumeSnapshot(folder, path, time);
+        var snapshot = new VolumeSnapshot(folder, path, saved, time);
         try
         {
             await snapshot.CopyAheadAsync(ct);
@@ -109,6 +116,9 @@ internal sealed class VolumeSnapshot : IDisposable
     /// <summary>Copies the last changes, and verifies the copy. Nothing may write to the volume meanwhile.</summary>
     public Task CompleteAsync(CancellationToken ct) => CopyAsync(isFinal: true, ct);
 
+    /// <summary>Lists the files of the copy, with the versions of their originals.</summary>
+    public List<IndexedFile> ListFiles() => _sender.ListFiles();
+
     /// <summary>Deletes the copy.</summary>
     public void Dispose()
     {
@@ -122,10 +132,10 @@ internal sealed class VolumeSnapshot : IDisposable
     private static string GetPath(VolumeFolder volume, string clusterId) =>
         $"{volume.ParentPath}/gantry-snapshot.{clusterId}";
 
-    private static void ThrowIfNoRoom(VolumeDetails volume, DriveInfo disk, CancellationToken ct)
+    private static void ThrowIfNoRoom(VolumeDetails volume, BackupIndex saved, DriveInfo disk, CancellationToken ct)
     {
         var required =
-            VolumeInspector.Inspect(volume, isMeasured: true, ct).Bytes
+            VolumeInspector.Inspect(volume, isMeasured: true, ct, saved.CanOmit).Bytes
             + Math.Min(disk.TotalSize / 10, MaxHeadroomBytes);
         if (disk.AvailableFreeSpace is var free && free < required)
             throw new IOException(

@@ -8,6 +8,9 @@ internal sealed class VolumeSnapshotSet(ContainerPauser pauser, string clusterId
 {
     private readonly List<VolumeSnapshot> _snapshots = [];
 
+    /// <summary>For a backup with restic: the last snapshot of each volume, whose files need not be copied.</summary>
+    public IReadOnlyDictionary<string, string>? Parents { get; init; }
+
     /// <summary>One for each volume, in order.</summary>
     public IReadOnlyList<VolumeSnapshot> Snapshots => _snapshots;
 
@@ -24,7 +27,7 @@ internal sealed class VolumeSnapshotSet(ContainerPauser pauser, string clusterId
         try
         {
             foreach (var volume in volumes)
-                _snapshots.Add(await VolumeSnapshot.StartAsync(volume, clusterId, time, ct));
+                _snapshots.Add(await VolumeSnapshot.StartAsync(volume, Parents?.GetValueOrDefault(volume.Name), clusterId, time, ct));
 
             // These have changed while the others were copied.
             foreach (var snapshot in _snapshots.SkipLast(1))

@@ -39,11 +39,11 @@ internal sealed class VolumeUploader(
     {
         if (await (command.MaxPause is null ? TrySaveLiveAsync(found, ct) : TrySaveIdleAsync(found, ct)))
             return null;
-        using var copies = new VolumeSnapshotSet(Pauser, context.ClusterId, time);
+        using var copies = new VolumeSnapshotSet(Pauser, context.ClusterId, time) { Parents = command.Parents };
         if (await copies.TryCreateAsync(found, command.MaxPause, ct) is not { } obstacle)
         {
             foreach (var (volume, copy) in found.Zip(copies.Snapshots))
-                await UploadAsync(restic, volume.Name, SnapshotTag.Volume, new Source(copy.Path), ct);
+                await UploadCopyAsync(volume, copy, ct);
             return null;
         }
 
@@ -53,6 +53,48 @@ internal sealed class VolumeUploader(
             );
         await SaveInTwoPassesAsync(found, limit, ct);
         return $"The containers were paused while the last changes were uploaded. {obstacle}";
+    }
+
+    private async Task UploadCopyAsync(VolumeDetails volume, VolumeSnapshot copy, CancellationToken ct)
+    {
+        var (folder, files) = (VolumeFolder.GetPlain(volume).ParentPath, copy.ListFiles());
+        // Whatever makes this upload fail, the next one does not depend on the last backup.
+        BackupIndex.Delete(folder);
+        var snapshot = files.Exists(file => file.IsOmitted)
+            ? await UploadChangesAsync(volume.Name, copy, files, ct)
+            : await UploadAsync(restic, volume.Name, SnapshotTag.Volume, new Source(copy.Path), ct);
+        BackupIndex.Write(folder, snapshot, files);
+    }
+
+    /// <summary>Saves a copy that lacks the content of unchanged files. See decision 0073.</summary>
+    private async Task<string> UploadChangesAsync(string name, VolumeSnapshot copy, List<IndexedFile> files, CancellationToken ct)
+    {
+        var source = new Source(copy.Path, Parent: command.Parents[name], TrustsModifiedTime: true);
+        if (files.Where(copy.Saved.MayHideChange).Select(file => file.Version.Inode).ToHashSet() is { Count: > 0 } inodes)
+        {
+            // restic reads them only if their mtime differs from that in the parent.
+            var paths = files.Where(file => inodes.Contains(file.Version.Inode)).Select(file => file.Path).ToHashSet();
+            await BlockingStream.RunAsync(Stream.Null, _ => FileTimes.ToggleModified(copy.Root, paths, ct), ct);
+            source = source with { Parent = await UploadAsync(restic, name, SnapshotTag.Draft, source, ct) };
+            await BlockingStream.RunAsync(Stream.Null, _ => FileTimes.ToggleModified(copy.Root, paths, ct), ct);
+        }
+
+        var snapshot = await UploadAsync(restic, name, SnapshotTag.Volume, source, ct);
+        var changed = (await restic.ListChangesAsync(command.Parents[name], snapshot, ct)).Select(FileEntry.ToRawName).ToHashSet();
+        return files.Find(file => file.IsOmitted && changed.Contains($"/{ResticClient.DataFolder}/{file.Path}")) is { } zeroed
+            ? throw new InvalidDataException($"The last backup of volume {name} lacks its unchanged file /{zeroed.Path}. Run the backup again: it then reads all files.")
+            : snapshot;
+    }
+
+    /// <returns>Writes the index, which is true only if the volume has stayed idle.</returns>
+    private async Task<Action> UploadIdleAsync(VolumeDetails volume, Source source, CancellationToken ct)
+    {
+        using var root = VolumeFolder.GetPlain(volume).OpenData();
+        var files = await BlockingStream.RunAsync(Stream.Null, _ => BackupIndex.ListSettled(root, ct), ct);
+        // A parent that was made from a copy has other inodes.
+        source = source with { TrustsModifiedTime = BackupIndex.Read(source.Folder, source.Parent).ShowsAllChanges(files) };
+        var snapshot = await UploadAsync(restic, volume.Name, SnapshotTag.Volume, source, ct);
+        return () => BackupIndex.Write(source.Folder, snapshot, files);
     }
 
     /// <returns>False if the kernel cannot keep restic from following the links that a container makes meanwhile.</returns>
@@ -85,6 +127,7 @@ internal sealed class VolumeUploader(
             idle.Add((volume, source with { IsIdle = true }, digest));
         }
 
+        List<Action> indexWrites = [];
         foreach (var (volume, source, _) in idle)
         {
             using var view = LinkFreeView.TryOpen(source.Folder);
@@ -92,7 +135,7 @@ internal sealed class VolumeUploader(
                 return false;
             try
             {
-                await UploadAsync(restic, volume.Name, SnapshotTag.Volume, source with { View = view.Path }, ct);
+                indexWrites.Add(await UploadIdleAsync(volume, source with { View = view.Path }, ct));
             }
             catch (ResticException ex) when (ex.IsIncomplete)
             {
@@ -101,7 +144,10 @@ internal sealed class VolumeUploader(
         }
 
         var digests = await Task.WhenAll(idle.Select(part => FindDigestAsync(part.Volume, part.Source, ct)));
-        return digests.SequenceEqual(idle.Select(part => (UInt128?)part.Digest));
+        if (!digests.SequenceEqual(idle.Select(part => (UInt128?)part.Digest)))
+            return false;
+        indexWrites.ForEach(write => write());
+        return true;
     }
 
     private async Task SaveInTwoPassesAsync(VolumeDetails[] found, TimeSpan limit, CancellationToken ct)
@@ -234,16 +280,19 @@ internal sealed class VolumeUploader(
                 $"--host={name}",
                 $"--tag={SnapshotTag.Kind}={kind}{(source.IsIdle ? $",{SnapshotTag.Idle}=true" : "")}",
                 source.Parent is { } parent ? $"--parent={parent}" : "--force",
+                $"--ignore-inode={source.TrustsModifiedTime}",
             ],
             ct
         );
 
     /// <param name="Parent">A snapshot whose unchanged files need not be read. Null reads all.</param>
+    /// <param name="TrustsModifiedTime">Size and mtime alone tell which files have changed since the parent.</param>
     private sealed record Source(
         string Folder,
         string? View = null,
         string? Parent = null,
         long FlushedAt = FileTimes.Unreliable,
-        bool IsIdle = false
+        bool IsIdle = false,
+        bool TrustsModifiedTime = false
     );
 }

@@ -48,6 +48,19 @@ internal static class FileTimes
         return isSettled ? digest.Value : null;
     }
 
+    /// <summary>Changes the mtime of some files by a second. A second call changes it back.</summary>
+    public static void ToggleModified(FolderHandle root, HashSet<string> paths, CancellationToken ct) =>
+        FolderScanner.Scan(
+            root,
+            file =>
+            {
+                var (seconds, nanoseconds) = file.Status.ModifiedAt;
+                if (file.Content is { } content && paths.Contains(file.Entry.Path))
+                    LibC.Check(LibC.SetTimes(content, [0, Omit, seconds ^ 1, nanoseconds]), "set the time of", file.Entry.Path);
+            },
+            ct
+        );
+
     /// <summary>Gives a new ctime to the files that may change unnoticed, so that restic reads them again.</summary>
     /// <param name="flushedAt">The result of <see cref="Flush"/> before restic last read them.</param>
     public static void TouchUnsettled(FolderHandle root, long flushedAt, CancellationToken ct) =>

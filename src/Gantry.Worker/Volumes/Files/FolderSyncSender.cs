@@ -18,6 +18,22 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
     // A pass replaces this and changes nothing in it, so that senders can share it.
     private Dictionary<string, SentFile> _sent = new(StringComparer.Ordinal);
 
+    /// <summary>Selects the files that get their size and metadata, but no content. They must have settled.</summary>
+    public Func<ScannedFile, bool> Omits { get; init; } = _ => false;
+
+    /// <summary>Lists the files that the receiver has.</summary>
+    public List<IndexedFile> ListFiles()
+    {
+        // A hard link is sent in each pass, so only its first name is known to have settled.
+        var settled = _sent.Values.Where(sent => sent.IsSettled).Select(sent => sent.Version).ToHashSet();
+        return
+        [
+            .. from pair in _sent
+            where pair.Value.Type is FileEntryType.File or FileEntryType.HardLink
+            select new IndexedFile(pair.Key, pair.Value.Version, settled.Contains(pair.Value.Version), pair.Value.IsOmitted),
+        ];
+    }
+
     /// <summary>Returns a sender that goes on from what this one has sent so far, and leaves this one as it is.</summary>
     public FolderSyncSender Fork(FolderHandle reopened) => new(reopened, time) { _sent = _sent };
 
@@ -71,7 +87,7 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
     )
     {
         var (entry, status) = (file.Entry, file.Status);
-        var next = new SentFile(entry.Type, (status.Inode, status.Bytes, status.ModifiedAt, status.ChangedAt))
+        var next = new SentFile(entry.Type, FileVersion.FromStatus(status))
         {
             IsSettled = status.ChangedAt.Seconds < settledBefore,
         };
@@ -80,8 +96,8 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
         var isRetained = sent?.Type == entry.Type && entry.Type is FileEntryType.File or FileEntryType.Directory;
         if (!isRetained)
             WriteEntry(writer, FolderSyncOperation.Create, entry);
-        if (file.Content is { } content)
-            next = next with { Blocks = SendContent(writer, entry, content, isRetained ? sent?.Blocks : null, ct) };
+        if (file.Content is not null)
+            next = SendContent(writer, file, next with { IsOmitted = Omits(file) }, isRetained ? sent?.Blocks : null, ct);
         if (entry.Type is not (FileEntryType.Directory or FileEntryType.HardLink))
             WriteEntry(writer, FolderSyncOperation.SetMetadata, entry);
         return next;
@@ -92,22 +108,22 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
         sent.IsSettled && sent.Type == next.Type && sent.Version == next.Version && next.Type != FileEntryType.HardLink;
 
     /// <param name="sent">The checksums of the receiver's blocks, by offset; null if it has none.</param>
-    /// <returns>The checksums of the receiver's blocks after this pass.</returns>
-    private Dictionary<long, UInt128> SendContent(
+    /// <returns>The file with the checksums of the receiver's blocks after this pass.</returns>
+    private SentFile SendContent(
         BinaryWriter writer,
-        FileEntry entry,
-        SafeFileHandle content,
+        ScannedFile file,
+        SentFile next,
         Dictionary<long, UInt128>? sent,
         CancellationToken ct
     )
     {
+        var (entry, content) = (file.Entry, file.Content!);
         writer.Write((byte)FolderSyncOperation.OpenFile);
         writer.Write(entry.Path);
         writer.Write(entry.Bytes);
         var hashes = new Dictionary<long, UInt128>();
         foreach (
-            var parts in FileExtent
-                .FindAll(content, entry.Bytes)
+            var parts in (next.IsOmitted ? [] : FileExtent.FindAll(content, entry.Bytes))
                 .SelectMany(e => e.Split(BlockBytes))
                 .GroupBy(e => e.Offset - (e.Offset % BlockBytes))
         )
@@ -133,7 +149,7 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
                 FolderSyncOperation.PunchHole,
                 new FileExtent(offset, Math.Min(BlockBytes, entry.Bytes - offset))
             );
-        return hashes;
+        return next with { Blocks = hashes };
     }
 
     /// <param name="parts">
@@ -192,11 +208,13 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
     /// <summary>An entry as the receiver has it.</summary>
     private sealed record SentFile(
         FileEntryType Type,
-        (ulong Inode, long Bytes, FileTime ModifiedAt, FileTime ChangedAt) Version
+        FileVersion Version
     )
     {
         /// <summary>An equal <see cref="Version"/> proves that the file has not changed.</summary>
         public bool IsSettled { get; init; }
+
+        public bool IsOmitted { get; init; }
 
         public Dictionary<long, UInt128>? Blocks { get; init; }
     }

@@ -82,21 +82,7 @@ public sealed class Ext4BackupTests : IAsyncLifetime
             nodes: 1,
             volumesFolder: Disk
         );
-        var wasPaused = true;
-        shop.Home.Engine.Gate.Fault = call =>
-        {
-            wasPaused |= call.Operation == "pause container";
-            return null;
-        };
-
-        // Files count as idle a few seconds after their last change, by the kernel's clock.
-        for (var round = 0; wasPaused; round++)
-        {
-            Assert.True(round < 20, "Each backup has paused the service.");
-            wasPaused = false;
-            await shop.BackUpAsync();
-        }
-
+        await BackUpUntilIdleAsync(shop);
         Assert.Equal("first", await shop.RunAsync("backup cat shop_data order"));
 
         // The first volume has been read by then, and the second one has not.
@@ -111,6 +97,53 @@ public sealed class Ext4BackupTests : IAsyncLifetime
         Assert.Equal("second", await shop.RunAsync("backup cat shop_data order"));
         Assert.Equal("second", await shop.RunAsync("backup cat shop_log order"));
         Assert.Equal(2, Directory.GetFiles($"{shop.Repository}/snapshots").Length);
+    }
+
+    [Fact]
+    public async Task A_second_backup_copies_only_changed_files_also_if_they_keep_their_size_and_time()
+    {
+        await using var shop = await Shop.StartAsync("{backup: {schedule: '@yearly', volumes: [data]}}", nodes: 1, volumesFolder: Disk);
+        var ct = TestContext.Current.CancellationToken;
+        var (order, ballast) = (shop.Home.GetVolumePath("shop_data", "order"), new string('b', MostOfTheDisk));
+        await File.WriteAllTextAsync(shop.Home.GetVolumePath("shop_data", "ballast"), ballast, ct);
+        await File.WriteAllTextAsync(shop.Home.GetVolumePath("shop_data", "late"), "early", ct);
+        await BackUpUntilIdleAsync(shop);
+        var longPauses = await shop.RunAsync("events --filter type=volume.long_pause");
+        var modifiedAt = DateTime.UnixEpoch;
+        string? content = null;
+        shop.Home.Engine.Gate.Fault = call =>
+        {
+            if (call.Operation == "pause container")
+                File.WriteAllText(shop.Home.GetVolumePath("shop_data", "late"), "later");
+            // Also keeps the volume from being idle.
+            if (call.Operation == "inspect volume")
+            {
+                File.WriteAllText(order, content);
+                File.SetLastWriteTimeUtc(order, modifiedAt);
+            }
+
+            return null;
+        };
+
+        foreach (var next in (string[])["aaaaa", "bbbbb"])
+        {
+            content = next;
+            await shop.BackUpAsync();
+            Assert.Equal(next, await shop.RunAsync("backup cat shop_data order"));
+        }
+
+        // The disk has no room for a whole copy.
+        Assert.Equal(longPauses, await shop.RunAsync("events --filter type=volume.long_pause"));
+        Assert.Equal("later", await shop.RunAsync("backup cat shop_data late"));
+        Assert.True(ballast == await shop.RunAsync("backup cat shop_data ballast"), "The unchanged file has other content.");
+        await shop.RunAsync("backup restore shop_data --path order --as copy");
+        Assert.Equal(modifiedAt, File.GetLastWriteTimeUtc(shop.Home.GetVolumePath("copy", "order")));
+
+        shop.Home.Engine.Gate.Fault = _ => null;
+        await File.WriteAllTextAsync(order, "ccccc", ct);
+        File.SetLastWriteTimeUtc(order, modifiedAt);
+        await BackUpUntilIdleAsync(shop);
+        Assert.Equal("ccccc", await shop.RunAsync("backup cat shop_data order"));
     }
 
     [Fact]
@@ -136,5 +169,23 @@ public sealed class Ext4BackupTests : IAsyncLifetime
         );
 
         Assert.Equal("first", await shop.RunAsync("backup cat shop_data order"));
+    }
+
+    private static async Task BackUpUntilIdleAsync(Shop shop)
+    {
+        var wasPaused = true;
+        shop.Home.Engine.Gate.Fault = call =>
+        {
+            wasPaused |= call.Operation == "pause container";
+            return null;
+        };
+
+        // Files count as idle a few seconds after their last change, by the kernel's clock.
+        for (var round = 0; wasPaused; round++)
+        {
+            Assert.True(round < 20, "Each backup has paused the service.");
+            wasPaused = false;
+            await shop.BackUpAsync();
+        }
     }
 }
