@@ -155,7 +155,12 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
     {
         foreach (var name in removed)
         {
-            if (tx.State.FindVolume(name) is { IsRemoved: true } volume)
+            if (tx.State.FindVolume(name) is not { IsRemoved: true } volume)
+                continue;
+            // Not left to its stack, which may have been deployed again.
+            if (volume.Nodes.All(other => other == node))
+                tx.Remove(volume);
+            else
                 tx.Put(volume.RemoveNode(node));
         }
 

@@ -201,9 +201,17 @@ internal static class StackStateDiffBuilder
         [
             .. changes
                 .SelectMany(c => ExpandSlots(c, before, after))
-                .Select(c => DescribeData(c, before, after) ?? AsFound(WithDrift(c, before, drifted), before, after)),
+                .Select(c => DescribeData(c, before, after) ?? AsFound(WithDrift(c, before, drifted), before, after))
+                .UnionBy(removesVolumes ? ListDeletedVolumes(stack, before) : [], c => c.Name),
         ];
     }
+
+    // Also those that the file does not name: anonymous ones, those of earlier revisions, and copies.
+    private static IEnumerable<PlannedResourceChange> ListDeletedVolumes(string stack, Snapshot before) =>
+        from volume in before.GetVolumes(stack)
+        from deleted in before.FindRenamedCopies(volume).Prepend(volume)
+        where deleted.Nodes.Count > 0
+        select new PlannedResourceChange(deleted.Name, PlannedChangeType.Remove, "its data is deleted");
 
     private static IEnumerable<PlannedResourceChange> ExpandSlots(
         PlannedResourceChange change,

@@ -102,6 +102,16 @@ internal static class VolumeQueries
         public bool IsBeingRestored(string volume, NodeId node) =>
             state.Find(node)?.FindMarker(volume)?.State == VolumeCopyState.Incomplete;
 
+        /// <summary>Returns the standby and set-aside copies of a stack's volume on ready nodes, as records that are not stored.</summary>
+        public IEnumerable<Volume> FindRenamedCopies(Volume volume) =>
+            from node in state.Nodes
+            where node.State == NodeState.Ready
+            from copy in node.MadeVolumes ?? []
+            where copy.Stack == volume.Stack && state.FindVolume(copy.Name) is null
+            where (copy.Labels.GetValueOrDefault(VolumeStandby.Label) ?? SetAsideVolumeName.FindOriginal(copy.Name)) == volume.Name
+            group node.Id by copy.Name into holders
+            select new Volume(volume.Stack, new VolumeSpec(holders.Key), [.. holders]);
+
         /// <summary>Returns the volumes that move together.</summary>
         public List<Volume> FindMoving(string moveId) => [.. state.Volumes.Where(v => v.Move?.Id == moveId)];
 

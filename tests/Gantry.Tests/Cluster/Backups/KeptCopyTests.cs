@@ -66,6 +66,24 @@ public sealed class KeptCopyTests
         Assert.DoesNotContain("standby", await shop.RunAsync("volume ls --no-trunc"), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Removing_a_stack_with_its_volumes_lists_and_deletes_their_copies_and_waits_for_no_removed_node()
+    {
+        await using var shop = await Shop.StartAsync("{standby: {interval: 20s}}");
+        foreach (var node in (string[])["one", "two", "one", "two"])
+            await shop.RunAsync($"volume move shop_data --to {node}");
+        await PassAsync(shop, days: 0);
+        await shop.RunAsync("node rm two --force");
+        var copies = Shop.ListVolumes(shop.Cluster["one"]);
+
+        var plan = await shop.RunAsync("stack rm shop --volumes --dry-run");
+        await shop.RunAsync("stack rm shop --volumes --yes");
+
+        Assert.Equal(6, copies.Count);
+        Assert.All(copies, copy => Assert.Contains(copy, plan, StringComparison.Ordinal));
+        Assert.Empty(Shop.ListVolumes(shop.Cluster["one"]));
+    }
+
     private static async Task<Shop> StartMovedAsync()
     {
         var shop = await Shop.StartAsync("{}");

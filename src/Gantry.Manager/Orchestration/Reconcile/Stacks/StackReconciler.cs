@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.Orchestration.Reconcile.Releases;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
@@ -370,10 +371,17 @@ internal static class StackReconciler
             return true;
         }
 
-        foreach (var volume in volumes.Where(v => v.Nodes.Count == 0).TakeWhile(_ => !tx.IsFull))
-            tx.Remove(volume);
-        foreach (var volume in volumes.Where(v => v.Nodes.Count > 0 && !v.IsRemoved).TakeWhile(_ => !tx.IsFull))
-            tx.Put(volume with { IsRemoved = true });
-        return volumes.All(v => v.Nodes.Count == 0);
+        var copies = volumes.Where(volume => !volume.IsRemoved).SelectMany(tx.State.FindRenamedCopies).ToList();
+        foreach (var volume in copies.Concat(volumes).TakeWhile(_ => !tx.IsFull))
+        {
+            // A node that has left the cluster never reports the removal.
+            var next = volume.Nodes.Where(node => tx.State.Find(node) is null).Aggregate(volume, (v, node) => v.RemoveNode(node));
+            if (next.Nodes.Count == 0)
+                tx.Remove(volume);
+            else if (next != volume || !volume.IsRemoved)
+                tx.Put(next with { IsRemoved = true });
+        }
+
+        return !tx.State.GetVolumes(stack.Name).Any();
     }
 }
