@@ -138,7 +138,7 @@ simulate() {
   for ((cores = $(nproc); count > 0; cores--)); do
     share=$(((count + cores - 1) / cores))
     steps+=("Gantry.Tests@$first")
-    GANTRY_SEEDS="$first $share" start_tests "${steps[-1]}" disk $((30 + share))m --filter-method '*.The_steps_of_a_seed_break_no_rule'
+    GANTRY_SEEDS="$first $share" start_tests "${steps[-1]}" disk $((30 + 2 * share))m --filter-method '*_steps_of_a_seed_break_no_rule'
     first=$((first + share)) count=$((count - share))
   done
   for step in "${steps[@]}"; do finish_tests "$step"; done

@@ -9,7 +9,7 @@ namespace Gantry.Tests.Cluster.Backups;
 /// <summary>A cluster with the service <c>shop_db</c> on its last node. Each of its two volumes has a file <c>order</c>.</summary>
 internal sealed class Shop(TestCluster cluster) : IAsyncDisposable
 {
-    private static readonly string[] Volumes = ["shop_data", "shop_log"];
+    public static readonly string[] Volumes = ["shop_data", "shop_log"];
 
     public TestCluster Cluster => cluster;
 

@@ -9,21 +9,20 @@ namespace Gantry.Tests.Cluster.Faults;
 public sealed class SimulationTests
 {
     /// <summary><c>GANTRY_SEEDS</c> has the first seed, their number, and optionally the distance between them.</summary>
-    public static TheoryData<int> Seeds =>
-        Array.ConvertAll((Environment.GetEnvironmentVariable("GANTRY_SEEDS") ?? "1 4").Split(' '), int.Parse)
+    public static TheoryData<int> GetSeeds(string fallback) =>
+        Array.ConvertAll((Environment.GetEnvironmentVariable("GANTRY_SEEDS") ?? fallback).Split(' '), int.Parse)
             is [var first, var count, .. var rest]
             ? [.. Enumerable.Range(0, count).Select(index => first + (index * rest.FirstOrDefault(1)))]
             : [];
 
     [Theory]
-    [MemberData(nameof(Seeds))]
+    [MemberData(nameof(GetSeeds), "1 4")]
     public async Task The_steps_of_a_seed_break_no_rule(int seed)
     {
         var (managers, steps) = (seed % 2 == 0 ? 3 : 1, Step.Generate(seed));
         if (await SimulationRun.FindViolationAsync(managers, steps) is not { } violation)
             return;
-        if (Environment.GetEnvironmentVariable("GANTRY_SHRINK") != "0")
-            steps = await ShrinkAsync(managers, steps, violation.Split(':')[0]);
+        steps = await ShrinkAsync(steps, violation, rest => SimulationRun.FindViolationAsync(managers, rest));
         Assert.Fail($"Seed {seed}: {violation}\n[InlineData({managers}, \"{string.Join(", ", steps)}\")]");
     }
 
@@ -39,15 +38,26 @@ public sealed class SimulationTests
     public async Task Fixed_lists_of_steps_break_no_rule(int managers, string steps) =>
         Assert.Null(await SimulationRun.FindViolationAsync(managers, Step.ParseList(steps)));
 
-    /// <summary>Leaves out ever smaller parts, as long as the same property fails (source: Zeller, delta debugging).</summary>
-    private static async Task<List<Step>> ShrinkAsync(int managers, List<Step> steps, string property)
+    [Theory]
+    [MemberData(nameof(GetSeeds), "1 1")]
+    public async Task The_operator_steps_of_a_seed_break_no_rule(int seed)
     {
+        var steps = OperatorRun.Generate(seed);
+        if (await OperatorRun.FindViolationAsync(steps) is { } violation)
+            Assert.Fail($"Seed {seed}: {violation}\n{string.Join(", ", await ShrinkAsync(steps, violation, OperatorRun.FindViolationAsync))}");
+    }
+
+    /// <summary>Leaves out ever smaller parts, as long as the same property fails (source: Zeller, delta debugging).</summary>
+    private static async Task<List<T>> ShrinkAsync<T>(List<T> steps, string violation, Func<List<T>, Task<string?>> run)
+    {
+        if (Environment.GetEnvironmentVariable("GANTRY_SHRINK") == "0")
+            return steps;
         for (var size = steps.Count / 2; size > 0; size /= 2)
         {
             for (var start = steps.Count - size; start >= 0; start -= size)
             {
-                List<Step> rest = [.. steps[..start], .. steps[(start + size)..]];
-                if ((await SimulationRun.FindViolationAsync(managers, rest))?.Split(':')[0] == property)
+                List<T> rest = [.. steps[..start], .. steps[(start + size)..]];
+                if ((await run(rest))?.Split(':')[0] == violation.Split(':')[0])
                     steps = rest;
             }
         }
