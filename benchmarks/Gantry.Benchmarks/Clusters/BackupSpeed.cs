@@ -10,8 +10,8 @@ using Gantry.Model.Nodes;
 namespace Gantry.Benchmarks.Clusters;
 
 /// <summary>
-/// The second backup of 1 GB on a worker, and the failover to its standby copy. The peer is a tar file through the
-/// manager, as Gantry made it before restic: the service was paused for as long as that took.
+/// The second backup of 1 GB on a worker, and the failover to its standby copy. The peers are restic alone, a backup
+/// that copies all files, and a tar file through the manager.
 /// </summary>
 internal static class BackupSpeed
 {
@@ -23,8 +23,8 @@ internal static class BackupSpeed
     private static readonly Workload[] Workloads =
     [
         new(
-            "1 GB in 100 files",
-            "entrypoint: [sleep, infinity]",
+            "1 GB in 100 files, one of which keeps changing",
+            $"entrypoint: [sh, -c, 'while sleep 0.1; do head -c 4096 /dev/urandom 1<> {Folder}/1; done']",
             $"for n in $(seq 100); do head -c 10000000 /dev/urandom > {Folder}/$n; done",
             $"head -c 10000000 /dev/urandom > {Folder}/1",
             HasTargets: true
@@ -80,7 +80,10 @@ internal static class BackupSpeed
             ApiJsonContext.Default.ListResponseBackupFileItem
         )!;
         var added = list.Items[^1].Backup!.Snapshots[0].AddedBytes;
-        var exported = await TimeAsync(() => RunAsync("volume", "backup", Volume, tar));
+        // Without its index, the node copies and reads all files.
+        File.Delete($"{data}/../gantry-backup.index");
+        var whole = await TimeAsync(() => RunAsync("backup", "run", "db_db"));
+        await RunAsync("volume", "backup", Volume, tar);
 
         await DeployAsync(standby: ", standby: {interval: 1h}");
         await WaitAsync(async () => (await RunAsync("volume", "ls")).Contains("(standby", StringComparison.Ordinal));
@@ -96,10 +99,11 @@ internal static class BackupSpeed
                 0.03
             ),
             Create(
-                $"its pause ({pause:0.00} s), over the time for a tar file ({exported:0.0} s)",
-                pause / exported,
-                0.1
+                $"its pause ({pause:0.00} s), over a backup that copies all files ({whole:0.0} s)",
+                pause / whole,
+                0.02
             ),
+            Create($"its duration ({duration:0.0} s), over that backup", duration / whole, 0.3),
             Create($"its duration ({duration:0.0} s), over restic alone ({alone:0.0} s)", duration / alone, 3),
             Create(
                 $"volume failover ({failover:0.0} s), over the restore of a tar file ({restore:0.0} s)",
