@@ -3,7 +3,7 @@ using Gantry.Model.NodeOperations;
 namespace Gantry.Model.Api;
 
 /// <summary>The scheduled backups of the cluster, or of the volumes of one service.</summary>
-/// <param name="Name"><c>cluster</c>, or the full name of a service.</param>
+/// <param name="Name"><c>cluster</c>, or the full name of a service. With <c>:files</c>, what its own policy leaves to the default one.</param>
 /// <param name="Schedule">A cron expression, or <c>off</c>.</param>
 /// <param name="Keep">How many of the newest backups are kept.</param>
 /// <param name="Locations">The files, URLs or IDs of the last good backup.</param>
@@ -35,6 +35,9 @@ public sealed record BackupItem(string Name, string Schedule, int Keep, IReadOnl
 
     /// <summary>Whether the last good backup is stored only on the machine that has the data.</summary>
     public bool IsOnSameMachine { get; init; }
+
+    /// <summary>Only in the response to a request: the names of all backups that it has started, including this one.</summary>
+    public IReadOnlyList<string>? Requested { get; init; }
 
     /// <summary>Its test restores; null if none is planned, and none was made.</summary>
     public DrillItem? Drill { get; init; }

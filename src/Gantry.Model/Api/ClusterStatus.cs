@@ -30,6 +30,13 @@ public sealed record ClusterStatus(
     /// <summary>Whether the store is in an etcd that the user runs. Any one manager can then lead.</summary>
     public bool HasExternalEtcd { get; init; }
 
+    /// <summary>The writable host folders, each with its service. No backup has their files.</summary>
+    public IReadOnlyList<string> UnsavedFolders
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+
     /// <summary>What is wrong in the cluster; empty if nothing is.</summary>
     public IReadOnlyList<Condition> Conditions
     {

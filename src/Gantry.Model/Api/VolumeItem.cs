@@ -57,10 +57,13 @@ public sealed record VolumeItem(
     /// <summary>The move that is under way, or the last one. Null: it was never moved.</summary>
     public VolumeMoveItem? Move { get; init; }
 
-    /// <summary>When the newest backup of it, or dump of its service, began; null if there is none.</summary>
+    /// <summary>When the newest backup of its files began; null if there is none.</summary>
     public DateTimeOffset? BackedUpAt { get; init; }
 
-    /// <summary>Whether a service keeps data in it that has no backup.</summary>
+    /// <summary>When the newest dump of a service that writes to it began; null if there is none. It may lack this data.</summary>
+    public DateTimeOffset? DumpedAt { get; init; }
+
+    /// <summary>Whether a service keeps files in it that no backup has.</summary>
     public bool LacksBackup { get; init; }
 
     /// <summary>The node that has its standby copy; null if there is none.</summary>

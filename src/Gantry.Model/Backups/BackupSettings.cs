@@ -21,7 +21,7 @@ public sealed record BackupSettings(string? Schedule = null, int Keep = BackupSe
     /// <summary>The <see cref="S3Credentials"/> as JSON, encrypted with the data key.</summary>
     public byte[]? SealedCredentials { get; init; }
 
-    /// <summary>When the services without <c>x-gantry.backup</c> are backed up: a cron expression in UTC. Null: never.</summary>
+    /// <summary>When the volumes that no <c>x-gantry.backup</c> saves are backed up: a cron expression in UTC. Null: never.</summary>
     public string? VolumeSchedule { get; init; }
 
     /// <summary>The limit for the upload of each volume backup. Null: none.</summary>

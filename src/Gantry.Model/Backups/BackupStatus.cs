@@ -15,6 +15,12 @@ public sealed record BackupStatus(string Name)
     /// <summary>Precedes a <see cref="BackupRepository.Name"/>.</summary>
     public const string MaintenancePrefix = "repository/";
 
+    /// <summary>Follows the name of a service for the volumes that its own policy leaves to the default one.</summary>
+    public const string FilesSuffix = ":files";
+
+    /// <summary>A user has requested it while no policy covered its volumes.</summary>
+    public bool IsOnDemand { get; init; }
+
     /// <summary>How many backups users have requested outside the schedule.</summary>
     public int Requests { get; init; }
 

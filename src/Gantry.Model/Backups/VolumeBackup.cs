@@ -4,7 +4,7 @@ namespace Gantry.Model.Backups;
 
 /// <summary>A complete backup of the volumes of one task. The store has a copy of what its repository says about it.</summary>
 /// <param name="Repository">The <see cref="BackupRepository.Name"/>.</param>
-/// <param name="Service">A full name, or <see cref="BackupStatus.Cluster"/> for the cluster's images.</param>
+/// <param name="Service">The <see cref="BackupStatus.Name"/>: usually the full name of a service.</param>
 /// <param name="CreatedAt">When it began. It has everything that was written before.</param>
 /// <param name="Node">The name of the node that had the data.</param>
 public sealed record VolumeBackup(
@@ -53,6 +53,9 @@ public sealed record VolumeBackup(
 
     public DataVersion GetVersion() =>
         new(Lineages is null ? null : SnapshotTag.FormatLineages(Lineages), CreatedAt, IsHeld: IsPinned || PrecedesShrink);
+
+    /// <summary>Whether the own or the default policy of the service with this full name has made it.</summary>
+    public bool IsOf(string service) => Service == service || Service == service + BackupStatus.FilesSuffix;
 
     /// <summary>Whether the other one is an earlier or later backup of the same volumes, of whichever lineage.</summary>
     public bool HasSameVolumes(VolumeBackup other) =>

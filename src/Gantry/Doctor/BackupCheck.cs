@@ -36,6 +36,13 @@ internal static class BackupCheck
                 $"It is overdue, probably behind another backup ({age}).",
                 "gantry cluster status"
             );
+        return EvaluateProtection(backup, name, age);
+    }
+
+    private static DoctorCheck EvaluateProtection(BackupItem backup, string name, string age)
+    {
+        if (backup.Warning is { } warning)
+            return DoctorCheck.Warn(name, $"{warning} ({age})", "gantry cluster status");
         if (backup.IsOnSameMachine)
             return DoctorCheck.Warn(
                 name,

@@ -59,31 +59,19 @@ internal static class BackupCommands
             .WithAction(shared, async (context, ct) =>
             {
                 var name = context.Get(service) ?? BackupStatus.Cluster;
-                await context.Api.SendAsync(BackupApi.Run.Bind(new RunBackupRequest(name, context.Get(noPin))), ct);
-                var bar = new TransferBar(context.Printer);
+                var first = await context.Api.CallAsync(BackupApi.Run.Bind(new RunBackupRequest(name, context.Get(noPin))), ct);
+                var (names, bar) = (first.Requested ?? [name], new TransferBar(context.Printer));
                 var status = await ClusterStatusCommand.WaitAsync(
                     context,
                     current =>
                     {
-                        var running = current.Backups.FirstOrDefault(b => b.Name == name && b.IsInProgress);
+                        var running = current.Backups.FirstOrDefault(b => names.Contains(b.Name) && b.IsInProgress);
                         bar.Show(running?.Progress);
                         return running is null;
                     },
                     ct
                 );
-                var backup = status.Backups.FirstOrDefault(b => b.Name == name);
-                if (backup is not { Problem: null })
-                    throw new CliException(
-                        ExitCode.Error,
-                        $"The backup of {name} failed. {backup?.Problem ?? "Its x-gantry.backup was removed."}"
-                    );
-                foreach (var location in backup.Locations)
-                    context.Printer.WriteLine(location);
-                ClusterStatusCommand.WarnAboutKey(context.Printer, status);
-                if (backup.Warning is not null)
-                    context.Printer.WriteWarning(backup.Warning);
-                if (backup.IsOnSameMachine)
-                    context.Printer.WriteWarning(ClusterStatusCommand.DescribeSameMachine(name));
+                PrintResults(context.Printer, status, names);
                 return ExitCode.Ok;
             });
     }
@@ -131,7 +119,7 @@ internal static class BackupCommands
         );
         var volumes = TextOption.Create(
             "--volumes",
-            "When to back up the volumes of services without x-gantry.backup, with a short pause: a cron expression in UTC, or 'off' (default)",
+            "When to back up the volumes that no x-gantry.backup saves, with a short pause: a cron expression in UTC, or 'off' (default)",
             "CRON"
         );
         var rate = TextOption.Create(
@@ -201,6 +189,25 @@ internal static class BackupCommands
             },
             ct
         );
+
+    /// <exception cref="CliException">One of the backups has failed.</exception>
+    private static void PrintResults(Printer printer, ClusterStatus status, IReadOnlyList<string> names)
+    {
+        var good = status.Backups.Where(b => names.Contains(b.Name) && b.Problem is null).ToList();
+        foreach (var location in good.SelectMany(backup => backup.Locations))
+            printer.WriteLine(location);
+        ClusterStatusCommand.WarnAboutKey(printer, status);
+        foreach (var warning in good.Select(backup => backup.Warning).OfType<string>().Distinct())
+            printer.WriteWarning(warning);
+        if (good.FindAll(backup => backup.IsOnSameMachine) is [_, ..] exposed)
+            printer.WriteWarning(ClusterStatusCommand.DescribeSameMachine(string.Join(", ", exposed.Select(b => b.Name))));
+        var failures =
+            from name in names.Except(good.Select(backup => backup.Name))
+            let problem = status.Backups.FirstOrDefault(backup => backup.Name == name)?.Problem
+            select $"The backup of {name} failed. {problem ?? "Its x-gantry.backup was removed."}";
+        if (good.Count < names.Count)
+            throw new CliException(ExitCode.Error, string.Join(' ', failures));
+    }
 
     private static Command CreateRm(SharedArguments shared)
     {

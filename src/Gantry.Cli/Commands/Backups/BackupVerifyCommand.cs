@@ -73,6 +73,8 @@ internal static class BackupVerifyCommand
         context.Printer.WriteLine(
             $"The newest backup of {name} has passed its drill in {Math.Ceiling(duration.TotalSeconds):0} s."
         );
+        if (status.Backups.First(backup => backup.Name == name).Warning is { } warning)
+            context.Printer.WriteWarning(warning);
         return ExitCode.Ok;
 
         DrillItem? FindDrill(ClusterStatus current) => current.Backups.FirstOrDefault(b => b.Name == name)?.Drill;

@@ -165,6 +165,8 @@ internal static class ClusterStatusCommand
         foreach (var line in table.FormatLines())
             printer.WriteLine(line);
         WarnAboutBackups(printer, status.Backups);
+        if (status.UnsavedFolders.Count > 0)
+            printer.WriteLine($"Host folders that are not saved: {string.Join(", ", status.UnsavedFolders)}.");
         printer.WriteLine();
         printer.WriteLine(
             status.S3 is { } s3
@@ -187,7 +189,7 @@ internal static class ClusterStatusCommand
     {
         foreach (var backup in backups.Where(b => b.Problem is not null))
             printer.WriteWarningLine($"The last backup of {backup.Name} failed. {backup.Problem}");
-        foreach (var warning in backups.Select(b => b.Warning).OfType<string>())
+        foreach (var warning in backups.Select(b => b.Warning).OfType<string>().Distinct())
             printer.WriteWarningLine(warning);
         foreach (var backup in backups.Where(b => b.Drill?.Problem is not null))
             printer.WriteWarningLine($"The last drill of {backup.Name} failed. {backup.Drill!.Problem}");

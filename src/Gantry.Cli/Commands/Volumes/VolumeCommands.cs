@@ -46,6 +46,7 @@ internal static class VolumeCommands
                 new("NODES", (volume, cell) => FormatNodes(volume, cell.Now)),
                 new("USED BY", (volume, _) => string.Join(", ", volume.UsedBy)),
                 new("BACKUP", (volume, cell) => volume.BackedUpAt is { } at ? AgeFormatter.FormatAgo(cell.Now, at)
+                    : volume.DumpedAt is { } dumpedAt ? $"dump only, {AgeFormatter.FormatAgo(cell.Now, dumpedAt)}"
                     : volume.LacksBackup ? "none"
                     : "-"),
             ],

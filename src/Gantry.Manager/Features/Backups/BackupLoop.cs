@@ -57,7 +57,7 @@ internal sealed partial class BackupLoop(
         return wait > MinInterval ? wait - MinInterval : TimeSpan.Zero;
     }
 
-    // Maintenance locks its repository.
+    // Maintenance locks its repository. The two backups of a service would end each other's pause.
     private static bool MustWait(Snapshot state, BackupPlanHandler handler, BackupPlan plan) =>
         state.GetAll<NodeOperation>().Count(o => o.IsActive && o.Type == handler.Type) >= handler.MaxConcurrency
         || state
@@ -65,6 +65,8 @@ internal sealed partial class BackupLoop(
             .Any(other =>
                 handler.Type == NodeOperationType.MaintainRepository
                 || other.Type is NodeOperationType.MaintainRepository or NodeOperationType.RestoreVolumes
+                || other.Subject == plan.Subject + BackupStatus.FilesSuffix
+                || plan.Subject == other.Subject + BackupStatus.FilesSuffix
             );
 
     private void TryEnqueue(Transaction tx, BackupPlanHandler handler, BackupPlan plan, DateTimeOffset now)

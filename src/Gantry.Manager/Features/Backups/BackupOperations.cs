@@ -21,18 +21,14 @@ internal sealed class BackupOperations(
         store.UpdateAsync(
             tx =>
             {
-                if (BackupPlan.FindAll(tx.State).All(plan => plan.Name != name))
-                    throw ApiProblemFactory.CreateNotFound(
-                        $"No service '{name}' with x-gantry.backup found. List the backups with 'gantry cluster status'."
-                    );
-                tx.RequestRun(isDrill ? BackupStatus.DrillPrefix + name : name, pins);
+                var names = isDrill ? BackupRequests.RequestDrill(tx, name) : BackupRequests.RequestBackups(tx, name, pins);
                 RecordEvent(
                     tx,
                     call.Actor,
                     BackupEventType.Requested,
                     $"requested a {(isDrill ? "drill" : "backup")} of {name}"
                 );
-                return ToItem(tx.State, name);
+                return ToItem(tx.State, names[0]) with { Requested = names };
             },
             call.IsDryRun,
             ct

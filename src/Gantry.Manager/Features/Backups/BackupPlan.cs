@@ -71,22 +71,27 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
         };
     }
 
-    public static IEnumerable<BackupPlan> FindForServices(Snapshot state) =>
-        from pair in FindPolicies(state)
-        let service = pair.Service
-        let schedule = pair.Policy.Schedule
-            ?? state.GetBackupSettings().VolumeSchedule
-            ?? VolumeBackupPolicy.DefaultSchedule
-        select new BackupPlan(state.GetBackupStatus(service.FullName), schedule, service.UpdatedAt)
-        {
-            Service = service,
-            Policy = pair.Policy,
-            Stack = service.Stack,
-            Timeout = pair.Policy.Timeout ?? VolumeBackupPolicy.DefaultTimeout,
-            IsSuspended =
-                IsIdle(service)
-                || (service.FileSpec.Mode.IsJob && !state.GetUses(service).Any(use => use.Volume.Homes.Count > 0)),
-        };
+    /// <param name="includesUnused">Also returns those of the default policy while it is off, which a user can request.</param>
+    public static IEnumerable<BackupPlan> FindForServices(Snapshot state, bool includesUnused = false)
+    {
+        var schedule = state.GetBackupSettings().VolumeSchedule;
+        var services = state
+            .Services.Where(s => s is { IsRemoved: false, OneOffOf: null })
+            .Where(s => s.FileSpec.Backup is not null || s.GetVolumes(s.FileSpec.Container).Any())
+            .OrderBy(s => s.FullName, StringComparer.Ordinal)
+            .ToList();
+        var own =
+            from service in services
+            let policy = service.FileSpec.Backup
+            where policy is not null
+            select Create(state, service.FullName, service, policy, schedule ?? VolumeBackupPolicy.DefaultSchedule);
+        var others =
+            from pair in DefaultBackupPolicy.Assign(state, services)
+            let name = pair.Service.FullName + (pair.Service.FileSpec.Backup is null ? "" : BackupStatus.FilesSuffix)
+            where includesUnused || schedule is not null || state.GetBackupStatus(name).IsOnDemand
+            select Create(state, name, pair.Service, pair.Policy, schedule ?? BackupSettings.Off);
+        return own.Concat(others).OrderBy(plan => plan.Name, StringComparer.Ordinal);
+    }
 
     /// <returns>A time in the past if a run was missed; null if none is planned.</returns>
     public DateTimeOffset? GetDueTime(DateTimeOffset now)
@@ -117,38 +122,26 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
             ? failed
             : now;
 
-    private static bool IsIdle(Service service) => service is { IsStopped: true } or { Spec.Replicas: 0 };
-
-    // A service's own policy decides for all its volumes. The default one takes each of the others once.
-    private static IEnumerable<(Service Service, VolumeBackupPolicy Policy)> FindPolicies(Snapshot state)
-    {
-        var settings = state.GetBackupSettings();
-        var (schedule, storage) = (settings.VolumeSchedule, state.FindStorageService(settings.S3));
-        var services = state
-            .Services.Where(s =>
-                s is { IsRemoved: false, OneOffOf: null } && (s.FileSpec.Backup is not null || schedule is not null)
-            )
-            .OrderBy(IsIdle)
-            .ThenBy(s => s.FileSpec.Mode.IsJob)
-            .ThenBy(s => s.FullName, StringComparer.Ordinal)
-            .ToList();
-        // The storage must not be saved into itself.
-        var taken = services
-            .Where(s => s.FileSpec.Backup is not null || s == storage)
-            .SelectMany(GetVolumes)
-            .ToHashSet();
-        foreach (var service in services)
+    private static BackupPlan Create(Snapshot state, string name, Service service, VolumeBackupPolicy policy, string defaultSchedule) =>
+        new(state.GetBackupStatus(name), policy.Schedule ?? defaultSchedule, service.UpdatedAt)
         {
-            if (service.FileSpec.Backup is { } own)
-                yield return (service, own);
-            else if (GetVolumes(service).Where(taken.Add).ToList() is [_, ..] volumes)
-                yield return (service, VolumeBackupPolicy.Default with { Volumes = volumes });
-        }
+            Service = service,
+            Policy = policy,
+            Stack = service.Stack,
+            Timeout = policy.Timeout ?? VolumeBackupPolicy.DefaultTimeout,
+            IsSuspended = VolumeBackupSource.IsIdle(service)
+                ? !NeedsBackupWhileIdle(state, state.GetBackupStatus(name), service, policy)
+                : service.FileSpec.Mode.IsJob && !state.GetUses(service).Any(use => use.Volume.Homes.Count > 0),
+        };
 
-        IEnumerable<string> GetVolumes(Service service) =>
-            service
-                .GetVolumes(service.Spec.Container)
-                .Where(name => state.FindVolume(name)?.Spec.IsPersistent != false);
+    // Once is enough unless others write to its volumes: equal backups would only displace those from before the stop.
+    private static bool NeedsBackupWhileIdle(Snapshot state, BackupStatus status, Service service, VolumeBackupPolicy policy)
+    {
+        var sources = VolumeBackupSource.FindAll(state, service, policy).FindAll(source => source.Node is not null);
+        if (sources is [] || state.GetTasks(service.Id).Any(task => task.HoldsResources))
+            return false;
+        var isSaved = status.LastSuccessAt >= service.UpdatedAt;
+        return !isSaved || sources.SelectMany(source => state.FindUses(source.Volume)).Any(use => !VolumeBackupSource.IsIdle(use.Service));
     }
 
     private DateTimeOffset? GetNextOccurrence(DateTimeOffset after) =>

@@ -47,7 +47,7 @@ internal sealed class VolumeBackupHandler(
         foreach (
             var group in sources
                 .Where(source => source.Node is not null)
-                .GroupBy(source => (source.Task?.Id, source.Node))
+                .GroupBy(source => (source.Slot, source.Node))
         )
         {
             List<VolumeBackupSource> volumes = [.. group];
@@ -63,7 +63,18 @@ internal sealed class VolumeBackupHandler(
         if (VolumeBackupSource.FindProblem(service, sources) is { } problem)
             throw new BackupException(problem);
         var message = $"Backed up {plan.Name} to {repository.Record.Location} as {string.Join(", ", backups)}.";
-        return new(backups, (BackupEventType.Succeeded, message));
+        return new(backups, (BackupEventType.Succeeded, message), DescribeGaps(plan, sources));
+    }
+
+    private static string? DescribeGaps(BackupPlan plan, List<VolumeBackupSource> sources)
+    {
+        var lacksDump = plan.Policy!.Dump is not null && !sources.Exists(source => source.IsDump);
+        string?[] gaps =
+        [
+            MountCoverage.DescribeHostFolders(plan.Service!),
+            lacksDump ? $"The last backup of {plan.Name} has no dump, because the service was stopped." : null,
+        ];
+        return string.Join(' ', gaps.OfType<string>()) is [_, ..] text ? text : null;
     }
 
     private VolumeBackup? FindLatest(
@@ -105,11 +116,11 @@ internal sealed class VolumeBackupHandler(
         // Standard output is dropped: it may be the dump itself, which must not end up in an event.
         if (
             policy.Command is { } before
-            && await TaskCommandRunner.RunAsync(nodeClient, task!, before, Stream.Null, ct) is { } failure
+            && task is not null
+            && await TaskCommandRunner.RunAsync(nodeClient, task, before, Stream.Null, ct) is { } failure
         )
-            throw new BackupException($"The backup command failed in {task!.Name}: {failure}");
+            throw new BackupException($"The backup command failed in {task.Name}: {failure}");
 
-        // The task already mounts the volumes, so its deployer was allowed to read them.
         var warning = await gateway.CallAsync(
             attempt,
             repository.Record,

@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Client.Routes;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Features.Backups;
@@ -41,6 +42,7 @@ internal sealed class ClusterStatusRoutes(
         )
         {
             Conditions = conditions.Read(state),
+            UnsavedFolders = [.. MountCoverage.ListHostFolders(state).Order(StringComparer.Ordinal)],
             Managers = managers.ListManagers(state),
             HasExternalEtcd = managers.HasExternalEtcd,
         };

@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Volumes;
 using System.Text.RegularExpressions;
 using Gantry.Compose;
 using Gantry.Manager.Changes;
@@ -39,6 +40,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
             .. ValidatePorts(state, stack, hidesOwners),
             .. ValidateNetworks(state, stack, hidesOwners),
             .. ValidateVolumes(state, stack, hidesOwners),
+            .. MountCoverage.ValidateStandbys(state, stack),
             .. IngressRouteValidator.Validate(state, stack),
         ];
 

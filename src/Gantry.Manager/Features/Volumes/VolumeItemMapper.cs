@@ -77,11 +77,8 @@ internal static class VolumeItemMapper
             .FindCopies(volume.Name)
             .Where(copy => copy.IsFormerHome(state, volume))
             .Select(copy => copy.Node.Id);
-        var backedUpAt = users[volume.Name]
-            .SelectMany(service => backups[(service, true)])
-            .Concat(backups[(volume.Name, false)])
-            .Max();
         var standby = state.FindStandby(volume);
+        var backedUpAt = backups[(volume.Name, false)].Max();
         var conditions = VolumeConditions.Derive(state, volume);
         return new VolumeItem(
             volume.Name,
@@ -101,6 +98,7 @@ internal static class VolumeItemMapper
             Labels = volume.Spec.Labels,
             StaleNodes = GetNames(state, volume.StaleNodes.Except(newer)),
             BackedUpAt = backedUpAt,
+            DumpedAt = FindDumpTime(state, volume.Name, users[volume.Name].SelectMany(service => backups[(service, true)])),
             LacksBackup = backedUpAt is null && users.Contains(volume.Name) && volume.Spec.IsPersistent,
             StandbyNode = standby is null ? null : state.GetNodeName(standby.Node),
             StandbySyncedAt = standby?.SyncedAt,
@@ -127,6 +125,10 @@ internal static class VolumeItemMapper
                 },
         };
     }
+
+    // Finding the writers of a volume reads all services.
+    private static DateTimeOffset? FindDumpTime(Snapshot state, string volume, IEnumerable<DateTimeOffset?> dumpsOfUsers) =>
+        dumpsOfUsers.Any() ? state.FindDump(volume)?.CreatedAt : null;
 
     // Nothing is stored about a removed stack any more; its remaining volumes are known only from what the nodes
     // report.

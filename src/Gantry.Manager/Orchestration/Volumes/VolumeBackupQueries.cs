@@ -37,14 +37,14 @@ internal static class VolumeBackupQueries
         /// <param name="restoreOn">What follows <c>--node</c> in the command.</param>
         public string FormatOtherRecovery(string volume, string restoreOn) =>
             state.FindDump(volume) is { } dump
-                ? $"Its backup is a dump: run 'gantry volume reset {volume}', and pipe 'gantry backup cat {dump.Id}' into the database's client"
+                ? $"Its files have no backup, but {dump.Service} has a dump. If that has this data, run 'gantry volume reset {volume}', and pipe 'gantry backup cat {dump.Id}' into the database's client"
                 : $"Restore a backup: gantry volume restore {volume} FILE --node {restoreOn}";
 
-        /// <returns>The newest backup with a dump of a service that uses the volume; null if there is none.</returns>
+        /// <returns>The newest backup with a dump of a service that writes to the volume; null if there is none.</returns>
         public VolumeBackup? FindDump(string volume) =>
             state
-                .FindUses(volume)
-                .Join(state.GetAll<VolumeBackup>(), use => use.Service.FullName, b => b.Service, (_, backup) => backup)
+                .Services.Where(service => MountCoverage.GetWritten(service).Any(name => VolumeNameTemplate.Matches(name, volume)))
+                .Join(state.GetAll<VolumeBackup>(), service => service.FullName, b => b.Service, (_, backup) => backup)
                 .Where(backup => backup.Snapshots.Any(snapshot => snapshot.IsDump))
                 .MaxBy(backup => backup.CreatedAt);
 

@@ -31,7 +31,7 @@ internal sealed class DrillHandler(
             Status = state.GetBackupStatus(BackupStatus.DrillPrefix + backup.Name),
             Schedule = backup.Policy?.Verify?.Schedule ?? BackupSettings.Off,
             Timeout = backup.Policy?.Verify?.Timeout ?? DrillPolicy.DefaultTimeout,
-            IsSuspended = backup.IsSuspended || backup.Status.LastSuccessAt is null,
+            IsSuspended = IsSuspended(backup),
         };
         if (backup.Service is null)
             return plan with { Schedule = "", Interval = TimeSpan.FromDays(1) };
@@ -66,7 +66,7 @@ internal sealed class DrillHandler(
     )
     {
         var tested = plan.Service is { } service
-            ? await DrillVolumesAsync(service, plan.Policy?.Verify, attempt, ct)
+            ? await DrillVolumesAsync(service, plan, attempt, ct)
             : [await DrillClusterAsync(attempt.State, ct)];
         return new(
             tested,
@@ -80,25 +80,32 @@ internal sealed class DrillHandler(
             tx.Put(backup with { Drill = result });
     }
 
-    private static string GetSubject(BackupPlan plan) => plan.Service?.FullName ?? BackupStatus.Cluster;
+    private static string GetSubject(BackupPlan plan) => plan.Name[BackupStatus.DrillPrefix.Length..];
+
+    private static bool IsSuspended(BackupPlan backup) =>
+        backup.IsSuspended || backup.Status.LastSuccessAt is null || (backup.Service is { } service && VolumeBackupSource.IsIdle(service));
+
+    // The backup of a stopped service lacks the dump that the check expects, so only its files are restored.
+    private static DrillPolicy? FindPolicy(VolumeBackupPolicy policy, VolumeBackup backup) =>
+        policy.Dump is null || backup.Snapshots.Any(snapshot => snapshot.IsDump) ? policy.Verify : null;
 
     private static BackupException CreateNoBackupError(string name) =>
         new($"There is no backup to test. Make one with 'gantry backup run {name}'.");
 
     private async Task<List<string>> DrillVolumesAsync(
         Service service,
-        DrillPolicy? policy,
+        BackupPlan plan,
         NodeOperationAttempt attempt,
         CancellationToken ct
     )
     {
         var backups = attempt
-            .State.GetBackupStatus(service.FullName)
+            .State.GetBackupStatus(GetSubject(plan))
             .Locations.Select(attempt.State.FindBackup)
             .OfType<VolumeBackup>()
             .ToList();
         if (backups is [])
-            throw CreateNoBackupError(service.FullName);
+            throw CreateNoBackupError(GetSubject(plan));
         foreach (var backup in backups)
         {
             var startedAt = Wall.GetTimestamp();
@@ -109,7 +116,7 @@ internal sealed class DrillHandler(
                 $"{DrillSpecBuilder.Mark}{ids.CreateServiceId().Value.Shown}",
                 gateway,
                 nodeClient
-            ).RunAsync(policy, ct);
+            ).RunAsync(FindPolicy(plan.Policy!, backup), ct);
             await attempt.UpdateAsync(
                 change => SetResult(change.Tx, backup.Id, new(change.Now, Wall.GetElapsedTime(startedAt))),
                 ct

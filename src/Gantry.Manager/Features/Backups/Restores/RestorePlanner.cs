@@ -189,12 +189,14 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
     private static IEnumerable<string> FindReplacementWarnings(Snapshot state, BackupSelection selection)
     {
         var backup = selection.Backup;
-        var service = state.Services.FirstOrDefault(candidate => candidate.FullName == backup.Service);
+        var service = state.Services.FirstOrDefault(candidate => backup.IsOf(candidate.FullName));
         var homes = selection.Targets.SelectMany(name => state.FindVolume(name)?.Homes ?? []);
         if (homes.Any(home => state.Find(home.Node) is not { State: NodeState.Ready }))
             yield return OldHomeWarning.Text;
         if (backup.Snapshots.Except(selection.Snapshots).Any(other => !other.IsDump))
             yield return $"Backup {backup.Id} has more volumes, which may belong with this data. To restore all: gantry backup restore {backup.Id}";
+        if (state.FindDump(selection.Targets[0]) is { } dump && dump.CreatedAt > backup.CreatedAt)
+            yield return $"{dump.Service} has a newer dump, from {dump.CreatedAt:u}. To read it: gantry backup cat {dump.Id}";
         if (service is not null && service.Revision != backup.Revision)
             yield return $"The data is from revision {backup.Revision} of {backup.Service}, with image {backup.Image}. The service is now at revision {service.Revision}.";
     }

@@ -35,8 +35,8 @@ internal static class BackupConditions
         {
             conditions.Add(FindFailedBackup(state, service));
             conditions.Add(FindFailedDrill(state, service) ?? FindOverdueDrill(state, service, now));
-            conditions.Add(FindShrink(state, service, held[service.FullName]));
-            conditions.Add(FindOldStandby(state, service, now));
+            conditions.Add(FindShrink(state, service, held[service.FullName].Concat(held[service.FullName + BackupStatus.FilesSuffix])));
+            conditions.Add(FindOldStandby(state, service, now) ?? FindEmptyStandby(state, service, now));
         }
 
         return conditions.OfType<Condition>();
@@ -44,7 +44,7 @@ internal static class BackupConditions
 
     private static Condition? FindFailedBackup(Snapshot state, Service? service)
     {
-        if (FindFailure(state, GetSubject(service)) is not { } backup)
+        if (FindFailureOfEitherPolicy(state, GetSubject(service)) is not { } backup)
             return null;
         return Create(
             service,
@@ -74,14 +74,14 @@ internal static class BackupConditions
     private static Condition? FindFailedDrill(Snapshot state, Service? service)
     {
         var name = GetSubject(service);
-        if (FindFailure(state, BackupStatus.DrillPrefix + name) is not { } drill)
+        if (FindFailureOfEitherPolicy(state, BackupStatus.DrillPrefix + name) is not { } drill)
             return null;
         return Create(
             service,
             ConditionType.DrillFailed,
             ConditionReason.Failed,
             "The last test restore of its backup failed.",
-            $"See why with 'gantry events --filter type=backup.drill_failed'. Correct that, make a new backup, and run: gantry backup verify {name}",
+            $"See why with 'gantry events --filter type=backup.drill_failed'. Correct that, make a new backup, and run: gantry backup verify {drill.Name[BackupStatus.DrillPrefix.Length..]}",
             drill.BackupTime
         );
     }
@@ -154,6 +154,15 @@ internal static class BackupConditions
 
         return null;
     }
+
+    // A deploy refuses this, but earlier versions did not, and only nodes know whether an external volume is local.
+    private static Condition? FindEmptyStandby(Snapshot state, Service service, DateTimeOffset now) =>
+        service is { FileSpec.Standby: not null, OneOffOf: null, WantedReplicas: > 0 } && service.UpdatedAt + MaxSyncDuration < now && !state.GetUses(service).Any()
+            ? Create(service, ConditionType.StandbyBehind, ConditionReason.Failed, "It has no standby copy, because it has no local volume.", "Keep its data in a volume, or remove x-gantry.standby.", service.UpdatedAt)
+            : null;
+
+    private static BackupStatus? FindFailureOfEitherPolicy(Snapshot state, string name) =>
+        FindFailure(state, name) ?? FindFailure(state, name + BackupStatus.FilesSuffix);
 
     private static BackupStatus? FindFailure(Snapshot state, string name)
     {

@@ -1,0 +1,49 @@
+using Gantry.Manager.State;
+using Gantry.Manager.Transport;
+using Gantry.Model.Backups;
+
+namespace Gantry.Manager.Features.Backups;
+
+/// <summary>Makes the plans due that a user has named. Pure.</summary>
+internal static class BackupRequests
+{
+    /// <returns>The names of the plans.</returns>
+    /// <exception cref="ApiProblemException">The name stands for none.</exception>
+    public static List<string> RequestBackups(Transaction tx, string name, bool pins)
+    {
+        var used = BackupPlan.FindAll(tx.State).Select(plan => plan.Name).ToHashSet();
+        var all = BackupPlan.FindForServices(tx.State, includesUnused: true).Prepend(BackupPlan.CreateForCluster(tx.State)).ToList();
+        var plans = all.FindAll(plan => plan.Name == name || (plan.Service?.FullName == name && (used.Contains(plan.Name) || ReplacesDump(plan))));
+        if (plans is [])
+            throw CreateNotFound(name);
+        if (!plans.TrueForAll(plan => HasNothingToSave(tx.State, plan)))
+            plans.RemoveAll(plan => HasNothingToSave(tx.State, plan));
+        foreach (var plan in plans)
+        {
+            if (!used.Contains(plan.Name))
+                tx.Put(plan.Status with { IsOnDemand = true });
+            tx.RequestRun(plan.Name, pins);
+        }
+
+        return plans.ConvertAll(plan => plan.Name);
+    }
+
+    /// <inheritdoc cref="RequestBackups"/>
+    public static List<string> RequestDrill(Transaction tx, string name)
+    {
+        if (BackupPlan.FindAll(tx.State).All(plan => plan.Name != name))
+            throw CreateNotFound(name);
+        tx.RequestRun(BackupStatus.DrillPrefix + name);
+        return [name];
+    }
+
+    // A stopped service cannot make its dump.
+    private static bool ReplacesDump(BackupPlan plan) =>
+        plan.Service is { FileSpec.Backup.Dump: not null } service && VolumeBackupSource.IsIdle(service);
+
+    private static bool HasNothingToSave(Snapshot state, BackupPlan plan) =>
+        plan is { IsSuspended: true, Service: { } service } && VolumeBackupSource.FindAll(state, service, plan.Policy!) is [];
+
+    private static ApiProblemException CreateNotFound(string name) =>
+        ApiProblemFactory.CreateNotFound($"Nothing is backed up under the name '{name}'. List the backups with 'gantry cluster status'.");
+}

@@ -1,0 +1,42 @@
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Backups;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Features.Backups;
+
+/// <summary>Decides which volumes the default policy saves, and with which service. Pure.</summary>
+/// <remarks>
+/// <list type="number">
+/// <item>It takes each volume once whose files no service saves on a schedule. A dump saves no files.</item>
+/// <item>A volume is left out if all services that write to it have <c>schedule: "off"</c>.</item>
+/// <item>The S3 storage is not saved into itself.</item>
+/// </list>
+/// </remarks>
+internal static class DefaultBackupPolicy
+{
+    public static IEnumerable<(Service Service, VolumeBackupPolicy Policy)> Assign(Snapshot state, List<Service> services)
+    {
+        var storage = state.FindStorageService(state.GetBackupSettings().S3);
+        var taken = MountCoverage.GetScheduled(services);
+        var byOff = services.ToLookup(service => service.FileSpec.Backup?.Schedule == BackupSettings.Off);
+        taken.UnionWith(byOff[true].SelectMany(MountCoverage.GetWritten).Except(byOff[false].SelectMany(MountCoverage.GetWritten)));
+        taken.UnionWith(storage is null ? [] : GetVolumes(state, storage));
+        var candidates = byOff[false]
+            .OrderBy(VolumeBackupSource.IsIdle)
+            .ThenBy(service => service.FileSpec.Mode.IsJob)
+            .ThenBy(service => service.FileSpec.Backup is not null);
+        foreach (var service in candidates)
+        {
+            if (GetVolumes(state, service).Where(taken.Add).ToList() is [_, ..] volumes)
+                yield return (service, Create(service.FileSpec.Backup, volumes));
+        }
+    }
+
+    // What a service says about pausing it for some of its files holds for the others too.
+    private static VolumeBackupPolicy Create(VolumeBackupPolicy? own, List<string> volumes) =>
+        VolumeBackupPolicy.Default with { Volumes = volumes, Pause = own?.Volumes is null ? null : own.Pause, MaxPause = own?.MaxPause };
+
+    private static IEnumerable<string> GetVolumes(Snapshot state, Service service) =>
+        service.GetVolumes(service.Spec.Container).Where(name => state.FindVolume(name)?.Spec.IsPersistent != false);
+}

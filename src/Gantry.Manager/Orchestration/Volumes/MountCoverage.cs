@@ -1,0 +1,73 @@
+using Gantry.Manager.State;
+using Gantry.Model.Backups;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Manager.Orchestration.Volumes;
+
+/// <summary>Finds the writable mounts that backups and standby copies leave out. Pure.</summary>
+internal static class MountCoverage
+{
+    /// <summary>Returns the names or templates of the volumes that a service can write to, named and anonymous.</summary>
+    public static IEnumerable<string> GetWritten(Service service) =>
+        service
+            .GetVolumes(service.Spec.Container)
+            .Except(service.Spec.Container.GetVolumeNames().Except(StorageSharing.GetWritableVolumes(service.Spec)));
+
+    /// <summary>Returns the names or templates of the volumes whose files a policy saves.</summary>
+    public static IReadOnlyList<string> GetSaved(Service service, VolumeBackupPolicy policy) =>
+        policy.Volumes ?? (policy.Dump is null ? [.. service.GetVolumes(service.Spec.Container)] : []);
+
+    /// <summary>Returns the volumes whose files the services' own policies save on a schedule.</summary>
+    public static HashSet<string> GetScheduled(IEnumerable<Service> services) =>
+        [.. services.Where(HasSchedule).SelectMany(service => GetSaved(service, service.FileSpec.Backup!))];
+
+    /// <summary>Returns each writable host folder, with its service.</summary>
+    public static IEnumerable<string> ListHostFolders(Snapshot state) =>
+        from service in state.Services
+        where service is { IsRemoved: false, OneOffOf: null }
+        from path in HostPaths.GetWritable(service.FileSpec.Container)
+        select $"{path} of {service.FullName}";
+
+    /// <returns>Null if the service writes to no host folder.</returns>
+    public static string? DescribeHostFolders(Service service) =>
+        HostPaths.GetWritable(service.FileSpec.Container).ToList() is [_, ..] paths
+            ? $"{service.FullName} writes to {string.Join(", ", paths)} on its node. Host folders are not saved by backups or standby copies: keep that data in a volume."
+            : null;
+
+    /// <summary>Names what is left out of the services that seem to be protected.</summary>
+    public static IEnumerable<string> FindWarnings(Snapshot state, StackSpec stack)
+    {
+        var hasDefault = state.FindByName<BackupSettings>(BackupSettings.Name)?.VolumeSchedule is not null;
+        var services = stack.Services.Select(spec => ToService(state, stack, spec)).ToList();
+        var folders = services
+            .Where(s => HasSchedule(s) || s.FileSpec.Standby is not null || (hasDefault && s.FileSpec.Backup is null))
+            .Select(DescribeHostFolders)
+            .OfType<string>();
+        return hasDefault ? folders : folders.Concat(DescribeOmittedVolumes(services));
+    }
+
+    /// <summary>Returns a problem for each standby policy that would copy nothing.</summary>
+    public static IEnumerable<string> ValidateStandbys(Snapshot state, StackSpec stack) =>
+        from spec in stack.Services
+        where spec.Standby is not null
+        let remote = stack.Volumes.Where(volume => !volume.IsLocal).Select(volume => volume.Name)
+        where !ToService(state, stack, spec).GetVolumes(spec.Container).Except(remote).Any()
+        select $"Service '{spec.Name}' has x-gantry.standby, but no local volume to copy. Host folders are not copied. List a volume for its data in `volumes`, also if its image declares one.";
+
+    // A dump is taken to stand for the only volume of its service.
+    private static IEnumerable<string> DescribeOmittedVolumes(List<Service> services) =>
+        from service in services.Where(HasSchedule)
+        where service.FileSpec.Backup!.Dump is null || GetWritten(service).Skip(1).Any()
+        let omitted = GetWritten(service).Except(GetScheduled(services)).ToList()
+        where omitted.Count > 0
+        select $"The backups of {service.FullName} do not have the files of {string.Join(", ", omitted)}. List them in x-gantry.backup.volumes, or run: gantry backup configure --volumes @daily";
+
+    private static bool HasSchedule(Service service) => service.FileSpec.Backup is { Schedule: not BackupSettings.Off };
+
+    private static Service ToService(Snapshot state, StackSpec stack, ServiceSpec spec) =>
+        new(default, stack.Name, spec, ServiceOverrides.None, Revision: 0, default, default)
+        {
+            ImageVolumePaths = state.FindService(stack.Name, spec.Name)?.ImageVolumePaths ?? [],
+        };
+}
