@@ -37,6 +37,13 @@ public sealed record ClusterStatus(
         init => field = value ?? [];
     } = [];
 
+    /// <summary>The repositories that still need an earlier recovery key, and <c>cluster</c> if its backups do.</summary>
+    public IReadOnlyList<string> BackupsWithOldKey
+    {
+        get;
+        init => field = value ?? [];
+    } = [];
+
     /// <summary>What is wrong in the cluster; empty if nothing is.</summary>
     public IReadOnlyList<Condition> Conditions
     {

@@ -94,7 +94,7 @@ internal static class BackupCommands
                 context.Printer.WriteLine((await context.Api.CallAsync(request, ct)).Key);
                 if (context.Get(rotate))
                     context.Printer.WriteNote(
-                        "Keep the old key for the backups that you have downloaded, and until 'gantry operation ls' shows that the others have the new one."
+                        "Keep the old key for the backups that you have downloaded, and for as long as 'gantry cluster status' lists others that need it."
                     );
                 return ExitCode.Ok;
             });

@@ -165,6 +165,8 @@ internal static class ClusterStatusCommand
         foreach (var line in table.FormatLines())
             printer.WriteLine(line);
         WarnAboutBackups(printer, status.Backups);
+        if (status.BackupsWithOldKey.Count > 0)
+            printer.WriteWarningLine($"Keep the old recovery key. These backups still need it: {string.Join(", ", status.BackupsWithOldKey)}.");
         if (status.UnsavedFolders.Count > 0)
             printer.WriteLine($"Host folders that are not saved: {string.Join(", ", status.UnsavedFolders)}.");
         printer.WriteLine();

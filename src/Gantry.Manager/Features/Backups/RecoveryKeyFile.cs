@@ -1,3 +1,5 @@
+using Gantry.Model.Backups;
+using Gantry.Manager.State;
 using System.Text;
 using Gantry.Backup;
 using Gantry.Backup.Archive;
@@ -25,6 +27,14 @@ internal sealed class RecoveryKeyFile(EncryptionKeyStore keys)
 
     /// <returns>The key before the last change, until the stored cluster backups have the new one. Otherwise null.</returns>
     public RecoveryKey? FindPrevious() => Read(PreviousName) is { } previous && !HasKey(previous.Id) ? previous : null;
+
+    /// <summary>Returns where the backups are that the current key does not open yet.</summary>
+    public List<string> ListOutdated(Snapshot state)
+    {
+        var repositories = state.GetAll<BackupRepository>().Where(repository => !HasKey(repository.RecoveryKeyId));
+        var hasOldArchives = keys.Read(PreviousName) is { } previous && previous != keys.Read(Name);
+        return [.. hasOldArchives ? [BackupStatus.Cluster] : (string[])[], .. repositories.Select(repository => repository.Location)];
+    }
 
     public void DeletePrevious() => keys.Delete(PreviousName);
 

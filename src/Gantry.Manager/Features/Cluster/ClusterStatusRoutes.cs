@@ -43,6 +43,7 @@ internal sealed class ClusterStatusRoutes(
         {
             Conditions = conditions.Read(state),
             UnsavedFolders = [.. MountCoverage.ListHostFolders(state).Order(StringComparer.Ordinal)],
+            BackupsWithOldKey = recoveryKey.ListOutdated(state),
             Managers = managers.ListManagers(state),
             HasExternalEtcd = managers.HasExternalEtcd,
         };

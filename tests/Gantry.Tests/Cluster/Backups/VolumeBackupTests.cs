@@ -118,8 +118,10 @@ public sealed class VolumeBackupTests
         var (archive, old) = (await shop.RunAsync("backup run"), await shop.OpenRepositoryAsync());
 
         shop.Cluster.WriteFile("new.key", await shop.RunAsync("backup key --rotate"));
+        Assert.Contains(shop.Repository, (await shop.Cluster.GetAsync<ClusterStatus>("cluster status")).BackupsWithOldKey);
         await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
 
+        Assert.Empty((await shop.Cluster.GetAsync<ClusterStatus>("cluster status")).BackupsWithOldKey);
         Assert.Equal(
             "first",
             (await (await shop.OpenRepositoryAsync()).RunAsync("dump", "latest", "/_data/order")).Output
@@ -129,6 +131,22 @@ public sealed class VolumeBackupTests
         await using var file = File.OpenRead(archive);
         var content = (await ClusterArchive.ReadAsync(file, TestContext.Current.CancellationToken)).Decrypt(key);
         Assert.Equal(key.Export(), System.Text.Encoding.UTF8.GetString(content.KeyFiles["recovery.key"]));
+    }
+
+    [Fact]
+    public async Task The_daily_check_reports_a_recovery_key_that_was_replaced_and_adds_it_again()
+    {
+        await using var shop = await Shop.StartAsync("{backup: {schedule: '@yearly', volumes: [data]}}", nodes: 1);
+        await shop.BackUpAsync();
+        var restic = await shop.OpenRepositoryAsync();
+        shop.Cluster.WriteFile("other.key", "other");
+        await restic.RunAsync("key", "passwd", "--new-password-file", shop.Cluster.GetClientPath("other.key"));
+
+        await shop.Cluster.SkipAsync(TimeSpan.FromHours(25));
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
+
+        Assert.Equal(["backup_failed shop StoreProblem"], await shop.Cluster.ListConditionsAsync());
+        Assert.Equal(0, (await restic.RunAsync("snapshots")).ExitCode);
     }
 
     [Fact]

@@ -77,6 +77,7 @@ internal sealed class RepositoryMaintenanceHandler(
         await catalog.SyncAsync(repository, BackupCatalog.AllServices, ct);
         await repository.RemoveStaleLocksAsync(Wall.GetUtcNow(), ct);
         await repositories.UpdateRecoveryKeyAsync(repository, ct);
+        await repositories.CheckRecoveryKeyAsync(repository, ct);
         var restic = repository.Restic with { IsLowPriority = true };
         try
         {

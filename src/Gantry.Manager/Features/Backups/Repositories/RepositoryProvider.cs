@@ -93,6 +93,28 @@ internal sealed class RepositoryProvider(
         );
     }
 
+    /// <summary>Opens it with the recovery key, as a recovery would. If that fails, the key is added again.</summary>
+    /// <exception cref="BackupException">The key did not open it.</exception>
+    public async Task CheckRecoveryKeyAsync(OpenRepository repository, CancellationToken ct)
+    {
+        // A key that has just changed is added by the check that its change has requested.
+        if (recoveryKey.GetOrCreate() is var key && key.Id != repository.Record.RecoveryKeyId)
+            return;
+        var access = repository.Restic.Repository with { Password = key.Export(), KeyId = null };
+        try
+        {
+            await (repository.Restic with { Repository = access }).RunAsync(["cat", "--no-lock", "config"], ct);
+        }
+        catch (ResticException ex) when (ex.IsWrongKey)
+        {
+            await AddKeyAsync(repository, key.Export(), ct);
+            throw new BackupException(
+                $"The recovery key did not open {repository.Record.Location}, and was added again. Find out who has removed it: another cluster may use this storage.",
+                ex
+            );
+        }
+    }
+
     public void Dispose() => _keyLock.Dispose();
 
     /// <returns>The ID of the new key.</returns>
