@@ -89,6 +89,18 @@ public sealed class FolderBackupStorage(string root) : IBackupStorage
         return backups;
     }
 
+    public async Task<IReadOnlyList<string>> ListFoldersAsync(string folder, CancellationToken ct)
+    {
+        var names = new List<string>();
+        await TranslateErrorsAsync(folder, location =>
+        {
+            if (new DirectoryInfo(location) is { Exists: true } directory)
+                names.AddRange(directory.EnumerateDirectories().Select(inner => inner.Name));
+            return Task.CompletedTask;
+        });
+        return names;
+    }
+
     public Task DeleteAsync(string path, CancellationToken ct) => TranslateErrorsAsync(path, location =>
         {
             // As in S3, a missing folder is no error.

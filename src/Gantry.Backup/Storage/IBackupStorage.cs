@@ -16,6 +16,9 @@ public interface IBackupStorage
     /// <summary>Lists the backups in a folder and its subfolders, in any order.</summary>
     Task<IReadOnlyList<StoredBackup>> ListAsync(string folder, CancellationToken ct);
 
+    /// <summary>Lists the names of the folders that are directly in a folder, in any order.</summary>
+    Task<IReadOnlyList<string>> ListFoldersAsync(string folder, CancellationToken ct);
+
     Task DeleteAsync(string path, CancellationToken ct);
 }
 

@@ -1,3 +1,4 @@
+using Gantry.Backup.Recovery;
 using Gantry.Backup;
 using Gantry.Backup.Archive;
 using Gantry.Backup.Storage;
@@ -96,6 +97,22 @@ internal sealed class BackupLocation(string place, string? endpoint, CliEnvironm
                 $"Cannot read {place}: {ex.Message}",
                 cause: ex
             );
+        }
+    }
+
+    /// <summary>Like <see cref="ReadClusterArchiveAsync"/>, but a bucket or prefix stands for its newest backup.</summary>
+    public async Task<RestoreSource> FindRestoreSourceAsync(ClusterBackupFinder finder, CancellationToken ct)
+    {
+        if (!IsS3)
+            return new RestoreSource(await ReadClusterArchiveAsync(ct));
+        var (address, credentials) = S3Environment.Read(place, endpoint, environment.Variable);
+        try
+        {
+            return await finder.FindAsync(address, credentials, ct);
+        }
+        catch (Exception ex) when (ex is BackupException or IOException)
+        {
+            throw new CliException(ExitCode.Error, $"Cannot read {place}: {ex.Message}", cause: ex);
         }
     }
 

@@ -27,6 +27,12 @@ public sealed record ClusterRestore(string BackupChecksum, DateTimeOffset Backup
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsSetBack { get; init; }
 
+    /// <summary>The manager has yet to get the images, the project files and the list of backups from S3.</summary>
+    public bool IsReadingStorage { get; init; }
+
+    /// <summary>Why the last attempt at that failed; null if it did not.</summary>
+    public string? StorageProblem { get; init; }
+
     /// <summary>Whether the time is after the backup, and before the restore was confirmed.</summary>
     public bool HasUndone(DateTimeOffset time) => time > BackupCreatedAt && time < ConfirmedAt;
 }

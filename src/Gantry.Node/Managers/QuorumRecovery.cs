@@ -1,3 +1,4 @@
+using Gantry.Backup.Recovery;
 using Gantry.Backup;
 using Gantry.Backup.Archive;
 using Gantry.Host.Files;
@@ -59,7 +60,7 @@ internal sealed class QuorumRecovery(NodeContext node, ManagerHost host, KeyRepl
             );
             node.Restorer.RememberRestore();
             await node.Worker.DisconnectAsync();
-            await node.Restorer.RestoreAsync(archive, key: null, ct);
+            await node.Restorer.RestoreAsync(new RestoreSource(archive), key: null, ct);
             _problem.SetResult(null);
         }
         catch (Exception ex)

@@ -1,3 +1,4 @@
+using Gantry.Backup.Recovery;
 using Gantry.Backup.Archive;
 using Gantry.Backup.Storage;
 using Gantry.Manager.State;
@@ -23,7 +24,7 @@ internal sealed class NodeRunner(NodeRole command, ServerSettings settings, Node
     private const UnixFileMode OwnerOnly = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
 
     /// <summary>The backup to restore before the start; null for a normal start.</summary>
-    public ClusterArchive? Backup { get; init; }
+    public RestoreSource? Backup { get; init; }
 
     /// <summary>The key of <see cref="Backup"/>; null for the one in the data directory.</summary>
     public RecoveryKey? RecoveryKey { get; init; }

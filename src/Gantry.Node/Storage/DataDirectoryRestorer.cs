@@ -1,3 +1,4 @@
+using Gantry.Backup.Recovery;
 using System.Text;
 using Gantry.Backup;
 using Gantry.Backup.Archive;
@@ -77,12 +78,12 @@ internal sealed partial class DataDirectoryRestorer(
     /// <summary>Safe to repeat: a backup that the store was last restored from is not restored again.</summary>
     /// <param name="key">Null to use the recovery key in the data directory.</param>
     /// <exception cref="NodeException">The backup or the directory cannot be used.</exception>
-    public async Task RestoreAsync(ClusterArchive archive, RecoveryKey? key, CancellationToken ct)
+    public async Task RestoreAsync(RestoreSource source, RecoveryKey? key, CancellationToken ct)
     {
         try
         {
             var existing = await LoadExistingAsync(ct);
-            if (FindStoreRestoredFrom(archive, existing) is { } store)
+            if (FindStoreRestoredFrom(source.Identity, existing) is { } store)
             {
                 LogAlreadyRestored(store);
                 return;
@@ -91,8 +92,8 @@ internal sealed partial class DataDirectoryRestorer(
             using var workerLock = await WorkerSingleInstanceLock.AcquireAsync(dataDirectory, TimeSpan.Zero, time, ct);
             using var storeLock = DatabaseFile.Acquire(StorePath);
             var worker = new NodeCredentialsStore(dataDirectory).Read();
-            ThrowIfUnsuitable(archive.Manifest, existing, worker);
-            await ReplaceAsync(archive, key ?? GetLocalKey(), existing, worker, ct);
+            ThrowIfUnsuitable(source.Archive.Manifest, existing, worker);
+            await ReplaceAsync(source, key ?? GetLocalKey(), existing, worker, ct);
         }
         catch (Exception ex) when (IsExpected(ex))
         {
@@ -115,15 +116,15 @@ internal sealed partial class DataDirectoryRestorer(
     }
 
     /// <returns>The file of the store, if that was last restored from this backup; otherwise null.</returns>
-    private string? FindStoreRestoredFrom(ClusterArchive archive, Snapshot? existing)
+    private string? FindStoreRestoredFrom(string identity, Snapshot? existing)
     {
         var former = Path.Combine(dataDirectory, FormerRestoreFile);
-        if (File.Exists(former) && File.ReadAllText(former) == archive.Checksum)
+        if (File.Exists(former) && File.ReadAllText(former) == identity)
             return former;
         var (file, checksum) = EtcdStoreMarker.Read(dataDirectory) is { } etcd
             ? (EtcdStoreMarker.FileName, etcd.BackupChecksum)
             : (ServerSettings.StoreFile, existing?.Settings.Restore?.BackupChecksum);
-        return checksum == archive.Checksum && !File.Exists(MarkerPath) ? Path.Combine(dataDirectory, file) : null;
+        return checksum == identity && !File.Exists(MarkerPath) ? Path.Combine(dataDirectory, file) : null;
     }
 
     private static bool IsExpected(Exception ex) =>
@@ -173,21 +174,24 @@ internal sealed partial class DataDirectoryRestorer(
         ?? throw new BackupException("This machine does not have the recovery key. Pass it with --recovery-key-file.");
 
     private async Task ReplaceAsync(
-        ClusterArchive archive,
+        RestoreSource source,
         RecoveryKey key,
         Snapshot? existing,
         NodeCredentials? worker,
         CancellationToken ct
     )
     {
-        var (manifest, content, now) = (archive.Manifest, archive.Decrypt(key), time.GetUtcNow());
+        var (manifest, content, now) = (source.Archive.Manifest, source.Archive.Decrypt(key), time.GetUtcNow());
 
         // Workers may have seen the epochs of restores that this backup does not know. Only the time is above those.
         var epoch = Math.Max(now.ToUnixTimeSeconds(), Math.Max(manifest.Epoch, existing?.Revision.Epoch ?? 0) + 1);
         var state = BackupContentMapper.ToSnapshot(content, new ClusterRevision(epoch, manifest.Revision));
         var node = worker?.Id ?? LocalNodeIdResolver.SelectForRestore(dataDirectory, NodeName, state);
         var tx = new Transaction(state, new CommitSizeLimits(int.MaxValue, Bytes: null), static () => { });
-        RestoreTransitions.Begin(tx, new ClusterRestore(archive.Checksum, manifest.CreatedAt), node, now);
+        var keyFiles = content.KeyFiles.ToDictionary();
+        if (source.Storage is var (address, credentials))
+            RestoredStorage.Adopt(tx, keyFiles, address, credentials, now);
+        RestoreTransitions.Begin(tx, new ClusterRestore(source.Identity, manifest.CreatedAt), node, now);
         var events = BackupContentMapper
             .ToEventRows(content)
             .Append(EventBatchRow.FromBatch(new EventBatch(tx.State.Revision.Number, tx.Events)));
@@ -198,11 +202,11 @@ internal sealed partial class DataDirectoryRestorer(
         var blobs = new BlobStore(dataDirectory, time);
         foreach (var (digest, blob) in content.Blobs?.AsEnumerable() ?? [])
             await blobs.CopyAsync(digest, new MemoryStream(blob), ct);
-        Install(staging, content, node, now);
+        Install(staging, keyFiles, node, now);
         LogRestored(manifest.ClusterId, manifest.CreatedAt);
     }
 
-    private void Install(string staging, BackupContent content, NodeId node, DateTimeOffset now)
+    private void Install(string staging, Dictionary<string, byte[]> keyFiles, NodeId node, DateTimeOffset now)
     {
         // The keys are copied, not moved: a second attempt may need the recovery key among them.
         var keys = EncryptionKeyStore.FromDataDirectory(dataDirectory);
@@ -215,7 +219,7 @@ internal sealed partial class DataDirectoryRestorer(
         MoveFiles(dataDirectory, previous, [.. StoreFiles, EtcdStoreMarker.FileName, .. NodeCredentialsStore.Files]);
         new ManagerFolder(dataDirectory).MoveInto(previous);
         Failpoint.Hit("restore.after-set-aside");
-        keys.ReplaceAll(content.KeyFiles);
+        keys.ReplaceAll(keyFiles);
         MoveFiles(staging, dataDirectory, StoreFiles);
         Failpoint.Hit("restore.after-files");
         new NodeRoleFile(dataDirectory).RecordRestore();
@@ -240,7 +244,7 @@ internal sealed partial class DataDirectoryRestorer(
 
     [LoggerMessage(
         LogLevel.Warning,
-        "Ignoring --restore: this backup is already restored, and later changes are kept. To restore it again, first move {Store} away"
+        "Ignoring --restore: this backup is already restored, and later changes are kept. To restore again, name another backup, or first move {Store} away"
     )]
     private partial void LogAlreadyRestored(string store);
 }

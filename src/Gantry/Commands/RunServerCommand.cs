@@ -21,7 +21,7 @@ internal static class RunServerCommand
         };
         var restore = TextOption.Create(
             "--restore",
-            "Restore this cluster backup before starting: a file or s3://BUCKET/KEY. An existing database is moved aside",
+            "Restore this cluster backup before starting: a file, s3://BUCKET/KEY, or s3://BUCKET for the newest one there. An existing database is moved aside",
             "FILE"
         );
         var recoveryKey = TextOption.Create(

@@ -1,3 +1,4 @@
+using Gantry.Backup.Recovery;
 using Gantry.Backup.Archive;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
@@ -57,13 +58,8 @@ internal sealed partial class NodeProcess(ServerSettings settings, CliEnvironmen
             Time = _time,
             Logs = _logs,
         };
-        var node = new NodeRunner(role, settings, platform)
-        {
-            Backup = RestoreFrom is null
-                ? null
-                : await new BackupLocation(RestoreFrom, endpoint: null, environment).ReadClusterArchiveAsync(ct),
-            RecoveryKey = RecoveryKeyFile is null ? null : RecoveryKey.ReadFile(RecoveryKeyFile),
-        };
+        var key = RecoveryKeyFile is null ? null : RecoveryKey.ReadFile(RecoveryKeyFile);
+        var node = new NodeRunner(role, settings, platform) { Backup = await FindBackupAsync(key, ct), RecoveryKey = key };
 
         var stopping = NotifyWhenStoppingAsync(ct);
         using var overdue = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _time);
@@ -139,11 +135,23 @@ internal sealed partial class NodeProcess(ServerSettings settings, CliEnvironmen
         _logs.Dispose();
     }
 
+    private async Task<RestoreSource?> FindBackupAsync(RecoveryKey? key, CancellationToken ct)
+    {
+        if (RestoreFrom is null)
+            return null;
+        var log = _logs.CreateLogger<NodeProcess>();
+        var finder = new ClusterBackupFinder(key, warning => LogSkipped(log, warning));
+        return await new BackupLocation(RestoreFrom, endpoint: null, environment).FindRestoreSourceAsync(finder, ct);
+    }
+
     private async Task NotifyWhenStoppingAsync(CancellationToken ct)
     {
         await Task.Delay(Timeout.InfiniteTimeSpan, _time, ct).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await SystemdNotifier.NotifyAsync("STOPPING=1", environment.Variable);
     }
+
+    [LoggerMessage(LogLevel.Warning, "{Warning}")]
+    private static partial void LogSkipped(ILogger log, string warning);
 
     [LoggerMessage(
         LogLevel.Warning,

@@ -44,15 +44,12 @@ public sealed class DisasterRecoveryTests
         const string Read =
             $"{Sql} 'select count(*) from orders'; gantry exec shop_app.1 cat /run/secrets/db-password; gantry exec shop_proxy.1 cat /uploads/logo; gantry exec shop_worker cat /uploads/invoice";
         var before = await RunAsync(Read);
-        var newest = await RunAsync("gantry backup ls -q --filter name=cluster | grep '^s3:' | tail -n 1");
         File.Copy($"{cluster.ClientFolder}/recovery.key", $"{cluster.Server.Folder}/recovery.key");
         foreach (var machine in cluster.Lab.Machines.SkipLast(1))
             await machine.PowerOffAsync(Ct);
 
         var steps = Guide.ReadBlocks("backups.md", "Recover from the loss of all machines", "sh");
-        var command = steps[0]
-            .Trim()
-            .Replace("s3://backups/gantry/CLUSTER_ID/cluster/TIME.backup", newest, StringComparison.Ordinal);
+        var command = steps[0].Trim();
         await using var restored = await ServerProcess.StartAsync(
             LabCluster.CreateServerPlace(cluster.Lab.Machines[^1]) with
             {
@@ -65,7 +62,7 @@ public sealed class DisasterRecoveryTests
         client = CreateClient(restored);
         await restored.WaitForStatusAsync(
             status =>
-                status.Restore?.Differences.Any(text => text.Contains("not in the backup", StringComparison.Ordinal))
+                status.Restore?.Differences.Any(text => text.Contains("downloaded", StringComparison.Ordinal))
                     is not true,
             Ct
         );

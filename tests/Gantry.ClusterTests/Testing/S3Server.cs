@@ -10,15 +10,16 @@ namespace Gantry.ClusterTests.Testing;
 /// </summary>
 internal sealed class S3Server : IDisposable
 {
-    private const string Key = "key",
-        Secret = "secret";
+    private const string Key = "key";
 
     private readonly DirectoryInfo _folder = Directory.CreateTempSubdirectory("gt-s3-");
     private readonly int _port = Ports.FindFree(1)[0];
     private readonly Process _process;
+    private readonly string _secret;
 
-    private S3Server()
+    private S3Server(string secret)
     {
+        _secret = secret;
         Directory.CreateDirectory(Path.Combine(_folder.FullName, Bucket));
         var start = new ProcessStartInfo(
             "rclone",
@@ -28,7 +29,7 @@ internal sealed class S3Server : IDisposable
                 "--config",
                 "/dev/null",
                 "--auth-key",
-                $"{Key},{Secret}",
+                $"{Key},{secret}",
                 "--addr",
                 $"127.0.0.1:{_port}",
                 _folder.FullName,
@@ -45,17 +46,17 @@ internal sealed class S3Server : IDisposable
         {
             ["AWS_ENDPOINT_URL"] = $"http://127.0.0.1:{_port}",
             ["AWS_ACCESS_KEY_ID"] = Key,
-            ["AWS_SECRET_ACCESS_KEY"] = Secret,
+            ["AWS_SECRET_ACCESS_KEY"] = _secret,
         };
 
-    public static async Task<S3Server> StartAsync(CancellationToken ct)
+    public static async Task<S3Server> StartAsync(CancellationToken ct, string secret = "secret")
     {
         var (_, help, _) = await HostTool.TryRunAsync(ct, "sh", "-c", "rclone serve --help");
         Assert.SkipUnless(
             help.Contains(" s3 ", StringComparison.Ordinal),
             "No S3 server: install rclone 1.65 or newer, or install micromamba and run ./dev install test."
         );
-        var server = new S3Server();
+        var server = new S3Server(secret);
         await Eventually.HoldsAsync(
             server.ListensAsync,
             Eventually.WaitTimeout,

@@ -1,3 +1,4 @@
+using Gantry.Backup.Recovery;
 using System.Security.Cryptography;
 using System.Text;
 using Gantry.Backup.Archive;
@@ -126,7 +127,7 @@ public sealed class DataDirectoryRestorerTests : IAsyncLifetime
             ProductVersion.Text,
             TimeProvider.System,
             NullLogger.Instance
-        ).RestoreAsync(archive, key, Ct);
+        ).RestoreAsync(new RestoreSource(archive), key, Ct);
 
     private Task<StateStore> OpenAsync(string folder = "") =>
         StateStore.OpenAsync(

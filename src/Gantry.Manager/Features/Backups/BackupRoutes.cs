@@ -17,6 +17,7 @@ internal sealed class BackupRoutes(
     BackupOperations backups,
     UpdateBackupSettingsOperation updateSettings,
     BackupStorageProvider storages,
+    RepositoryProvider repositories,
     BackupCatalog catalog,
     ServerRuntimeStatus server,
     TimeProvider time
@@ -144,7 +145,7 @@ internal sealed class BackupRoutes(
             return ex is BackupException ? ex.Message : $"The storage {s3!.GetLocation("")} does not answer.";
         }
 
-        foreach (var stack in store.Current.GetBackedUpStacks())
+        foreach (var stack in await repositories.ListStacksAsync(ct))
         {
             try
             {

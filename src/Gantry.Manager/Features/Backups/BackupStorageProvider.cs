@@ -9,8 +9,11 @@ using Gantry.Model.Backups;
 namespace Gantry.Manager.Features.Backups;
 
 /// <summary>The places of scheduled backups. In each, a cluster uses the folder that is named after its ID.</summary>
-internal sealed class BackupStorageProvider(FolderBackupStorage local, DataKeyCipher cipher)
+internal sealed class BackupStorageProvider(FolderBackupStorage local, DataKeyCipher cipher, EncryptionKeyStore keys)
 {
+    /// <summary>The key file with the access key of a restore, until the manager has sealed it. That may need a passphrase.</summary>
+    public const string UnsealedCredentialsFile = "restore-s3.json";
+
     public FolderBackupStorage Local => local;
 
     /// <returns>Null if S3 is not configured.</returns>
@@ -18,7 +21,7 @@ internal sealed class BackupStorageProvider(FolderBackupStorage local, DataKeyCi
     public S3Credentials? FindCredentials(Snapshot state) =>
         state.GetBackupSettings().SealedCredentials is { } credentials
             ? JsonSerializer.Deserialize(cipher.Open(credentials), ApiJsonContext.Default.S3Credentials)
-            : null;
+            : keys.Read(UnsealedCredentialsFile) is { } unsealed ? JsonSerializer.Deserialize(unsealed, ApiJsonContext.Default.S3Credentials) : null;
 
     /// <inheritdoc cref="FindCredentials"/>
     public S3BackupStorage? OpenS3(Snapshot state) =>

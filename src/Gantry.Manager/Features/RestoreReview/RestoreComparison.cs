@@ -1,3 +1,4 @@
+using Gantry.Model.Settings;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
@@ -34,8 +35,7 @@ internal static class RestoreComparison
                 .. DescribeFormerManagers(restore.FormerManagers ?? [], nodes),
                 .. nodes.Where(HasReported).SelectMany(node => DescribeContainers(state, node)),
                 .. DescribeVolumes(state),
-                .. DescribeMissingImages(state, hasBlob),
-                .. DescribeMissingFiles(state, hasBlob),
+                .. DescribeMissingBlobs(state, restore, hasBlob),
                 .. DescribeUnfinishedWork(state),
             ]
         )
@@ -98,6 +98,19 @@ internal static class RestoreComparison
         from volume in state.Volumes
         from home in RestoredVolumeDecision.AdoptNewerCopies(state, volume).Homes.Except(volume.Homes)
         select $"Volume {volume.Name} has newer data on {state.GetNodeName(home.Node)}, which will be used.";
+
+    private static List<string> DescribeMissingBlobs(Snapshot state, ClusterRestore restore, Func<string, bool> hasBlob)
+    {
+        List<string> missing = [.. DescribeMissingImages(state, hasBlob), .. DescribeMissingFiles(state, hasBlob)];
+        if (missing is [] || !restore.IsReadingStorage)
+            return missing;
+        return
+        [
+            restore.StorageProblem is { } problem
+                ? $"Images or project files could not be downloaded yet, which is retried every minute. {problem}"
+                : "Images and project files are still being downloaded.",
+        ];
+    }
 
     private static IEnumerable<string> DescribeMissingImages(Snapshot state, Func<string, bool> hasBlob) =>
         from service in state.Services

@@ -1,3 +1,4 @@
+using Gantry.Backup.Recovery;
 using System.Collections.Concurrent;
 using System.Net;
 using Gantry.Backup.Archive;
@@ -129,7 +130,8 @@ internal sealed class TestNode : IAsyncDisposable
             Ids = _ids,
         };
         var command = Settings.Join is null || JoinsAsManager ? NodeRole.Manager : NodeRole.Worker;
-        process.Start(new NodeRunner(command, Settings, platform) { Backup = backup, RecoveryKey = key });
+        var source = backup is null ? null : new RestoreSource(backup);
+        process.Start(new NodeRunner(command, Settings, platform) { Backup = source, RecoveryKey = key });
         await _cluster.AdvanceUntilAsync(() => process.IsReady || process.Exit.IsCompleted);
         if (process.Exit.IsCompleted)
             await WaitForExitAsync();

@@ -1,3 +1,5 @@
+using Gantry.Model.Api;
+using System.Text.Json;
 using System.Security.Cryptography;
 using Gantry.Backup;
 using Gantry.Backup.Storage;
@@ -26,11 +28,32 @@ internal sealed class RepositoryProvider(
     /// <summary>A key that is being added must not be taken for an old one.</summary>
     private readonly SemaphoreSlim _keyLock = new(1);
 
+    /// <summary>Returns the record with the name and location that it has in this storage.</summary>
+    public static BackupRepository PlaceInS3(BackupRepository repository, S3Address s3, ClusterId cluster) =>
+        repository with { Name = GetName(repository.Stack, s3), Location = $"{s3.Url.TrimEnd('/')}/{GetRoot(cluster)}/{repository.Stack}", S3 = s3 };
+
     /// <summary>Returns the name of the repository that takes the new backups of a stack.</summary>
-    public string GetCurrentName(Snapshot state, string stack)
+    public string GetCurrentName(Snapshot state, string stack) =>
+        state.GetBackupSettings().S3 is { } s3 ? GetName(stack, s3) : GetName(stack, $"{server.NodeId()}");
+
+    /// <summary>Returns the stacks that may have backups, also those that only the storage knows.</summary>
+    public async Task<List<string>> ListStacksAsync(CancellationToken ct)
     {
-        var storage = state.GetBackupSettings().S3 is { } s3 ? $"{s3.Endpoint} {s3.Url}" : $"{server.NodeId()}";
-        return $"{stack}.{StableHash.ComputeSha256Hex(storage)[..8]}";
+        var state = store.Current;
+        using var s3 = storages.OpenS3(state);
+        var known = state.GetBackedUpStacks();
+        return [.. known, .. await FindOtherStacksAsync((IBackupStorage?)s3 ?? storages.Local, state.Settings.ClusterId, known, ct)];
+    }
+
+    /// <summary>Stores the access key of a restore, also with the repositories, which keep it when the storage is changed.</summary>
+    public void SealCredentials(Transaction tx)
+    {
+        var settings = tx.State.GetBackupSettings();
+        if (settings is not { S3: not null, SealedCredentials: null } || storages.FindCredentials(tx.State) is not { } credentials)
+            return;
+        tx.Put(settings with { SealedCredentials = cipher.Seal(JsonSerializer.SerializeToUtf8Bytes(credentials, ApiJsonContext.Default.S3Credentials)) });
+        foreach (var repository in tx.State.GetAll<BackupRepository>().Where(repository => repository.S3 == settings.S3))
+            tx.Put(Seal(repository, GetAccess(repository)));
     }
 
     /// <summary>Whether it is in S3, or on the disk of this manager.</summary>
@@ -38,7 +61,7 @@ internal sealed class RepositoryProvider(
         repository.Manager is null || repository.Manager == server.NodeId();
 
     /// <summary>Returns its path in its storage.</summary>
-    public string GetFolder(string stack) => $"restic/{store.Current.Settings.ClusterId}/{stack}";
+    public string GetFolder(string stack) => $"{GetRoot(store.Current.Settings.ClusterId)}/{stack}";
 
     /// <summary>Returns its key, and the access key of its storage.</summary>
     public RepositoryAccess GetAccess(BackupRepository repository)
@@ -48,7 +71,7 @@ internal sealed class RepositoryProvider(
             store.Current
         );
         if (repository.S3 is not null && repository.S3 == state.GetBackupSettings().S3)
-            return access with { Credentials = storages.FindCredentials(state) };
+            return GetS3Access(repository, access, storages.FindCredentials(state));
 
         // The data directory may have moved.
         return repository.S3 is null && CanOpen(repository)
@@ -117,6 +140,33 @@ internal sealed class RepositoryProvider(
 
     public void Dispose() => _keyLock.Dispose();
 
+    private static string GetRoot(ClusterId cluster) => $"restic/{cluster}";
+
+    private static string GetName(string stack, S3Address s3) => GetName(stack, $"{s3.Endpoint} {s3.Url}");
+
+    private static string GetName(string stack, string storage) => $"{stack}.{StableHash.ComputeSha256Hex(storage)[..8]}";
+
+    private static RepositoryAccess GetS3Access(BackupRepository repository, RepositoryAccess key, S3Credentials? credentials) =>
+        key with
+        {
+            Url = $"s3:{repository.S3!.Endpoint.TrimEnd('/')}/{repository.Location[S3Address.Scheme.Length..]}",
+            Credentials = credentials,
+            Region = repository.S3.Region,
+        };
+
+    // A repository without backups was forgotten on purpose, and would get another key each time that it is found.
+    private static async Task<List<string>> FindOtherStacksAsync(IBackupStorage storage, ClusterId cluster, List<string> known, CancellationToken ct)
+    {
+        var stacks = new List<string>();
+        foreach (var stack in (await storage.ListFoldersAsync(GetRoot(cluster), ct)).Except(known))
+        {
+            if (await storage.ListAsync($"{GetRoot(cluster)}/{stack}/{OpenRepository.Complete}", ct) is [_, ..])
+                stacks.Add(stack);
+        }
+
+        return stacks;
+    }
+
     /// <returns>The ID of the new key.</returns>
     private static async Task<string> AddKeyAsync(OpenRepository repository, string password, CancellationToken ct)
     {
@@ -143,11 +193,7 @@ internal sealed class RepositoryProvider(
 
             var password = RandomNumberGenerator.GetHexString(64, lowercase: true);
             access = access with { Password = password, KeyId = await InitializeAsync(found, keys, password, ct) };
-            record = record with
-            {
-                SealedAccess = cipher.Seal(JsonWithoutDefaults.WriteBytes(access)),
-                RecoveryKeyId = key.Id,
-            };
+            record = Seal(record, access) with { RecoveryKeyId = key.Id };
             await store.UpdateAsync(tx => tx.Put(record), ct);
             return await OpenAsync(record, ct);
         }
@@ -193,17 +239,12 @@ internal sealed class RepositoryProvider(
         };
         if (state.GetBackupSettings().S3 is not { } s3)
             return (record with { Manager = server.NodeId() }, new RepositoryAccess(record.Location, password));
-        var location = $"{s3.Url.TrimEnd('/')}/{GetFolder(stack)}";
-        var access = new RepositoryAccess(
-            $"s3:{s3.Endpoint.TrimEnd('/')}/{location[S3Address.Scheme.Length..]}",
-            password
-        )
-        {
-            Credentials = storages.FindCredentials(state),
-            Region = s3.Region,
-        };
-        return (record with { Location = location, S3 = s3 }, access);
+        record = PlaceInS3(record, s3, state.Settings.ClusterId);
+        return (record, GetS3Access(record, new RepositoryAccess(Url: "", password), storages.FindCredentials(state)));
     }
+
+    private BackupRepository Seal(BackupRepository record, RepositoryAccess access) =>
+        record with { SealedAccess = cipher.Seal(JsonWithoutDefaults.WriteBytes(access)) };
 
     private string GetLocalPath(string stack) => Path.GetFullPath(storages.Local.GetLocation(GetFolder(stack)));
 

@@ -1,3 +1,4 @@
+using Gantry.Model.Settings;
 using Gantry.Backup;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
@@ -11,7 +12,9 @@ namespace Gantry.Manager.Features.Backups.Repositories;
 internal sealed partial class RestoredCatalogLoop(
     StateStore store,
     RegistryBackups registry,
+    RepositoryProvider repositories,
     BackupCatalog catalog,
+    EncryptionKeyStore keys,
     TimeProvider time,
     ILogger<RestoredCatalogLoop> log
 ) : SnapshotLoop(store, time, log)
@@ -29,18 +32,45 @@ internal sealed partial class RestoredCatalogLoop(
     {
         if (_isDone || state.Settings.Restore is not { } restore)
             return null;
+        var problem = await TryAsync(() => ReadAsync(restore, ct));
+        await Store.UpdateAsync(tx => Record(tx, problem), ct);
+        if (problem is not null)
+            LogFailed(_log, problem);
+        _isDone = problem is null;
+        return _isDone ? null : TimeSpan.Zero;
+    }
+
+    private static void Record(Transaction tx, string? problem)
+    {
+        if (tx.State.Settings is { Restore: { IsReadingStorage: true } restore } settings)
+            tx.Put(settings with { Restore = restore with { IsReadingStorage = problem is not null, StorageProblem = problem } });
+    }
+
+    /// <returns>Why the work failed; null if it did not.</returns>
+    private static async Task<string?> TryAsync(Func<Task> work)
+    {
         try
         {
-            await registry.RestoreAsync(restore.BackupCreatedAt, ct);
-            await catalog.SyncAsync(state.GetBackedUpStacks(), ct);
-            _isDone = true;
+            await work();
             return null;
         }
         catch (Exception ex) when (ex is BackupException or IOException or SecretsLockedException or RegistryException)
         {
-            LogFailed(_log, ex.Message);
-            return TimeSpan.Zero;
+            return ex.Message;
         }
+    }
+
+    private async Task ReadAsync(ClusterRestore restore, CancellationToken ct)
+    {
+        await Store.UpdateAsync(repositories.SealCredentials, ct);
+        keys.Delete(BackupStorageProvider.UnsealedCredentialsFile);
+
+        // One damaged repository must not hide the others.
+        var problem = await TryAsync(() => registry.RestoreAsync(restore.BackupCreatedAt, ct));
+        foreach (var stack in await repositories.ListStacksAsync(ct))
+            problem = await TryAsync(() => catalog.SyncAsync([stack], ct)) ?? problem;
+        if (problem is not null)
+            throw new BackupException(problem);
     }
 
     [LoggerMessage(LogLevel.Warning, "Could not read the backups of images and volumes, retrying: {Reason}")]

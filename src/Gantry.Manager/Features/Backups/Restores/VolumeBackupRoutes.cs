@@ -176,14 +176,12 @@ internal sealed class VolumeBackupRoutes(
     }
 
     // The name of a service, and usually that of a volume, begins with its stack. An ID needs no storage to be found.
-    private Task SyncAsync(string name, CancellationToken ct) =>
-        catalog.SyncAsync(
-            store
-                .Current.GetBackedUpStacks()
-                .Where(stack =>
-                    $"{name}_".StartsWith($"{stack}_", StringComparison.Ordinal)
-                    || stack == store.Current.FindVolume(name)?.Stack
-                ),
-            ct
-        );
+    private async Task SyncAsync(string name, CancellationToken ct)
+    {
+        if (store.Current.FindBackup(name) is not null)
+            return;
+        var owner = store.Current.FindVolume(name)?.Stack;
+        var stacks = await repositories.ListStacksAsync(ct);
+        await catalog.SyncAsync(stacks.Where(stack => $"{name}_".StartsWith($"{stack}_", StringComparison.Ordinal) || stack == owner), ct);
+    }
 }

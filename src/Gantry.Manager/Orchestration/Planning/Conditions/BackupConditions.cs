@@ -28,6 +28,7 @@ internal static class BackupConditions
         [
             FindFailedBackup(state, service: null),
             FindFailedDrill(state, service: null),
+            FindUnreadStorage(state),
             .. state.GetAll<BackupRepository>().Select(repository => FindDamage(state, repository)),
         ];
         var held = state.GetAll<VolumeBackup>().Where(backup => backup.PrecedesShrink).ToLookup(backup => backup.Service);
@@ -85,6 +86,11 @@ internal static class BackupConditions
             drill.BackupTime
         );
     }
+
+    private static Condition? FindUnreadStorage(Snapshot state) =>
+        state.Settings.Restore is { StorageProblem: { } problem } restore
+            ? new Condition(Condition.OfCluster, "restore", ConditionType.BackupFailed, ConditionReason.Unreachable, $"Not all images and backups could be read since the restore. {problem}", "If the storage or its access key has changed, run: gantry backup configure --s3 URL") { Since = restore.StartedAt }
+            : null;
 
     private static Condition? FindDamage(Snapshot state, BackupRepository repository)
     {

@@ -1,0 +1,14 @@
+using Gantry.Backup.Archive;
+using Gantry.Model.Backups;
+
+namespace Gantry.Backup.Recovery;
+
+/// <summary>A cluster backup to restore, and where it was found.</summary>
+public sealed record RestoreSource(ClusterArchive Archive)
+{
+    /// <summary>Equal for repeats of one command, which restore only once.</summary>
+    public string Identity { get; init; } = Archive.Checksum;
+
+    /// <summary>The prefix with all backups of the cluster, and its access key. Null unless it is a scheduled backup in S3.</summary>
+    public (S3Address Address, S3Credentials Credentials)? Storage { get; init; }
+}
