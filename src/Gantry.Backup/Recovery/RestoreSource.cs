@@ -11,4 +11,9 @@ public sealed record RestoreSource(ClusterArchive Archive)
 
     /// <summary>The prefix with all backups of the cluster, and its access key. Null unless it is a scheduled backup in S3.</summary>
     public (S3Address Address, S3Credentials Credentials)? Storage { get; init; }
+
+    /// <summary>Whether it becomes another cluster, beside the one that made it.</summary>
+    public bool IsCopy { get; private init; }
+
+    public RestoreSource AsCopy() => this with { IsCopy = true, Identity = $"copy-{Identity}" };
 }

@@ -1,3 +1,4 @@
+using Gantry.Model.Settings;
 using Gantry.Model.Api;
 
 namespace Gantry.Client.Routes;
@@ -21,4 +22,5 @@ public static class BackupApi
     public static ApiRoute<BackupSettingsRequest, BackupItem> Configure => new(HttpMethod.Post, "/v1/backups/settings");
     public static ApiRoute<ConfirmRestoreRequest, RestoreItem> ConfirmRestore =>
         new(HttpMethod.Post, "/v1/cluster/restore/confirm");
+    public static ApiRoute<ClusterCopy> ResumeCopy => new(HttpMethod.Post, "/v1/cluster/copy/resume");
 }

@@ -6,7 +6,8 @@ namespace Gantry.Manager.Crypto;
 /// <summary>The first administrator's token, stored only as a hash.</summary>
 internal sealed class AdminToken
 {
-    private const string HashFile = "admin-token.sha256";
+    public const string HashFile = "admin-token.sha256";
+
     private const int TokenBytes = 32;
     private const string Prefix = "gantry_";
 

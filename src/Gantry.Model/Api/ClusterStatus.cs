@@ -1,3 +1,4 @@
+using Gantry.Model.Settings;
 using Gantry.Model.Backups;
 using Gantry.Model.Conditions;
 
@@ -43,6 +44,9 @@ public sealed record ClusterStatus(
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>Null unless the cluster is a copy of another one.</summary>
+    public ClusterCopy? Copy { get; init; }
 
     /// <summary>What is wrong in the cluster; empty if nothing is.</summary>
     public IReadOnlyList<Condition> Conditions

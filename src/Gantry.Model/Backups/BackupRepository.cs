@@ -24,6 +24,9 @@ public sealed record BackupRepository(string Name, string Stack, string Location
 
     public DateTimeOffset CreatedAt { get; init; }
 
+    /// <summary>The cluster that it belongs to, if this one is a copy of that, and may only read it. Otherwise null.</summary>
+    public ClusterId? Original { get; init; }
+
     byte[] IEncryptedObject.Ciphertext => SealedAccess;
 
     string IEncryptedObject.Description => $"the key of the backups in {Location}";

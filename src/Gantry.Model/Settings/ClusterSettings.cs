@@ -72,6 +72,13 @@ public sealed record ClusterSettings(
     /// <summary>Null if the cluster was never restored from a backup.</summary>
     public ClusterRestore? Restore { get; init; }
 
+    /// <summary>Null unless it is a copy of another cluster.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public ClusterCopy? Copy { get; init; }
+
+    [JsonIgnore]
+    public bool IsPausedCopy => Copy is { IsPaused: true };
+
     /// <summary>Whether the store may still be older than what runs on the nodes.</summary>
     public bool IsRestoring => Restore is { CompletedAt: null };
 

@@ -92,7 +92,7 @@ internal sealed partial class DataDirectoryRestorer(
             using var workerLock = await WorkerSingleInstanceLock.AcquireAsync(dataDirectory, TimeSpan.Zero, time, ct);
             using var storeLock = DatabaseFile.Acquire(StorePath);
             var worker = new NodeCredentialsStore(dataDirectory).Read();
-            ThrowIfUnsuitable(source.Archive.Manifest, existing, worker);
+            ThrowIfUnsuitable(source, existing, worker);
             await ReplaceAsync(source, key ?? GetLocalKey(), existing, worker, ct);
         }
         catch (Exception ex) when (IsExpected(ex))
@@ -152,22 +152,29 @@ internal sealed partial class DataDirectoryRestorer(
         }
     }
 
-    private void ThrowIfUnsuitable(BackupManifest manifest, Snapshot? existing, NodeCredentials? worker)
+    private void ThrowIfUnsuitable(RestoreSource source, Snapshot? existing, NodeCredentials? worker)
     {
+        var manifest = source.Archive.Manifest;
         if (manifest.IsNewerThan(version))
             throw new BackupException(
                 $"It was made by Gantry {manifest.Version}, but this is {version}. Install {manifest.Version} or later."
             );
 
-        // An empty cluster may be replaced: the server of a new machine is often started once before the restore.
-        var owner =
-            existing is not null && existing.Stacks.Any() ? $"{existing.Settings.ClusterId}" : worker?.ClusterId;
-        owner ??= EtcdStoreMarker.Read(dataDirectory)?.ClusterId;
-        if (owner is not null && owner != manifest.ClusterId)
+        if (FindOwner(manifest, existing, worker) is not { } owner)
+            return;
+        if (source.IsCopy)
+            throw new BackupException($"A copy needs a machine of its own, but {dataDirectory} belongs to cluster {owner}.");
+        if (owner != manifest.ClusterId)
             throw new BackupException(
                 $"It is a backup of cluster {manifest.ClusterId}, but {dataDirectory} belongs to cluster {owner}. Use another machine, or move that directory away."
             );
     }
+
+    // An empty cluster may be replaced: the server of a new machine is often started once before the restore.
+    private string? FindOwner(BackupManifest manifest, Snapshot? existing, NodeCredentials? worker) =>
+        existing is not null && (existing.Stacks.Any() || $"{existing.Settings.ClusterId}" == manifest.ClusterId)
+            ? $"{existing.Settings.ClusterId}"
+            : worker?.ClusterId ?? EtcdStoreMarker.Read(dataDirectory)?.ClusterId;
 
     private RecoveryKey GetLocalKey() =>
         new RecoveryKeyFile(EncryptionKeyStore.FromDataDirectory(dataDirectory)).Find()
@@ -186,11 +193,13 @@ internal sealed partial class DataDirectoryRestorer(
         // Workers may have seen the epochs of restores that this backup does not know. Only the time is above those.
         var epoch = Math.Max(now.ToUnixTimeSeconds(), Math.Max(manifest.Epoch, existing?.Revision.Epoch ?? 0) + 1);
         var state = BackupContentMapper.ToSnapshot(content, new ClusterRevision(epoch, manifest.Revision));
-        var node = worker?.Id ?? LocalNodeIdResolver.SelectForRestore(dataDirectory, NodeName, state);
         var tx = new Transaction(state, new CommitSizeLimits(int.MaxValue, Bytes: null), static () => { });
         var keyFiles = content.KeyFiles.ToDictionary();
         if (source.Storage is var (address, credentials))
             RestoredStorage.Adopt(tx, keyFiles, address, credentials, now);
+        if (source.IsCopy)
+            CopyTransitions.Separate(tx, keyFiles, IdGenerator.CreateSecure().CreateClusterId(), now);
+        var node = worker?.Id ?? LocalNodeIdResolver.SelectForRestore(dataDirectory, NodeName, tx.State);
         RestoreTransitions.Begin(tx, new ClusterRestore(source.Identity, manifest.CreatedAt), node, now);
         var events = BackupContentMapper
             .ToEventRows(content)

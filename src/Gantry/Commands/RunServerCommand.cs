@@ -29,13 +29,17 @@ internal static class RunServerCommand
             "File with the recovery key for --restore (default: the key in the data directory)",
             "FILE"
         );
+        var asCopy = new Option<bool>("--as-copy")
+        {
+            Description = "With --restore: start a separate cluster for a rehearsal. It only reads the backups of the original, and its stacks are stopped",
+        };
         var command = new Command("server", "Run a Gantry server: a manager and a worker in one process")
         {
             RunEtcdCommand.Create(),
         };
         options.AddTo(command);
         command
-            .With(noWorker, restore, recoveryKey)
+            .With(noWorker, restore, recoveryKey, asCopy)
             .SetAction(
                 async (parseResult, ct) =>
                 {
@@ -46,6 +50,7 @@ internal static class RunServerCommand
                         // Flags only: a setting that was left in a file must not restore an old backup months later.
                         RestoreFrom = parseResult.GetValue(restore),
                         RecoveryKeyFile = parseResult.GetValue(recoveryKey),
+RestoresCopy = parseResult.GetValue(asCopy),
                     };
                     return await process.RunAsync(NodeRole.Manager, ct);
                 }

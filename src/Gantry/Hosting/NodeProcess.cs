@@ -38,6 +38,9 @@ internal sealed partial class NodeProcess(ServerSettings settings, CliEnvironmen
     /// <summary>The file with the key for <see cref="RestoreFrom"/>; null for the one in the data directory.</summary>
     public string? RecoveryKeyFile { get; init; }
 
+    /// <inheritdoc cref="RestoreSource.IsCopy"/>
+    public bool RestoresCopy { get; init; }
+
     public string Version => ProductVersion.Text;
 
     /// <returns>The exit code, after a signal has stopped the node.</returns>
@@ -46,6 +49,8 @@ internal sealed partial class NodeProcess(ServerSettings settings, CliEnvironmen
     {
         if (RecoveryKeyFile is not null && RestoreFrom is null)
             throw CliException.CreateUsageError("--recovery-key-file is only used with --restore.");
+        if (RestoresCopy && RestoreFrom is null)
+            throw CliException.CreateUsageError("--as-copy is only used with --restore.");
         ProcessLimits.Prepare(_logs);
         using var engine = new DockerEngine(settings.Engine, _time);
         var platform = new NodePlatform
@@ -141,7 +146,8 @@ internal sealed partial class NodeProcess(ServerSettings settings, CliEnvironmen
             return null;
         var log = _logs.CreateLogger<NodeProcess>();
         var finder = new ClusterBackupFinder(key, warning => LogSkipped(log, warning));
-        return await new BackupLocation(RestoreFrom, endpoint: null, environment).FindRestoreSourceAsync(finder, ct);
+        var source = await new BackupLocation(RestoreFrom, endpoint: null, environment).FindRestoreSourceAsync(finder, ct);
+        return RestoresCopy ? source.AsCopy() : source;
     }
 
     private async Task NotifyWhenStoppingAsync(CancellationToken ct)

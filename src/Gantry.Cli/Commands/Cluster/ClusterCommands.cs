@@ -20,7 +20,8 @@ internal static class ClusterCommands
             CreateInspect(shared),
             CreateUpdate(shared),
             ClusterUpgradeCommand.Create(shared),
-            ConfirmRestoreCommand.Create(shared)
+            ConfirmRestoreCommand.Create(shared),
+ResumeCopyCommand.Create(shared)
         );
 
     private static Command CreateInspect(SharedArguments shared) =>

@@ -1,3 +1,4 @@
+using Gantry.Model.Settings;
 using System.CommandLine;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
@@ -100,6 +101,10 @@ internal static class ClusterStatusCommand
             printer.WriteLine(
                 $"Cluster {status.ClusterId} has one manager: {status.Manager}, version {status.Version}."
             );
+        if (status.Copy is { } copy)
+            printer.WriteLine($"It is a copy of cluster {copy.Original}, whose backups it only reads.");
+        if (status.Copy is { IsPaused: true })
+            printer.WriteLine($"Its {ClusterCopy.PausedWork} are paused. To resume them: gantry cluster resume-copy");
         printer.WriteLine();
         if (status.Restore is { } restore)
         {

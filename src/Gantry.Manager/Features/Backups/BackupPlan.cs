@@ -68,6 +68,7 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
         return new BackupPlan(state.GetBackupStatus(BackupStatus.Cluster), schedule, createdAt)
         {
             Stack = BackupRepository.Registry,
+IsSuspended = state.Settings.IsPausedCopy,
         };
     }
 
@@ -129,9 +130,9 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
             Policy = policy,
             Stack = service.Stack,
             Timeout = policy.Timeout ?? VolumeBackupPolicy.DefaultTimeout,
-            IsSuspended = VolumeBackupSource.IsIdle(service)
+            IsSuspended = state.Settings.IsPausedCopy || (VolumeBackupSource.IsIdle(service)
                 ? !NeedsBackupWhileIdle(state, state.GetBackupStatus(name), service, policy)
-                : service.FileSpec.Mode.IsJob && !state.GetUses(service).Any(use => use.Volume.Homes.Count > 0),
+                : service.FileSpec.Mode.IsJob && !state.GetUses(service).Any(use => use.Volume.Homes.Count > 0)),
         };
 
     // Once is enough unless others write to its volumes: equal backups would only displace those from before the stop.

@@ -14,12 +14,26 @@ internal sealed class RecoveryKeyFile(EncryptionKeyStore keys)
 {
     private const string Name = "recovery.key";
     private const string PreviousName = "recovery-previous.key";
+    private const string OriginalName = "recovery-original.key";
 
     private readonly Lock _lock = new();
 
     /// <summary>Returns the key files of a backup with another recovery key.</summary>
     public static Dictionary<string, byte[]> Replace(IReadOnlyDictionary<string, byte[]> files, RecoveryKey key) =>
         new(files.Where(file => file.Key != PreviousName)) { [Name] = Encoding.UTF8.GetBytes(key.Export()) };
+
+    /// <summary>Changes the key files of a backup so that a copy of its cluster creates a key of its own.</summary>
+    public static void SetAside(Dictionary<string, byte[]> files)
+    {
+        files.Remove(PreviousName);
+        if (files.Remove(Name, out var key))
+            files[OriginalName] = key;
+    }
+
+    /// <returns>In a copy, the key of the original, until its repositories were found. Otherwise null.</returns>
+    public RecoveryKey? FindOriginal() => Read(OriginalName);
+
+    public void DeleteOriginal() => keys.Delete(OriginalName);
 
     /// <returns>Null if no key was needed yet.</returns>
     /// <exception cref="BackupException">The file is damaged.</exception>
@@ -31,7 +45,7 @@ internal sealed class RecoveryKeyFile(EncryptionKeyStore keys)
     /// <summary>Returns where the backups are that the current key does not open yet.</summary>
     public List<string> ListOutdated(Snapshot state)
     {
-        var repositories = state.GetAll<BackupRepository>().Where(repository => !HasKey(repository.RecoveryKeyId));
+        var repositories = state.GetAll<BackupRepository>().Where(repository => repository.Original is null && !HasKey(repository.RecoveryKeyId));
         var hasOldArchives = keys.Read(PreviousName) is { } previous && previous != keys.Read(Name);
         return [.. hasOldArchives ? [BackupStatus.Cluster] : (string[])[], .. repositories.Select(repository => repository.Location)];
     }

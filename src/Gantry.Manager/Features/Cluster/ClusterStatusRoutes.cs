@@ -44,6 +44,7 @@ internal sealed class ClusterStatusRoutes(
             Conditions = conditions.Read(state),
             UnsavedFolders = [.. MountCoverage.ListHostFolders(state).Order(StringComparer.Ordinal)],
             BackupsWithOldKey = recoveryKey.ListOutdated(state),
+            Copy = state.Settings.Copy,
             Managers = managers.ListManagers(state),
             HasExternalEtcd = managers.HasExternalEtcd,
         };

@@ -48,7 +48,7 @@ internal sealed class AlertLoop(
     private async Task<TimeSpan?> QueueMessagesAsync(Snapshot state, CancellationToken ct)
     {
         var (channels, now) = (state.GetAll<NotificationChannel>().ToList(), Time.GetUtcNow());
-        if (channels.Count == 0 && !state.GetAll<Silence>().Any())
+        if (state.Settings.IsPausedCopy || (channels.Count == 0 && !state.GetAll<Silence>().Any()))
             return null;
 
         var detector = new AlertDetector(state, now);

@@ -37,7 +37,7 @@ internal sealed class DeliveryLoop(
     protected override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
     {
         var channels = state.GetAll<NotificationChannel>().ToList();
-        if (channels.Count == 0)
+        if (channels.Count == 0 || state.Settings.IsPausedCopy)
             return null;
 
         foreach (var channel in channels.Where(IsDue))

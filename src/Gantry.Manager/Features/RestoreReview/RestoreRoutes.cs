@@ -1,3 +1,4 @@
+using Gantry.Model.Settings;
 using Gantry.Client.Routes;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
@@ -7,10 +8,11 @@ using Gantry.Model.Api;
 
 namespace Gantry.Manager.Features.RestoreReview;
 
-/// <summary>The API route that confirms a restore.</summary>
+/// <summary>The API routes that confirm a restore, and resume a copy.</summary>
 internal sealed class RestoreRoutes(StateStore store, BlobStore blobs, TimeProvider time) : IApiRoutes
 {
-    public void Map(ApiRouteTable routes) =>
+    public void Map(ApiRouteTable routes)
+    {
         routes.MapMutation(
             BackupApi.ConfirmRestore,
             new RouteMetadata(
@@ -19,6 +21,14 @@ internal sealed class RestoreRoutes(StateStore store, BlobStore blobs, TimeProvi
             ),
             ConfirmAsync
         );
+        routes.MapMutation(BackupApi.ResumeCopy, new RouteMetadata(AccessLevel.Admin, $"Resumes the {ClusterCopy.PausedWork} of a copy of a cluster."), ResumeAsync);
+    }
+
+    private async Task<ClusterCopy> ResumeAsync(MutatingApiRequest request)
+    {
+        request.RejectPrecondition("A copy");
+        return await store.UpdateAsync(tx => CopyTransitions.Resume(tx, request.Actor, time.GetUtcNow()), request.IsDryRun, request.Aborted);
+    }
 
     private async Task<RestoreItem> ConfirmAsync(MutatingApiRequest<ConfirmRestoreRequest> request)
     {

@@ -20,7 +20,7 @@ internal static class RestoredStorage
             return;
         keyFiles[BackupStorageProvider.UnsealedCredentialsFile] = JsonSerializer.SerializeToUtf8Bytes(credentials, ApiJsonContext.Default.S3Credentials);
         tx.Put(settings with { S3 = address, SealedCredentials = null });
-        foreach (var repository in tx.State.GetAll<BackupRepository>().Where(r => r.S3 is not null && r.S3 == settings.S3))
+        foreach (var repository in tx.State.GetAll<BackupRepository>().Where(r => r is { S3: not null, Original: null } && r.S3 == settings.S3))
             Replace(tx, repository, RepositoryProvider.PlaceInS3(repository, address, tx.State.Settings.ClusterId));
         tx.AddEvent(new ClusterEvent(now, BackupEventType.Configured, $"The restore set the storage of backups to {address.Url} at {address.Endpoint}, with its own access key."));
     }

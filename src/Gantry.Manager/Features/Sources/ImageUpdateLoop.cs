@@ -39,7 +39,7 @@ internal sealed class ImageUpdateLoop(
             var unused in state.GetAll<ImageCheck>().ExceptBy(services.Select(s => s.FullName), check => check.Service)
         )
             await Store.UpdateAsync(tx => tx.Remove(unused), ct);
-        foreach (var service in services.Where(_ => !cipher.IsLocked))
+        foreach (var service in services.Where(_ => !cipher.IsLocked && !state.Settings.IsPausedCopy))
         {
             var now = Time.GetUtcNow();
             if (state.FindByName<ImageCheck>(service.FullName) is not { } last)

@@ -246,6 +246,7 @@ internal sealed class DeployStackOperation(
             .. StorageSharing.FindWarnings(spec),
             .. BackupRetention.FindWarnings(tx.State, spec, request.ApprovesRetention(tx.State), context.Now),
             .. DisruptionBudget.FindWarnings(tx.State, spec),
+            .. CopyRules.FindStartWarnings(tx.State, spec.Name),
             .. MountCoverage.FindWarnings(tx.State, spec),
             .. HostFolderMessages.FindWarnings(tx.State, spec),
             .. StorageSharing.FindOtherWriterWarnings(tx.State, spec),

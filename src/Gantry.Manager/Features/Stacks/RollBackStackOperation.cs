@@ -120,7 +120,7 @@ internal sealed class RollBackStackOperation(
         );
         return new StackChangeOutcome.DeploymentStarted(name, deployment.Id)
         {
-            Warnings = [.. runsJobs ? [] : DescribeSkippedJobs(state, earlier), .. DescribeDataRisks(state, spec)],
+            Warnings = [.. runsJobs ? [] : DescribeSkippedJobs(state, earlier), .. DescribeDataRisks(state, spec), .. CopyRules.FindStartWarnings(state, spec.Name)],
         };
     }
 

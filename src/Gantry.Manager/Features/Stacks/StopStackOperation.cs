@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.Changes;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
@@ -39,6 +40,7 @@ internal sealed class StopStackOperation(ControlOperationExecutor executor)
                 $"Stack '{name}' is already {(stop ? "stopped" : "started")}."
             );
 
+        var warnings = CopyRules.FindStartWarnings(context.Tx.State, name).ToList();
         context.Tx.Put(stack with { IsStopped = stop, UpdatedAt = context.Now, UpdatedBy = context.Actor.Name });
         var kind = stop ? DeploymentTrigger.Stop : DeploymentTrigger.Start;
         var deployment = context.Begin(kind, name, null, stack.Revision, stack.Revision);
@@ -47,6 +49,6 @@ internal sealed class StopStackOperation(ControlOperationExecutor executor)
             $"{context.Actor} {(stop ? "stopped" : "started")} stack {name}.",
             name
         );
-        return new StackChangeOutcome.DeploymentStarted(name, deployment.Id);
+        return new StackChangeOutcome.DeploymentStarted(name, deployment.Id) { Warnings = warnings };
     }
 }

@@ -107,7 +107,7 @@ internal sealed class TestNode : IAsyncDisposable
     /// <summary>Powers the machine on if it is off, starts Gantry, and waits until it serves.</summary>
     /// <param name="backup">As with <c>--restore</c>.</param>
     /// <exception cref="NodeException">Gantry has refused to start.</exception>
-    public async Task StartAsync(ClusterArchive? backup = null, RecoveryKey? key = null)
+    public async Task StartAsync(ClusterArchive? backup = null, RecoveryKey? key = null, bool asCopy = false)
     {
         await WaitForExitAsync();
         RestoreDataDirectory();
@@ -131,7 +131,7 @@ internal sealed class TestNode : IAsyncDisposable
         };
         var command = Settings.Join is null || JoinsAsManager ? NodeRole.Manager : NodeRole.Worker;
         var source = backup is null ? null : new RestoreSource(backup);
-        process.Start(new NodeRunner(command, Settings, platform) { Backup = source, RecoveryKey = key });
+        process.Start(new NodeRunner(command, Settings, platform) { Backup = asCopy ? source?.AsCopy() : source, RecoveryKey = key });
         await _cluster.AdvanceUntilAsync(() => process.IsReady || process.Exit.IsCompleted);
         if (process.Exit.IsCompleted)
             await WaitForExitAsync();

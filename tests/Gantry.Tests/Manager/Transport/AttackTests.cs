@@ -38,6 +38,7 @@ public sealed class AttackTests
         "DELETE /v1/volumes/{volume}",
         "DELETE /v1/volumes/{volume}/move",
         "POST /v1/backups/restore",
+        "POST /v1/cluster/copy/resume",
         "POST /v1/cluster/demote",
         "POST /v1/cluster/promote",
         "POST /v1/cluster/recover",

@@ -102,6 +102,7 @@ public sealed partial class DryRunTests
         ["POST /v1/imports/undo"] = """{"source":"compose","node":"n1"}""",
         ["POST /v1/cluster/upgrade"] = """{"checksum":"00"}""",
         ["POST /v1/cluster/update"] = """{"strategy":"epvm"}""",
+        ["POST /v1/cluster/copy/resume"] = "",
         ["POST /v1/cluster/restore/confirm"] = "{}",
         ["POST /v1/backups/recovery-key"] = "",
         ["POST /v1/backups/recovery-key/rotate"] = "",
@@ -277,6 +278,7 @@ public sealed partial class DryRunTests
                 or "PUT /v1/dns-providers/{domain}"
                 or "POST /v1/cluster/upgrade"
                 or "DELETE /v1/volumes/{volume}/move"
+                or "POST /v1/cluster/copy/resume"
                 or "POST /v1/cluster/restore/confirm";
 
     internal static async Task<ApiRig> PrepareRigAsync()

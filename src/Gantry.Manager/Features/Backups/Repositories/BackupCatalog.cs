@@ -125,6 +125,9 @@ internal sealed class BackupCatalog(
     {
         foreach (var stack in stacks)
         {
+            using var original = await repositories.FindOriginalAsync(stack, ct);
+            if (original is not null)
+                await SyncAsync(original, idle: null, ct);
             using var repository = await repositories.FindCurrentAsync(stack, ct);
             if (repository is not null)
                 await SyncAsync(repository, idle: null, ct);

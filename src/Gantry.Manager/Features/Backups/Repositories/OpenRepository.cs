@@ -1,3 +1,4 @@
+using Gantry.Backup;
 using System.Text;
 using System.Text.Json;
 using Gantry.Backup.Storage;
@@ -36,7 +37,7 @@ internal sealed record OpenRepository(
         [.. (await Storage.ListAsync($"{Folder}/{type}", ct)).Select(file => Path.GetFileName(file.Path))];
 
     public Task WriteLinesAsync(string type, string name, IEnumerable<string> lines, CancellationToken ct) =>
-        Storage.WriteAsync(
+        GetWritableStorage().WriteAsync(
             $"{Folder}/{type}/{name}",
             file => file.WriteAsync(Encoding.ASCII.GetBytes(string.Join('\n', lines) + '\n'), ct).AsTask(),
             ct
@@ -52,7 +53,7 @@ internal sealed record OpenRepository(
     public async Task DeleteAsync(string type, IEnumerable<string> names, CancellationToken ct)
     {
         foreach (var name in names)
-            await Storage.DeleteAsync($"{Folder}/{type}/{name}", ct);
+            await GetWritableStorage().DeleteAsync($"{Folder}/{type}/{name}", ct);
     }
 
     /// <remarks><c>restic unlock</c> also removes the live lock of another machine that has the same host name.</remarks>
@@ -74,4 +75,7 @@ internal sealed record OpenRepository(
     }
 
     public void Dispose() => (Storage as IDisposable)?.Dispose();
+
+    private IBackupStorage GetWritableStorage() =>
+        Record.Original is { } original ? throw new BackupException($"{Record.Location} belongs to cluster {original}. This copy of it only reads its backups.") : Storage;
 }

@@ -52,9 +52,9 @@ internal sealed class RegistryBackups(
     /// <param name="restoredAt">When the restored cluster backup was made. The backups around that time have its blobs.</param>
     public async Task RestoreAsync(DateTimeOffset restoredAt, CancellationToken ct)
     {
-        if (store.Current.GetBackupSettings().S3 is null || FindMissing() is [])
+        if ((store.Current.GetBackupSettings().S3 ?? store.Current.Settings.Copy?.S3) is null || FindMissing() is [])
             return;
-        using var repository = await repositories.FindCurrentAsync(BackupRepository.Registry, ct);
+        using var repository = await repositories.FindCurrentAsync(BackupRepository.Registry, ct) ?? await repositories.FindOriginalAsync(BackupRepository.Registry, ct);
         if (repository is null)
             return;
         await catalog.SyncAsync(repository, idle: null, ct);

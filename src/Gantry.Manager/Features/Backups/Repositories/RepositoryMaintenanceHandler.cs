@@ -28,7 +28,7 @@ internal sealed class RepositoryMaintenanceHandler(
     // One on another manager waits until that leads again.
     public override IEnumerable<BackupPlan> FindPlans(Snapshot state) =>
         from repository in state.GetAll<BackupRepository>()
-        where repositories.CanOpen(repository)
+        where repositories.CanOpen(repository) && repository.Original is null
         select new BackupPlan(
             state.GetBackupStatus(BackupStatus.MaintenancePrefix + repository.Name),
             Schedule: "",

@@ -1,3 +1,4 @@
+using Gantry.Model.Settings;
 using Gantry.Model.Api;
 using System.Text.Json;
 using System.Security.Cryptography;
@@ -32,6 +33,14 @@ internal sealed class RepositoryProvider(
     public static BackupRepository PlaceInS3(BackupRepository repository, S3Address s3, ClusterId cluster) =>
         repository with { Name = GetName(repository.Stack, s3), Location = $"{s3.Url.TrimEnd('/')}/{GetRoot(cluster)}/{repository.Stack}", S3 = s3 };
 
+    /// <summary>Returns the record under which a copy reads a repository of the original cluster.</summary>
+    public static BackupRepository ToOriginal(BackupRepository repository, ClusterCopy copy) =>
+        PlaceInS3(repository, copy.S3!, copy.Original) with { Name = GetOriginalName(repository.Stack), Original = copy.Original };
+
+    /// <returns>Null unless this cluster is a copy, and the original has a repository for the stack.</returns>
+    public async Task<OpenRepository?> FindOriginalAsync(string stack, CancellationToken ct) =>
+        store.Current.FindByName<BackupRepository>(GetOriginalName(stack)) is { } record ? await OpenAsync(record, ct) : null;
+
     /// <summary>Returns the name of the repository that takes the new backups of a stack.</summary>
     public string GetCurrentName(Snapshot state, string stack) =>
         state.GetBackupSettings().S3 is { } s3 ? GetName(stack, s3) : GetName(stack, $"{server.NodeId()}");
@@ -39,6 +48,7 @@ internal sealed class RepositoryProvider(
     /// <summary>Returns the stacks that may have backups, also those that only the storage knows.</summary>
     public async Task<List<string>> ListStacksAsync(CancellationToken ct)
     {
+        await AddOriginalsAsync(ct);
         var state = store.Current;
         using var s3 = storages.OpenS3(state);
         var known = state.GetBackedUpStacks();
@@ -52,7 +62,7 @@ internal sealed class RepositoryProvider(
         if (settings is not { S3: not null, SealedCredentials: null } || storages.FindCredentials(tx.State) is not { } credentials)
             return;
         tx.Put(settings with { SealedCredentials = cipher.Seal(JsonSerializer.SerializeToUtf8Bytes(credentials, ApiJsonContext.Default.S3Credentials)) });
-        foreach (var repository in tx.State.GetAll<BackupRepository>().Where(repository => repository.S3 == settings.S3))
+        foreach (var repository in tx.State.GetAll<BackupRepository>().Where(repository => repository.S3 == settings.S3 && repository.Original is null))
             tx.Put(Seal(repository, GetAccess(repository)));
     }
 
@@ -70,6 +80,8 @@ internal sealed class RepositoryProvider(
             JsonWithoutDefaults.Read<RepositoryAccess>(cipher.Open(repository.SealedAccess)),
             store.Current
         );
+        if (repository.Original is not null)
+            return access;
         if (repository.S3 is not null && repository.S3 == state.GetBackupSettings().S3)
             return GetS3Access(repository, access, storages.FindCredentials(state));
 
@@ -142,6 +154,8 @@ internal sealed class RepositoryProvider(
 
     private static string GetRoot(ClusterId cluster) => $"restic/{cluster}";
 
+    private static string GetOriginalName(string stack) => $"{stack}.original";
+
     private static string GetName(string stack, S3Address s3) => GetName(stack, $"{s3.Endpoint} {s3.Url}");
 
     private static string GetName(string stack, string storage) => $"{stack}.{StableHash.ComputeSha256Hex(storage)[..8]}";
@@ -175,6 +189,29 @@ internal sealed class RepositoryProvider(
         return (await repository.ListAsync(OpenRepository.Keys, ct)).Except(earlier).ToList() is [var added]
             ? added
             : throw new BackupException($"Another program has changed the keys of {repository.Record.Location}.");
+    }
+
+    /// <summary>In a new copy, gives all repositories of the original the access key of the restore.</summary>
+    private async Task AddOriginalsAsync(CancellationToken ct)
+    {
+        // The key is read last, and deleted first: while it exists, so does the access key.
+        if (store.Current.Settings.Copy is not { } copy || (storages.FindCredentials(store.Current), recoveryKey.FindOriginal()) is not (var credentials, { } key))
+            return;
+        if (copy.S3 is not null && credentials is not null)
+        {
+            using var storage = new S3BackupStorage(copy.S3, credentials);
+            var stacks = store.Current.GetAll<BackupRepository>().Where(r => r.Original is not null).Select(r => r.Stack).ToList();
+            foreach (var stack in stacks.Concat(await FindOtherStacksAsync(storage, copy.Original, stacks, ct)))
+            {
+                // The copy may add no key to a repository that is newer than its store.
+                var known = store.Current.FindByName<BackupRepository>(GetOriginalName(stack));
+                var access = known is null ? new RepositoryAccess(Url: "", key.Export()) : GetAccess(known);
+                var record = ToOriginal(new BackupRepository(Name: "", stack, Location: "", SealedAccess: []), copy);
+                await store.UpdateAsync(tx => tx.Put(Seal(record, GetS3Access(record, access, credentials))), ct);
+            }
+        }
+
+        recoveryKey.DeleteOriginal();
     }
 
     private async Task<OpenRepository?> FindCurrentAsync(string stack, bool creates, CancellationToken ct)
@@ -252,6 +289,7 @@ internal sealed class RepositoryProvider(
     {
         var restic = await program.OpenAsync(access, ct);
         IBackupStorage storage = record.S3 is { } s3 ? new S3BackupStorage(s3, access.Credentials!) : storages.Local;
-        return new OpenRepository(record, storage, GetFolder(record.Stack), restic);
+        var root = GetRoot(record.Original ?? store.Current.Settings.ClusterId);
+        return new OpenRepository(record, storage, $"{root}/{record.Stack}", restic);
     }
 }

@@ -63,11 +63,12 @@ internal sealed partial class RestoredCatalogLoop(
     private async Task ReadAsync(ClusterRestore restore, CancellationToken ct)
     {
         await Store.UpdateAsync(repositories.SealCredentials, ct);
+        var stacks = await repositories.ListStacksAsync(ct);
         keys.Delete(BackupStorageProvider.UnsealedCredentialsFile);
 
         // One damaged repository must not hide the others.
         var problem = await TryAsync(() => registry.RestoreAsync(restore.BackupCreatedAt, ct));
-        foreach (var stack in await repositories.ListStacksAsync(ct))
+        foreach (var stack in stacks)
             problem = await TryAsync(() => catalog.SyncAsync([stack], ct)) ?? problem;
         if (problem is not null)
             throw new BackupException(problem);

@@ -131,7 +131,7 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
         return selection
             .Targets.Select(name =>
                 request.As is null
-                    ? FindReplacementProblem(state, name, node, request.Path, isAlone)
+                    ? CopyRules.FindRestoreProblem(state, name) ?? FindReplacementProblem(state, name, node, request.Path, isAlone)
                     : FindNameProblem(state, name)
             )
             .FirstOrDefault(problem => problem is not null);

@@ -144,6 +144,8 @@ internal sealed class VolumeBackupRoutes(
     {
         var (state, ct) = (store.Current, request.Aborted);
         var backup = GetBackup(state, request);
+        if (state.GetRepository(backup).Original is { } original)
+            throw ApiProblemFactory.CreateRefused($"Backup {backup.Id} belongs to cluster {original}, and this copy only reads it. Remove it there.");
         if (request.IsDryRun)
             return BackupItemMapper.ToItem(state, backup);
 
