@@ -44,6 +44,7 @@ namespace Gantry.Wire;
 [JsonDerivedType(typeof(SettleStandby), "settleStandby")]
 [JsonDerivedType(typeof(InstallStandby), "installStandby")]
 [JsonDerivedType(typeof(BackUpVolumes), "backUpVolumes")]
+[JsonDerivedType(typeof(HoldSnapshot), "holdSnapshot")]
 [JsonDerivedType(typeof(RestoreVolumes), "restoreVolumes")]
 [JsonDerivedType(typeof(ReceiveBinary), "receiveBinary")]
 [JsonDerivedType(typeof(CheckBinary), "checkBinary")]
@@ -242,7 +243,25 @@ public abstract record NodeCommand
         IReadOnlyList<string> Options,
         TimeSpan? MaxPause,
         DumpCommand? Dump
-    ) : VolumeCommand<string?>;
+    ) : VolumeCommand<string?>
+    {
+        /// <summary>The <see cref="HoldSnapshot"/> whose copies are saved in place of the volumes; null for none.</summary>
+        public int? Snapshot { get; init; }
+    }
+
+    /// <summary>
+    /// Copies volumes at a moment that the manager chooses, and holds the copies. The steps are: copy, catch up, pause,
+    /// resume, delete the copies. The worker ends each with a <see cref="VolumeOperationResult"/>, and waits for a byte.
+    /// </summary>
+    /// <param name="Parents">As for <see cref="BackUpVolumes"/>.</param>
+    public sealed record HoldSnapshot(int Id, IReadOnlyList<string> Names, IReadOnlyDictionary<string, string> Parents, TimeSpan MaxPause) : StreamCommand
+    {
+        /// <summary>Starts the next step.</summary>
+        public const byte Continue = 1;
+
+        /// <summary>Skips to the last step.</summary>
+        public const byte Release = 0;
+    }
 
     /// <summary>
     /// Restores snapshots beside the volumes, stops their tasks, and replaces their data, which it keeps under another

@@ -9,6 +9,9 @@ namespace Gantry.Model.Api;
 /// <param name="Locations">The files, URLs or IDs of the last good backup.</param>
 public sealed record BackupItem(string Name, string Schedule, int Keep, IReadOnlyList<string> Locations)
 {
+    /// <summary>The stack of the service; null for the cluster.</summary>
+    public string? Stack { get; init; }
+
     /// <summary>When the last good backup was made; null if there is none.</summary>
     public DateTimeOffset? LastSuccessAt { get; init; }
 

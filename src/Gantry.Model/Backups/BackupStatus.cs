@@ -33,6 +33,9 @@ public sealed record BackupStatus(string Name)
     /// <summary>Whether the backups of the last attempt are pinned.</summary>
     public bool PinsBackups { get; init; }
 
+    /// <summary>The value of <see cref="Requests"/> after the last request that was for its whole stack.</summary>
+    public int StackRequest { get; init; }
+
     /// <summary>When a user last downloaded a backup of the cluster.</summary>
     public DateTimeOffset? LastDownloadAt { get; init; }
 

@@ -13,6 +13,9 @@ public static class SnapshotTag
     /// <summary>See <see cref="FormatLineages"/>.</summary>
     public const string Lineages = "lineages";
 
+    /// <summary>See <see cref="VolumeBackup.IsOfStackMoment"/>.</summary>
+    public const string StackMoment = "stack-moment";
+
     /// <summary>Read from a volume that seemed idle. If its backup has a volume without this tag, it is a draft.</summary>
     public const string Idle = "idle";
 

@@ -26,6 +26,9 @@ public sealed record VolumeBackup(
     /// <summary>Other nodes had data of their own in volumes of the same names.</summary>
     public bool IsPerNode { get; init; }
 
+    /// <summary>Its volumes show the same moment as those of the stack's other backups with this time. False: it was saved separately.</summary>
+    public bool IsOfStackMoment { get; init; }
+
     /// <summary>Null if it was never drilled.</summary>
     public DrillResult? Drill { get; init; }
 

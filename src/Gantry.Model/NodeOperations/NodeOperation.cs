@@ -75,6 +75,9 @@ public sealed record NodeOperation(int Id, NodeOperationType Type, string Subjec
     /// <summary>Set once a <see cref="NodeOperationType.DrillBackup"/> has chosen a backup.</summary>
     public DrillProgress? Drill { get; init; }
 
+    /// <summary>Set once a <see cref="NodeOperationType.SnapshotStack"/> has made its copies, or has given up.</summary>
+    public StackSnapshot? Snapshot { get; init; }
+
     /// <summary>Set once a <see cref="NodeOperationType.Reboot"/> has begun.</summary>
     public RebootProgress? Reboot { get; init; }
 
@@ -94,6 +97,7 @@ public sealed record NodeOperation(int Id, NodeOperationType Type, string Subjec
             is NodeOperationType.MoveVolume
                 or NodeOperationType.BackUpCluster
                 or NodeOperationType.BackUpVolumes
+                or NodeOperationType.SnapshotStack
                 or NodeOperationType.RestoreVolumes
                 or NodeOperationType.DrillBackup
                 or NodeOperationType.MaintainRepository

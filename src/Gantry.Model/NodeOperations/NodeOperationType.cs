@@ -40,4 +40,7 @@ public enum NodeOperationType
     MaintainRepository,
     SyncStandby,
     FailOverVolume,
+
+    /// <summary>Copies the volumes of a stack at one moment, and holds the copies until its backups have uploaded them.</summary>
+    SnapshotStack,
 }

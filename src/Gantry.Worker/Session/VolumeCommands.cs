@@ -57,11 +57,13 @@ internal sealed class VolumeCommands(TaskRunnerContext context, RepositoryConnec
         table.Add<InstallStandby, IReadOnlyList<string>>(
             (install, call) => standbys.InstallAsync(install, call.Aborted)
         );
-        table.Add<BackUpVolumes, string?>(BackUpAsync);
+        var snapshots = new HeldSnapshots(context, time);
+        table.AddStream<HoldSnapshot>(snapshots.HoldAsync);
+        table.Add<BackUpVolumes, string?>((backUp, call) => BackUpAsync(backUp, snapshots, call));
         table.Add<RestoreVolumes, IReadOnlyList<string>>(RestoreAsync);
     }
 
-    private Task<string?> BackUpAsync(BackUpVolumes command, NodeCall call) =>
+    private Task<string?> BackUpAsync(BackUpVolumes command, HeldSnapshots snapshots, NodeCall call) =>
         repositories.RunAsync(
             command.Repository,
             restic =>
@@ -73,6 +75,7 @@ internal sealed class VolumeCommands(TaskRunnerContext context, RepositoryConnec
                         IsLowPriority = true,
                         OnProgress = call.ReportAsync,
                     },
+                    snapshots,
                     time
                 ).RunAsync(call.Aborted),
             call.Aborted

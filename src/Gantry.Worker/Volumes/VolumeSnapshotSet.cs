@@ -24,6 +24,15 @@ internal sealed class VolumeSnapshotSet(ContainerPauser pauser, string clusterId
         CancellationToken ct
     )
     {
+        if (await TryStartAsync(volumes, ct) is { } obstacle)
+            return obstacle;
+        await pauser.RunAsync([.. volumes.Select(volume => volume.Name)], maxPause, CompleteAsync, ct);
+        return null;
+    }
+
+    /// <summary>The part of <see cref="TryCreateAsync"/> before the pause.</summary>
+    public async Task<string?> TryStartAsync(IReadOnlyList<VolumeDetails> volumes, CancellationToken ct)
+    {
         try
         {
             foreach (var volume in volumes)
@@ -39,7 +48,6 @@ internal sealed class VolumeSnapshotSet(ContainerPauser pauser, string clusterId
             return ex.Message;
         }
 
-        await pauser.RunAsync([.. volumes.Select(volume => volume.Name)], maxPause, CompleteAsync, ct);
         return null;
     }
 
@@ -50,7 +58,8 @@ internal sealed class VolumeSnapshotSet(ContainerPauser pauser, string clusterId
         _snapshots.Clear();
     }
 
-    private Task CompleteAsync(VolumePause pause)
+    /// <summary>The part of <see cref="TryCreateAsync"/> during the pause.</summary>
+    public Task CompleteAsync(VolumePause pause)
     {
         Failpoint.Hit("backup.paused");
         return Task.WhenAll(_snapshots.Select(snapshot => snapshot.CompleteAsync(pause.Ended)));

@@ -50,7 +50,7 @@ internal static class BackupCommands
     {
         var service = new Argument<string?>("NAME")
         {
-            Description = "Full name of a service that is backed up (default: cluster)",
+            Description = "Full name of a service, or a stack to save all its volumes at one moment (default: cluster)",
             Arity = ArgumentArity.ZeroOrOne,
         };
         var noPin = new Option<bool>("--no-pin") { Description = "Let the backup of volumes expire like a scheduled one" };
@@ -236,6 +236,7 @@ internal static class BackupCommands
                 new("NAME", (file, _) => file.Name),
                 new("CREATED", (file, cell) => AgeFormatter.FormatAgo(cell.Now, file.CreatedAt)),
                 new("VOLUMES", (file, _) => string.Join(", ", GetVolumes(file).DefaultIfEmpty("-"))),
+                new("MOMENT", (file, _) => file.Backup is null ? "-" : file.Backup.IsOfStackMoment ? "stack" : "separate"),
                 new("SIZE", (file, _) => ByteSizeFormatter.Format(file.Bytes)),
                 new("ADDED", (file, _) =>
                     ByteSizeFormatter.Format(file.Backup?.Snapshots.Sum(s => s.AddedBytes) ?? file.Bytes)

@@ -17,6 +17,7 @@ internal static class BackupEventType
     public const string Removed = "backup.removed";
     public const string Requested = "backup.requested";
     public const string RestoreStarted = "backup.restore_started";
+    public const string Separate = "backup.separate";
     public const string ShrinkAccepted = "backup.shrink_accepted";
     public const string Shrunk = "backup.shrunk";
     public const string Succeeded = "backup.succeeded";

@@ -21,6 +21,7 @@ internal static class BackupItemMapper
             status.Locations
         )
         {
+            Stack = plan.Service?.Stack,
             LastSuccessAt = status.LastSuccessAt,
             LastDownloadAt = status.LastDownloadAt,
             NextAt = plan.GetDueTime(now),

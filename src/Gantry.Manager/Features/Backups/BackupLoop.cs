@@ -34,6 +34,7 @@ internal sealed partial class BackupLoop(
             .SelectMany(handler => handler.FindPlans(state), (handler, plan) => (handler, plan))
             .OrderBy(pair => pair.plan.Status.LastAttemptAt ?? default)
             .ToList();
+        var together = await EnqueueStacksAsync(state, plans, now, ct);
         var active = state.GetAll<NodeOperation>().Where(operation => operation.IsActive).ToList();
         foreach (var (handler, plan) in plans.ExceptBy(active.Select(o => o.Subject), pair => pair.plan.Subject))
         {
@@ -44,7 +45,7 @@ internal sealed partial class BackupLoop(
             // Files are named by the second, and one of the previous backup must not pass for this one.
             else if ((now - plan.Status.LastAttemptAt)?.Duration() < MinInterval)
                 wait = TimeSpan.Zero;
-            else if (plan.GetDueTime(now) is not null)
+            else if (plan.GetDueTime(now) is not null && !together.Contains(plan.Name))
                 await Store.UpdateAsync(tx => TryEnqueue(tx, handler, plan, now), ct);
         }
 
@@ -59,20 +60,54 @@ internal sealed partial class BackupLoop(
 
     // Maintenance locks its repository. The two backups of a service would end each other's pause.
     private static bool MustWait(Snapshot state, BackupPlanHandler handler, BackupPlan plan) =>
-        state.GetAll<NodeOperation>().Count(o => o.IsActive && o.Type == handler.Type) >= handler.MaxConcurrency
+        state.GetAll<NodeOperation>().Where(o => o.IsActive && o.Type == handler.Type).DistinctBy(o => o.Batch).Count() >= handler.MaxConcurrency
         || state
             .FindRepositoryUsers(plan.Stack)
             .Any(other =>
                 handler.Type == NodeOperationType.MaintainRepository
                 || other.Type is NodeOperationType.MaintainRepository or NodeOperationType.RestoreVolumes
+                || (other.Type, handler.Type) is (NodeOperationType.SnapshotStack, NodeOperationType.BackUpVolumes)
                 || other.Subject == plan.Subject + BackupStatus.FilesSuffix
                 || plan.Subject == other.Subject + BackupStatus.FilesSuffix
             );
 
+    /// <returns>The names of the plans that start only together with others.</returns>
+    private async Task<HashSet<string>> EnqueueStacksAsync(Snapshot state, List<(BackupPlanHandler Handler, BackupPlan Plan)> plans, DateTimeOffset now, CancellationToken ct)
+    {
+        var backups = plans.FindAll(pair => pair.Handler.Type == NodeOperationType.BackUpVolumes);
+        var stacks = StackBackupRules.FindDue(state, backups.Select(pair => pair.Plan), now).ToList();
+        foreach (var stack in stacks.Where(stack => stack.TrueForAll(plan => !plan.Status.IsRunning && !((now - plan.Status.LastAttemptAt)?.Duration() < MinInterval))))
+            await Store.UpdateAsync(tx => TryEnqueueStack(tx, backups[0].Handler, stack, now), ct);
+        return [.. stacks.SelectMany(stack => stack).Select(plan => plan.Name)];
+    }
+
+    private void TryEnqueueStack(Transaction tx, BackupPlanHandler handler, List<BackupPlan> plans, DateTimeOffset now)
+    {
+        var stack = plans[0].Stack;
+        if (MustWait(tx.State, handler, plans[0]) || tx.State.FindRepositoryUsers(stack).Any(o => o.Type == handler.Type))
+            return;
+        var (batch, subject, timeout) = (CreateBatch(tx), $"snapshot/{stack}", StackSnapshotHandler.GetTimeout(plans));
+        tx.State.GetLatestBatch(subject).ForEach(tx.Remove);
+        batch.Add(NodeOperationType.SnapshotStack, subject, node: null, plans.Aggregate(timeout, (sum, plan) => sum + plan.Timeout), operation => operation with { RepositoryStack = stack });
+
+        // Each waits for those before it. What does not fit in one commit gets the next snapshot.
+        foreach (var plan in plans.TakeWhile(_ => !tx.IsFull))
+        {
+            timeout += plan.Timeout;
+            Enqueue(tx, batch, handler, plan with { Timeout = timeout }, now);
+        }
+    }
+
+    private NodeOperationBatch CreateBatch(Transaction tx) => new(new ChangeContext(tx, Actor.Manager, clock.GetUtcNow(), ids));
+
     private void TryEnqueue(Transaction tx, BackupPlanHandler handler, BackupPlan plan, DateTimeOffset now)
     {
-        if (MustWait(tx.State, handler, plan))
-            return;
+        if (!MustWait(tx.State, handler, plan))
+            Enqueue(tx, CreateBatch(tx), handler, plan, now);
+    }
+
+    private static void Enqueue(Transaction tx, NodeOperationBatch batch, BackupPlanHandler handler, BackupPlan plan, DateTimeOffset now)
+    {
         tx.Put(
             tx.State.GetBackupStatus(plan.Name) with
             {
@@ -85,7 +120,7 @@ internal sealed partial class BackupLoop(
             }
         );
         var previous = tx.State.GetLatestBatch(plan.Subject);
-        new NodeOperationBatch(new ChangeContext(tx, Actor.Manager, clock.GetUtcNow(), ids)).Add(
+        batch.Add(
             handler.Type,
             plan.Subject,
             node: null,

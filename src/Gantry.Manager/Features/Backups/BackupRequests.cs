@@ -13,16 +13,16 @@ internal static class BackupRequests
     {
         var used = BackupPlan.FindAll(tx.State).Select(plan => plan.Name).ToHashSet();
         var all = BackupPlan.FindForServices(tx.State, includesUnused: true).Prepend(BackupPlan.CreateForCluster(tx.State)).ToList();
-        var plans = all.FindAll(plan => plan.Name == name || (plan.Service?.FullName == name && (used.Contains(plan.Name) || ReplacesDump(plan))));
+        var named = all.FindAll(plan => HasName(plan, name, used));
+        var plans = named is [] ? all.FindAll(plan => plan.Service?.Stack == name) : named;
         if (plans is [])
             throw CreateNotFound(name);
         if (!plans.TrueForAll(plan => HasNothingToSave(tx.State, plan)))
             plans.RemoveAll(plan => HasNothingToSave(tx.State, plan));
-        foreach (var plan in plans)
+        foreach (var status in plans.Select(plan => plan.Status))
         {
-            if (!used.Contains(plan.Name))
-                tx.Put(plan.Status with { IsOnDemand = true });
-            tx.RequestRun(plan.Name, pins);
+            tx.Put(status with { IsOnDemand = status.IsOnDemand || !used.Contains(status.Name), StackRequest = named is [] ? status.Requests + 1 : status.StackRequest });
+            tx.RequestRun(status.Name, pins);
         }
 
         return plans.ConvertAll(plan => plan.Name);
@@ -36,6 +36,9 @@ internal static class BackupRequests
         tx.RequestRun(BackupStatus.DrillPrefix + name);
         return [name];
     }
+
+    private static bool HasName(BackupPlan plan, string name, HashSet<string> used) =>
+        plan.Name == name || (plan.Service?.FullName == name && (used.Contains(plan.Name) || ReplacesDump(plan)));
 
     // A stopped service cannot make its dump.
     private static bool ReplacesDump(BackupPlan plan) =>

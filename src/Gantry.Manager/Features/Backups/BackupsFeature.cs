@@ -29,6 +29,7 @@ internal static class BackupsFeature
             .AddBackupPlan<DrillHandler>()
             .AddBackupPlan<RepositoryMaintenanceHandler>()
             .AddSingleton<INodeOperationHandler, RestoreHandler>()
+            .AddSingleton<INodeOperationHandler, StackSnapshotHandler>()
             .AddSingleton<LeaderLoop, BackupLoop>()
             .AddSingleton<LeaderLoop, DrillCleanupLoop>()
             .AddSingleton<LeaderLoop, RestoredCatalogLoop>()

@@ -1,3 +1,4 @@
+using Gantry.Model.Tasks;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Backup;
 using Gantry.Manager.Changes;
@@ -27,6 +28,14 @@ internal sealed class VolumeBackupHandler(
 
     public override int MaxConcurrency => 4;
 
+    /// <summary>Runs the policy's command, unless the service is stopped.</summary>
+    public static async Task RunCommandAsync(NodeClient client, VolumeBackupPolicy policy, ServiceTask? task, CancellationToken ct)
+    {
+        // Standard output is dropped: it may be the dump itself, which must not end up in an event.
+        if (policy.Command is { } before && task is not null && await TaskCommandRunner.RunAsync(client, task, before, Stream.Null, ct) is { } failure)
+            throw new BackupException($"The backup command failed in {task.Name}: {failure}");
+    }
+
     public override IEnumerable<BackupPlan> FindPlans(Snapshot state) => BackupPlan.FindForServices(state);
 
     protected override async Task<PlanResult> RunAsync(
@@ -37,6 +46,7 @@ internal sealed class VolumeBackupHandler(
     )
     {
         var (service, policy) = (plan.Service!, plan.Policy!);
+        await attempt.WaitUntilAsync(state => StackBackupRules.CanStart(state, attempt.Operation), ct);
         using var repository = await repositories.OpenCurrentAsync(service.Stack, ct);
         await catalog.SyncAsync(repository, idle: plan.Name, ct);
         await repository.RemoveStaleLocksAsync(Wall.GetUtcNow(), ct);
@@ -63,14 +73,16 @@ internal sealed class VolumeBackupHandler(
         if (VolumeBackupSource.FindProblem(service, sources) is { } problem)
             throw new BackupException(problem);
         var message = $"Backed up {plan.Name} to {repository.Record.Location} as {string.Join(", ", backups)}.";
-        return new(backups, (BackupEventType.Succeeded, message), DescribeGaps(plan, sources));
+        var separate = StackBackupRules.DescribeSeparate(attempt.State, attempt.Operation, plan, backups);
+        return new(backups, (BackupEventType.Succeeded, message), DescribeGaps(plan, sources, separate));
     }
 
-    private static string? DescribeGaps(BackupPlan plan, List<VolumeBackupSource> sources)
+    private static string? DescribeGaps(BackupPlan plan, List<VolumeBackupSource> sources, string? separate)
     {
         var lacksDump = plan.Policy!.Dump is not null && !sources.Exists(source => source.IsDump);
         string?[] gaps =
         [
+            separate,
             MountCoverage.DescribeHostFolders(plan.Service!),
             lacksDump ? $"The last backup of {plan.Name} has no dump, because the service was stopped." : null,
         ];
@@ -113,13 +125,11 @@ internal sealed class VolumeBackupHandler(
             Lineages = state.GetLineages(sources.SelectMany(source => source.GetOrigins(state)), node),
         };
 
-        // Standard output is dropped: it may be the dump itself, which must not end up in an event.
-        if (
-            policy.Command is { } before
-            && task is not null
-            && await TaskCommandRunner.RunAsync(nodeClient, task, before, Stream.Null, ct) is { } failure
-        )
-            throw new BackupException($"The backup command failed in {task.Name}: {failure}");
+        var snapshot = StackBackupRules.FindHeld(state, attempt.Operation, sources);
+        if (snapshot is null)
+            await RunCommandAsync(nodeClient, policy, task, ct);
+        else
+            backup = backup with { CreatedAt = snapshot.TakenAt, IsOfStackMoment = true };
 
         var warning = await gateway.CallAsync(
             attempt,
@@ -138,7 +148,7 @@ internal sealed class VolumeBackupHandler(
                 sources.Find(source => source.IsDump) is { } dump
                     ? new DumpCommand(dump.Volume, task!.Observed.ContainerId!, policy.Dump!)
                     : null
-            ),
+            ) { Snapshot = backup.IsOfStackMoment ? attempt.Operation.Batch : null },
             ct
         );
         await catalog.CommitAsync(repository, backup, sources.Select(source => source.Volume), policy, ct);

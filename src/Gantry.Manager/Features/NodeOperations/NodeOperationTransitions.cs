@@ -128,6 +128,7 @@ internal static class NodeOperationTransitions
                 NodeOperationType.Import
                 or NodeOperationType.Upgrade
                 or NodeOperationType.MoveVolume
+                or NodeOperationType.SnapshotStack
                 or NodeOperationType.FailOverVolume
             );
 

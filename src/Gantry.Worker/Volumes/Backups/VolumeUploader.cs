@@ -13,13 +13,17 @@ internal sealed class VolumeUploader(
     TaskRunnerContext context,
     NodeCommand.BackUpVolumes command,
     ResticClient restic,
+    HeldSnapshots snapshots,
     TimeProvider time
 )
 {
     private ContainerPauser Pauser => context.VolumeContents.Pauser;
 
+    /// <summary>A snapshot holds the locks of its volumes itself.</summary>
+    private IReadOnlyList<string> LockedNames => command.Snapshot is null ? command.Names : [];
+
     /// <returns>A warning about the pause; null if there is none.</returns>
-    public Task<string?> RunAsync(CancellationToken ct) => context.Volumes.Transfers.RunAsync(command.Names, async () =>
+    public Task<string?> RunAsync(CancellationToken ct) => context.Volumes.Transfers.RunAsync(LockedNames, async () =>
         {
             if (command.Dump is { } dump)
             {
@@ -29,6 +33,13 @@ internal sealed class VolumeUploader(
             }
 
             var found = await Task.WhenAll(command.Names.Select(name => context.Volumes.GetCurrentAsync(name, ct)));
+            if (command.Snapshot is { } id)
+            {
+                foreach (var volume in found)
+                    await snapshots.ReadAsync(id, volume.Name, (copy, parent) => UploadCopyAsync(volume, copy, parent, ct));
+                return null;
+            }
+
             return found is [] ? null
                 : found.All(volume => VolumeFolder.Find(volume) is { HasPlainData: true })
                     ? await SavePlainAsync(found, ct)
@@ -43,7 +54,7 @@ internal sealed class VolumeUploader(
         if (await copies.TryCreateAsync(found, command.MaxPause, ct) is not { } obstacle)
         {
             foreach (var (volume, copy) in found.Zip(copies.Snapshots))
-                await UploadCopyAsync(volume, copy, ct);
+                await UploadCopyAsync(volume, copy, command.Parents.GetValueOrDefault(volume.Name), ct);
             return null;
         }
 
@@ -55,21 +66,21 @@ internal sealed class VolumeUploader(
         return $"The containers were paused while the last changes were uploaded. {obstacle}";
     }
 
-    private async Task UploadCopyAsync(VolumeDetails volume, VolumeSnapshot copy, CancellationToken ct)
+    private async Task UploadCopyAsync(VolumeDetails volume, VolumeSnapshot copy, string? parent, CancellationToken ct)
     {
         var (folder, files) = (VolumeFolder.GetPlain(volume).ParentPath, copy.ListFiles());
         // Whatever makes this upload fail, the next one does not depend on the last backup.
         BackupIndex.Delete(folder);
         var snapshot = files.Exists(file => file.IsOmitted)
-            ? await UploadChangesAsync(volume.Name, copy, files, ct)
+            ? await UploadChangesAsync(volume.Name, copy, parent!, files, ct)
             : await UploadAsync(restic, volume.Name, SnapshotTag.Volume, new Source(copy.Path), ct);
         BackupIndex.Write(folder, snapshot, files);
     }
 
     /// <summary>Saves a copy that lacks the content of unchanged files. See decision 0073.</summary>
-    private async Task<string> UploadChangesAsync(string name, VolumeSnapshot copy, List<IndexedFile> files, CancellationToken ct)
+    private async Task<string> UploadChangesAsync(string name, VolumeSnapshot copy, string parent, List<IndexedFile> files, CancellationToken ct)
     {
-        var source = new Source(copy.Path, Parent: command.Parents[name], TrustsModifiedTime: true);
+        var source = new Source(copy.Path, Parent: parent, TrustsModifiedTime: true);
         if (files.Where(copy.Saved.MayHideChange).Select(file => file.Version.Inode).ToHashSet() is { Count: > 0 } inodes)
         {
             // restic reads them only if their mtime differs from that in the parent.
@@ -80,7 +91,7 @@ internal sealed class VolumeUploader(
         }
 
         var snapshot = await UploadAsync(restic, name, SnapshotTag.Volume, source, ct);
-        var changed = (await restic.ListChangesAsync(command.Parents[name], snapshot, ct)).Select(FileEntry.ToRawName).ToHashSet();
+        var changed = (await restic.ListChangesAsync(parent, snapshot, ct)).Select(FileEntry.ToRawName).ToHashSet();
         return files.Find(file => file.IsOmitted && changed.Contains($"/{ResticClient.DataFolder}/{file.Path}")) is { } zeroed
             ? throw new InvalidDataException($"The last backup of volume {name} lacks its unchanged file /{zeroed.Path}. Run the backup again: it then reads all files.")
             : snapshot;

@@ -42,6 +42,7 @@ internal sealed class BackupCatalog(
             .. backup.Image is null
                 ? []
                 : (string[])[$"--tag={SnapshotTag.Image}={backup.Image},{SnapshotTag.Revision}={backup.Revision}"],
+            .. backup.IsOfStackMoment ? [$"--tag={SnapshotTag.StackMoment}=true"] : (string[])[],
         ];
 
     /// <summary>Takes a backup off the list, so that it no longer counts as the last good one.</summary>
@@ -282,6 +283,7 @@ internal sealed class BackupCatalog(
             Revision = int.TryParse(parts[0].FindTag(SnapshotTag.Revision), out var revision) ? revision : 0,
             Lineages = SnapshotTag.ParseLineages(parts[0].FindTag(SnapshotTag.Lineages)),
             IsPerNode = parts[0].FindTag(SnapshotTag.PerNode) is not null,
+            IsOfStackMoment = parts[0].FindTag(SnapshotTag.StackMoment) is not null,
         };
 
     private static BackupSnapshot ToSnapshot(ResticSnapshot snapshot)

@@ -61,6 +61,7 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
             throw ApiProblemFactory.CreateRefused(
                 $"Several nodes had data of their own in volume {twice}. Restore their backups one by one, by ID and with --node."
             );
+        warnings.AddRange(DescribeMoments(selections));
         if (state.FindStack(request.Target) is not null)
             warnings.AddRange(DescribeOmitted(state, request.Target, selections));
 
@@ -199,6 +200,14 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
             yield return $"{dump.Service} has a newer dump, from {dump.CreatedAt:u}. To read it: gantry backup cat {dump.Id}";
         if (service is not null && service.Revision != backup.Revision)
             yield return $"The data is from revision {backup.Revision} of {backup.Service}, with image {backup.Image}. The service is now at revision {service.Revision}.";
+    }
+
+    private static IEnumerable<string> DescribeMoments(List<BackupSelection> selections)
+    {
+        var backups = selections.ConvertAll(selection => selection.Backup);
+        var (first, last) = (backups.Min(backup => backup.CreatedAt), backups.Max(backup => backup.CreatedAt));
+        if (backups.Count > 1 && (first != last || backups.Exists(backup => !backup.IsOfStackMoment)))
+            yield return $"These backups were saved separately, between {first:u} and {last:u}, so their data may not match. 'gantry backup ls' marks those of one moment; choose one with --at.";
     }
 
     private static IEnumerable<string> DescribeOmitted(
