@@ -52,11 +52,12 @@ internal static class VolumeItemMapper
             .OrderBy(user => user.FullName, StringComparer.Ordinal)
             .ToLookup(user => user.Volume, user => user.FullName);
 
-    /// <summary>Returns when each volume was backed up, and when each service was dumped.</summary>
+    /// <summary>Returns when each volume was backed up, and when each service was dumped. Other lineages do not count.</summary>
     private static ILookup<(string Name, bool IsDump), DateTimeOffset?> GetBackupTimes(Snapshot state) =>
         state
             .GetAll<VolumeBackup>()
             .SelectMany(backup => backup.Snapshots, (backup, snapshot) => (backup, snapshot))
+            .Where(pair => !state.IsOtherLineage(pair.backup, pair.snapshot))
             .ToLookup(
                 pair => (pair.snapshot.IsDump ? pair.backup.Service : pair.snapshot.Volume, pair.snapshot.IsDump),
                 pair => (DateTimeOffset?)pair.backup.CreatedAt

@@ -28,6 +28,11 @@ public sealed class BackupCoverageTests
         Assert.Equal(["shop_db", "shop_db:files"], (await shop.ListBackupsAsync()).Select(backup => backup.Service));
         Assert.Equal("first", await shop.RunAsync("backup cat shop_log order"));
         Assert.Empty(await shop.Cluster.ListConditionsAsync());
+
+        await shop.RunAsync("backup restore shop_log --yes");
+        await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
+        var saved = (await shop.Cluster.ListAsync<VolumeItem>("volume ls")).Where(volume => volume.BackedUpAt is not null);
+        Assert.Equal("shop_data", Assert.Single(saved).Name);
     }
 
     [Theory]
