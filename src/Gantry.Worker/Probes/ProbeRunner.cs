@@ -29,11 +29,18 @@ internal sealed class ProbeRunner(IEngine engine, TimeProvider time) : IDisposab
     /// Waits until a new container listens on a port. A check that comes before the program can break
     /// it: RabbitMQ's creates the cookie file as root.
     /// </summary>
-    public async Task WaitForStartAsync(ObservedTaskContainer container, CancellationToken ct)
+    /// <param name="interval">
+    /// Ends the wait. The engine would check by then, but each pause restarts its timer, so it may never do so.
+    /// </param>
+    public async Task WaitForStartAsync(ObservedTaskContainer container, TimeSpan? interval, CancellationToken ct)
     {
         var start = time.GetTimestamp();
         while (!IsListening(container.Pid) || (container.SharesNetwork && time.GetElapsedTime(start) < StartInterval))
+        {
+            if (time.GetElapsedTime(start) >= interval)
+                return;
             await Task.Delay(ListenPollInterval, time, ct);
+        }
     }
 
     /// <param name="address">The container's address in its service's network; null while it has none.</param>

@@ -96,7 +96,7 @@ internal sealed class TaskProbeMonitor(ProbeRunner probeRunner, TimeProvider tim
         async Task RunProbeLoopAsync(HealthProbe probe, int index, CancellationToken token)
         {
             if (IsAheadOfEngine && _result?.Health == TaskHealth.Starting)
-                await probeRunner.WaitForStartAsync(container, token);
+                await probeRunner.WaitForStartAsync(container, probe.Interval, token);
             while (!token.IsCancellationRequested)
             {
                 var pauses = Volatile.Read(ref _pauses);

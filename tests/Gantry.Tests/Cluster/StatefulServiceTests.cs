@@ -155,6 +155,18 @@ public sealed class StatefulServiceTests
     }
 
     [Fact]
+    public async Task A_task_without_a_port_becomes_healthy_although_the_engine_never_checks_it()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        cluster.AddImage("db", _ => new SimulatedImage { HealthyAfter = TimeSpan.FromDays(1) });
+        cluster["one"].Kernel.AreContainersListening = false;
+
+        await cluster.DeployAsync("shop", Compose("db", "healthcheck: {test: ping, interval: 5s}"), "--timeout 30s");
+
+        Assert.Single(cluster.RunningContainers());
+    }
+
+    [Fact]
     public async Task An_early_health_check_waits_for_a_listening_port()
     {
         await using var cluster = await TestCluster.StartAsync();
