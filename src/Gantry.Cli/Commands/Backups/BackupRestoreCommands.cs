@@ -30,7 +30,7 @@ internal static class BackupRestoreCommands
         );
         var path = TextOption.Create(
             "--path",
-            "Restore only this file or folder of a volume. Its services keep running",
+            "Restore only this file or folder of a volume. Its services restart only if it exists there",
             "PATH"
         );
         var node = shared.CreateNodeFilter("Node to restore to (default: the one with the current data)");

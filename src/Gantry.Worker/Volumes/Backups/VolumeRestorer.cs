@@ -64,6 +64,12 @@ internal sealed class VolumeRestorer(
             name
         );
 
+    private static bool Contains(FolderHandle folder, string[] names)
+    {
+        using var inner = names.Length > 1 ? folder.OpenFolder(names[0]) : null;
+        return inner is null ? folder.FindStatus(names[0]) is not null : Contains(inner, names[1..]);
+    }
+
     /// <returns>The folder with the files, which are on the disk.</returns>
     private async Task<string> DownloadAsync(string snapshot, string folder, CancellationToken ct)
     {
@@ -135,14 +141,35 @@ internal sealed class VolumeRestorer(
         return StaleCopyPreserver.Describe(volume.Name, aside);
     }
 
-    // Containers go on using the volume, so no path in it can be trusted.
+    // Containers may go on using the volume, so no path in it can be trusted.
     private async Task InstallEntryAsync(VolumeSpec spec, string restored, string path, CancellationToken ct)
     {
-        var volume = VolumeFolder.GetPlain(await _volumes.GetCurrentAsync(spec.Name, ct));
+        // An attempt that was killed while the tasks stopped has left its mark.
+        if (
+            await _volumes.FindAsync(spec.Name, ct) is { } found
+            && VolumeFolder.Find(found)?.ReadMarker() is { State: VolumeCopyState.Incomplete } marker
+            && marker.Generation == spec.Home?.Generation
+        )
+            _volumes.Markers.Write(found, _ => marker with { State = VolumeCopyState.Current });
+
+        var details = await _volumes.GetCurrentAsync(spec.Name, ct);
+        var names = Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(path)).Split('/');
         using var from = FolderHandle.Open(restored);
-        using var to = volume.OpenData();
-        await InstallBelowAsync(from, to, Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(path)).Split('/'));
-        to.FlushFileSystem();
+        using var to = VolumeFolder.GetPlain(details).OpenData();
+
+        // A program that has the old file open or mounted would go on writing to that one.
+        var release = Contains(to, names)
+            ? await new VolumeRestoreGuard(_volumes, time).StopTasksAsync([details], ct)
+            : null;
+        try
+        {
+            await InstallBelowAsync(from, to, names);
+            to.FlushFileSystem();
+        }
+        finally
+        {
+            release?.Invoke();
+        }
 
         async Task InstallBelowAsync(FolderHandle source, FolderHandle target, string[] names)
         {

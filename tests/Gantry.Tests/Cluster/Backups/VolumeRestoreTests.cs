@@ -38,7 +38,7 @@ public sealed class VolumeRestoreTests
     }
 
     [Fact]
-    public async Task One_file_or_another_name_leaves_the_service_running()
+    public async Task One_file_stops_the_service_only_if_it_replaces_one_and_another_name_never()
     {
         await using var shop = await Shop.StartAsync(Policy, nodes: 1);
         var path = shop.Home.GetVolumePath("shop_data", "a/[b]*");
@@ -47,8 +47,14 @@ public sealed class VolumeRestoreTests
         await shop.BackUpAsync();
         await File.WriteAllTextAsync(path, "new", TestContext.Current.CancellationToken);
         shop.Write("second");
-        var containers = shop.Cluster.ListContainerIds();
+        List<string> seen = [];
+        shop.Cluster.StartedOrEnded += container => seen.Add($"{container.IsRunning} {File.ReadAllText(path)}");
 
+        await shop.RunAsync("backup restore shop_data --path a/[b]* --yes");
+        await shop.Cluster.AdvanceUntilAsync(() => shop.Cluster.RunningContainers().Count == 1);
+        Assert.Equal(["False new", "True old"], seen);
+        var containers = shop.Cluster.ListContainerIds();
+        File.Delete(path);
         await shop.RunAsync("backup restore shop_data --path a/[b]* --yes");
         await shop.RunAsync("backup restore shop --as copy");
 

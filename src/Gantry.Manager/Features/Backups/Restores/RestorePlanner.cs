@@ -52,6 +52,10 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
             warnings.AddRange(selection.Snapshots.SelectMany(snapshot => FindHistoryWarnings(state, backup, snapshot)));
             if (request is { As: null, Path: null })
                 warnings.AddRange(FindReplacementWarnings(state, selection));
+            if (request.As is null)
+                warnings.AddRange(
+                    request.Path is { } path ? [DescribeRestart(path)] : FindReplacementWarnings(state, selection)
+                );
         }
 
         if (
@@ -186,6 +190,8 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
         if (earlier.Find(other => other.PrecedesShrink) is { } larger && BackupRetention.DescribeShrink(larger, backup) is { } shrink)
             yield return $"{shrink} To use the larger one: gantry backup restore {larger.Id}";
     }
+    private static string DescribeRestart(string path) =>
+        $"If /{path} exists, the tasks that use the volume are stopped while it is replaced. Otherwise they keep running: restart a program that still has the deleted file open.";
 
     private static IEnumerable<string> FindReplacementWarnings(Snapshot state, BackupSelection selection)
     {
