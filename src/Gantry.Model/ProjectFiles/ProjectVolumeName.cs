@@ -27,6 +27,15 @@ public sealed partial record ProjectVolumeName(string Stack, string Key, int Num
             )
             : null;
 
+    /// <summary>
+    /// Whether a volume has the data of a relative mount, or is a standby or kept copy of it. Compose never deletes such a
+    /// folder, so only a command that names the volume does.
+    /// </summary>
+    public static bool HoldsFolder(string volume) => NameRegex().IsMatch(volume);
+
+    public static string DescribeKept(IEnumerable<string> volumes) =>
+        $"The data of relative mounts is kept. To delete it: gantry volume rm {string.Join(' ', volumes.Order(StringComparer.Ordinal))}";
+
     /// <summary>Whether it holds a path below this folder of the project.</summary>
     public bool IsBelow(string folder) =>
         Key.StartsWith($"{GetKey(folder)}.", StringComparison.Ordinal)

@@ -81,7 +81,9 @@ public sealed class WellKnownStacksTests(LabHost host) : IClassFixture<LabHost>
         Assert.All(["containers", "networks", "rules", "mounts", "lists", "records"], kind =>
             Assert.NotEqual(before[kind], during[kind])
         );
-        (await RunGantryAsync("stack", "rm", stack.Name, "--volumes", "--yes")).ExpectSuccess();
+        var removal = (await RunGantryAsync("stack", "rm", stack.Name, "--volumes", "--yes")).ExpectSuccess();
+        if (removal.Errors.Split("gantry volume rm ") is [_, var kept])
+            (await RunGantryAsync(["volume", "rm", "--yes", .. kept.Split('\n')[0].Split(' ')])).ExpectSuccess();
         await Eventually.HoldsAsync(
             async _ => DescribeChanges(before, await GetTracesAsync()).Length == 0,
             Eventually.WaitTimeout,

@@ -127,6 +127,25 @@ public sealed class ProjectVolumeTests
     }
 
     [Fact]
+    public async Task Only_a_command_that_names_its_volume_deletes_the_data_of_a_folder()
+    {
+        const string Removal = "volume rm shop_project-files.data";
+        await using var cluster = await StartAsync(Compose(Folder));
+        GetDatabase(cluster).WriteFile(Rows, "orders");
+
+        var plan = await cluster.RunAsync("stack rm shop --volumes --dry-run");
+        var removed = await cluster.RunAsync("stack rm shop --volumes --yes");
+        var pruned = await cluster.RunAsync("volume prune --yes");
+        await cluster.DeployAsync("shop", Compose(Folder));
+
+        Assert.Equal("orders", GetDatabase(cluster).ReadFile(Rows));
+        Assert.DoesNotContain("is deleted", plan.Out, StringComparison.Ordinal);
+        Assert.All([removed, pruned], result => Assert.Contains(Removal, result.Error, StringComparison.Ordinal));
+        await cluster.RunAsync("stack rm shop --yes");
+        await cluster.RunAsync($"{Removal} --yes");
+    }
+
+    [Fact]
     public async Task An_added_ro_gives_a_volume_up_only_if_its_node_says_that_it_has_no_data()
     {
         await using var cluster = await StartAsync(

@@ -3,6 +3,7 @@ using Gantry.Cli.Commands.Provisioning;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Provisioning;
 using Gantry.Model.Volumes;
 
@@ -57,7 +58,10 @@ internal static class VolumeRemovalCommands
 
     public static Command CreatePrune(SharedArguments shared)
     {
-        var command = new Command("prune", "Remove all unused volumes of stacks that no longer exist, and their data");
+        var command = new Command(
+            "prune",
+            "Remove all unused volumes of stacks that no longer exist, and their data, except those of relative mounts"
+        );
         return command
             .With(shared.Common.Yes, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
@@ -68,10 +72,15 @@ internal static class VolumeRemovalCommands
                     .ToHashSet();
                 var list = await context.Api.CallAsync(VolumeApi.List, ct);
                 var unused = list.Items.Where(v => v.Kept && !used.Contains(v.Name)).ToList();
+                var folders = unused.Select(v => v.Name).Where(ProjectVolumeName.HoldsFolder).ToList();
+                if (unused.RemoveAll(v => folders.Contains(v.Name)) > 0)
+                    context.Printer.WriteNote(ProjectVolumeName.DescribeKept(folders));
                 if (unused.Count > 0)
                     return await RemoveAllAsync(context, unused, node: null, ct);
                 context.Printer.WriteNote(
-                    "Nothing to remove: every volume belongs to a stack or is used by a container."
+                    folders.Count > 0
+                        ? "Nothing else to remove."
+                        : "Nothing to remove: every volume belongs to a stack or is used by a container."
                 );
                 return ExitCode.Ok;
             });

@@ -1,4 +1,5 @@
 using Gantry.Manager.Changes;
+using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Manager.Features.Stacks;
 
@@ -27,6 +28,15 @@ internal sealed class RemoveStackOperation(ControlOperationExecutor executor)
         if (stack.IsRemoved && (!volumes || stack.RemovesVolumes))
             return context.ReportUnchanged(name, service: null, $"Stack '{name}' is already being removed.");
 
-        return context.RemoveStack(stack, volumes);
+        var kept = context
+            .Tx.State.GetVolumes(name)
+            .Where(volume => volume.Nodes.Count > 0)
+            .Select(volume => volume.Name)
+            .Where(ProjectVolumeName.HoldsFolder)
+            .ToList();
+        return context.RemoveStack(stack, volumes) with
+        {
+            Warnings = volumes && kept.Count > 0 ? [ProjectVolumeName.DescribeKept(kept)] : [],
+        };
     }
 }

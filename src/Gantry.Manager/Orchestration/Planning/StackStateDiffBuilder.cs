@@ -6,6 +6,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
@@ -189,8 +190,8 @@ internal static class StackStateDiffBuilder
             v => v.Name,
             v => v.External,
             IsSameVolume,
-            _ =>
-                removesVolumes
+            name =>
+                removesVolumes && !ProjectVolumeName.HoldsFolder(name)
                     ? (PlannedChangeType.Remove, "its data is deleted")
                     : (PlannedChangeType.None, "kept with its data")
         );

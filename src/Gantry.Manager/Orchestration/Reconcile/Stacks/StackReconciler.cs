@@ -5,6 +5,7 @@ using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Registries;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
@@ -327,6 +328,7 @@ internal static class StackReconciler
         )
             tx.Put(network with { IsRemoved = true });
         ForgetUnusedNetworks(tx);
+        KeepProjectVolumes(tx, stack);
         if (!RemoveVolumes(tx, stack) || tx.IsFull)
             return [];
         foreach (var revision in tx.State.GetRevisions(stack.Name).ToList())
@@ -343,6 +345,14 @@ internal static class StackReconciler
             }
         );
         return [];
+    }
+
+    // Without its record, a volume stays on its node, also if the stack is removed with its volumes.
+    private static void KeepProjectVolumes(Transaction tx, Stack stack)
+    {
+        var kept = tx.State.GetVolumes(stack.Name).Where(volume => ProjectVolumeName.HoldsFolder(volume.Name)).ToList();
+        foreach (var volume in kept.TakeWhile(_ => !tx.IsFull))
+            tx.Remove(volume);
     }
 
     /// <summary>
