@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Model.Api;
 
 namespace Gantry.Client;
 
@@ -20,6 +21,9 @@ public sealed class ApiException(
 
     /// <summary>The stable problem code; null if the response had none.</summary>
     public string? Code { get; init; }
+
+    /// <inheritdoc cref="ApiProblem.Dangers"/>
+    public IReadOnlyList<Danger> Dangers { get; init; } = [];
 
     public bool IsUnanswered => status == 0;
 

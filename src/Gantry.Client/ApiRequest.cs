@@ -76,6 +76,11 @@ public record ApiRequest<TResponse>(HttpMethod Method, string Path) : ApiRequest
     /// <summary>Asks what a change would do, without applying it.</summary>
     public ApiRequest<TResponse> AsDryRun(bool isDryRun = true) => WithQuery("dryRun", isDryRun);
 
+    /// <summary>Lets a change of a stack or a service go on in spite of these dangers.</summary>
+    /// <param name="names">The <see cref="Danger.Name"/> of each.</param>
+    public ApiRequest<TResponse> Accept(IReadOnlyList<string> names) =>
+        WithQuery(Danger.AcceptParameter, names.Count == 0 ? null : string.Join(',', names));
+
     /// <summary>Makes a change fail if the object exists already or, for false, if it does not exist yet.</summary>
     public ApiRequest<TResponse> Expect(bool isNew) => WithHeader(isNew ? "If-None-Match" : "If-Match", "*");
 

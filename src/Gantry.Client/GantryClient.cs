@@ -164,6 +164,7 @@ public class GantryClient(HttpClient http, TimeProvider time)
         )
         {
             Code = problem?.Code,
+            Dangers = problem?.Dangers ?? [],
         };
     }
 }

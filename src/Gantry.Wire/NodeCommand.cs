@@ -139,7 +139,7 @@ public abstract record NodeCommand
 
     /// <summary>Returns those of the volumes that the node has, and makes it report its volumes at once.</summary>
     /// <param name="Names">Names or name templates.</param>
-    public sealed record InspectVolumes(IReadOnlyList<string> Names, bool IsMeasured)
+    public sealed record InspectVolumes(IReadOnlyList<string> Names, bool IsMeasured, bool FindsDatabases = false)
         : NodeCommand<IReadOnlyList<VolumeDiskUsage>>
     {
         public override TimeSpan GetTimeout() => DiskTimeout;

@@ -60,6 +60,7 @@ internal static class CommandBuilderExtensions
             command.Add(shared.Common.Progress);
             command.Add(shared.Common.Quiet);
             command.Add(shared.Common.Output);
+            command.Add(shared.Common.Verbose);
             return command;
         }
 

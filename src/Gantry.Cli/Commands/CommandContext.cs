@@ -38,6 +38,8 @@ internal sealed class CommandContext(
 
     public bool IsDryRun => Get(Common.DryRun);
 
+    public IReadOnlyList<string> AcceptedDangers => GetAll(Common.Accept);
+
     /// <summary>Returns a context for the same command that talks to another server.</summary>
     public CommandContext WithTarget(ApiClientConfiguration other) => new(parseResult, shared, other);
 

@@ -17,7 +17,7 @@ internal static class ConfirmationPrompt
     )
     {
         if (preview is not null && context.Printer.IsTerminal)
-            StackChangePlanFormatter.Print(context.Printer, preview.Plan, preview.Warnings);
+            StackChangePlanFormatter.Print(context, preview);
         return ConfirmAsync(context.Printer, question, ct);
     }
 

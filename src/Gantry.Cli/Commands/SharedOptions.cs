@@ -78,6 +78,16 @@ internal sealed class SharedOptions(CompletionNameProvider names)
     public Option<bool> DryRun =>
         field ??= new("--dry-run") { Description = "Show what would change without changing anything" };
 
+    public Option<string[]> Accept =>
+        field ??= new("--accept")
+        {
+            Description = "Go on in spite of this danger to data, which a refusal has named; can be repeated",
+            HelpName = "DANGER",
+        };
+
+    public Option<bool> Verbose =>
+        field ??= new("--verbose") { Description = "List all warnings, instead of one of each kind" };
+
     public TimeoutOption Timeout => field ??= new("The operation", minutes: 10);
 
     public Option<string?> Progress =>

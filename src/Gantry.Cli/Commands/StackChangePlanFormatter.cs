@@ -41,7 +41,7 @@ internal static class StackChangePlanFormatter
                 );
                 break;
             case OutputFormat.Table table:
-                Print(context.Printer, response.Plan, response.Warnings, showsUnchanged: table.IsWide);
+                Print(context, response, showsUnchanged: table.IsWide);
                 break;
             default:
                 throw CliException.CreateUsageError(
@@ -51,20 +51,16 @@ internal static class StackChangePlanFormatter
         }
     }
 
-    public static void Print(
-        Printer printer,
-        StackChangePlan plan,
-        IReadOnlyList<string> warnings,
-        bool showsUnchanged = false
-    )
+    public static void Print(CommandContext context, StackChangeResponse response, bool showsUnchanged = false)
     {
+        var (printer, plan) = (context.Printer, response.Plan);
         var from = plan.FromRevision == 0 ? "new" : $"revision {plan.FromRevision}";
         printer.WriteLine($"Stack {plan.Stack} ({from})");
         foreach (var service in plan.Services.Where(s => showsUnchanged || s.Kind != PlannedChangeType.None))
             PrintService(printer, service);
         PrintResources(printer, "network", plan.Networks, showsUnchanged);
         PrintResources(printer, "volume", plan.Volumes, showsUnchanged);
-        foreach (var warning in warnings)
+        foreach (var warning in WarningSummary.Format(response.GetWarningGroups(), context.Get(context.Common.Verbose)))
             printer.WriteWarningLine(warning);
         printer.WriteLine(FormatSummary(plan));
     }

@@ -7,7 +7,12 @@ using Gantry.Model.Ids;
 namespace Gantry.Manager.Changes;
 
 /// <summary>Commits a change that a user requested and reports its effects; a dry run only reports them.</summary>
-internal sealed class ControlOperationExecutor(StateStore store, IdGenerator ids, TimeProvider time)
+internal sealed class ControlOperationExecutor(
+    StateStore store,
+    IdGenerator ids,
+    TimeProvider time,
+    VolumeContentReader readContents
+)
 {
     public ClusterRevision Revision => store.Current.Revision;
 
@@ -17,6 +22,21 @@ internal sealed class ControlOperationExecutor(StateStore store, IdGenerator ids
     /// Applies the change. It must be pure, because it may run several times, on the real transaction and on copies.
     /// </param>
     public async ValueTask<StackChangeReport> RunAsync(
+        Func<ChangeContext, StackChangeOutcome> apply,
+        RequestContext call,
+        CancellationToken ct
+    )
+    {
+        var report = await CommitAsync(Guard(new DangerGuard(call, contents: null)), call, ct);
+        return report.Outcome is StackChangeOutcome.NeedsInspection(var suspects)
+            ? await CommitAsync(Guard(new DangerGuard(call, await readContents(suspects, ct))), call, ct)
+            : report;
+
+        Func<ChangeContext, StackChangeOutcome> Guard(DangerGuard guard) =>
+            context => guard.Check(context, apply(context));
+    }
+
+    private async ValueTask<StackChangeReport> CommitAsync(
         Func<ChangeContext, StackChangeOutcome> apply,
         RequestContext call,
         CancellationToken ct

@@ -13,6 +13,12 @@ internal sealed record RequestContext(Caller Caller, bool IsDryRun = false)
     /// <summary>Whether no person sees the warnings, as after a push to a repository.</summary>
     public bool IsUnattended { get; init; }
 
+    /// <summary>The names of the dangers that the caller accepts.</summary>
+    public IReadOnlyList<string> AcceptedDangers { get; init; } = [];
+
+    /// <summary>The kinds of dangers that the caller accepts for any volume.</summary>
+    public IReadOnlyList<string> AcceptedKinds { get; init; } = [];
+
     /// <summary>Who the events name. It stays when <see cref="Caller"/> is replaced, to act with fewer rights.</summary>
     public Actor Actor { get; } = Caller.Actor;
 }

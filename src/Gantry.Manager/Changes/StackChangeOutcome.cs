@@ -1,3 +1,5 @@
+using Gantry.Manager.Orchestration.Dangers;
+using Gantry.Model.Api;
 using Gantry.Model.Ids;
 
 namespace Gantry.Manager.Changes;
@@ -13,8 +15,31 @@ internal abstract record StackChangeOutcome
     /// <summary>User settings that the change discards, and requests that have no effect; one sentence each.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
 
+    /// <summary>Those <see cref="Warnings"/> that have a kind, worst first.</summary>
+    public IReadOnlyList<WarningGroup> WarningGroups { get; private init; } = [];
+
+    /// <summary>The dangers that were not accepted. A dry run reports them with its plan.</summary>
+    public IReadOnlyList<Danger> Dangers { get; init; } = [];
+
+    public StackChangeOutcome WithWarnings(IReadOnlyList<WarningGroup> groups) =>
+        this with
+        {
+            Warnings = [.. Warnings, .. groups.SelectMany(group => group.Messages)],
+            WarningGroups = [.. WarningGroups, .. groups.Where(group => group.Messages.Count > 0)],
+        };
+
     /// <param name="Stack">The stack to show in the plan.</param>
-    public sealed record DeploymentStarted(string Stack, DeploymentId DeploymentId) : StackChangeOutcome;
+    public sealed record DeploymentStarted(string Stack, DeploymentId DeploymentId) : StackChangeOutcome
+    {
+        /// <summary>Dangers that only the request shows, and not the state that it leads to.</summary>
+        public IReadOnlyList<SuspectedDanger> Suspects { get; init; } = [];
+    }
+
+    /// <summary>The change has <see cref="Dangers"/>.</summary>
+    public sealed record Dangerous : StackChangeOutcome;
+
+    /// <summary>The executor must ask the nodes, and apply the change again.</summary>
+    public sealed record NeedsInspection(IReadOnlyList<SuspectedDanger> Suspects) : StackChangeOutcome;
 
     /// <summary>Nothing had to change.</summary>
     public sealed record Unchanged(string Stack, string? Reason = null) : StackChangeOutcome

@@ -28,4 +28,20 @@ internal sealed record StackChangeReport(StackChangeOutcome Outcome, bool IsDryR
                 StackChangeOutcome.Unchanged unchanged => unchanged.UnderWay,
                 _ => null,
             };
+
+    /// <summary>Returns all warnings by kind: dangers first, then the state of the stack, then the others in their order.</summary>
+    public List<WarningGroup> GroupWarnings() =>
+        [
+            .. Warnings
+                .Union(Outcome.Warnings)
+                .Except(Outcome.WarningGroups.SelectMany(group => group.Messages))
+                .Select(warning => new WarningGroup(WarningGroup.Status, [warning]))
+                .Concat(
+                    Outcome.WarningGroups.GroupBy(
+                        group => group.Kind,
+                        (kind, same) => new WarningGroup(kind, [.. same.SelectMany(group => group.Messages).Distinct()])
+                    )
+                )
+                .OrderByDescending(group => group.Kind == WarningGroup.Dangers),
+        ];
 }

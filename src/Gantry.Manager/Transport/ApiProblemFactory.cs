@@ -113,6 +113,8 @@ internal static class ApiProblemFactory
             )
         );
 
+    public static ApiProblemException CreateDangerous(IReadOnlyList<Danger> dangers) => new(Danger.ToProblem(dangers));
+
     public static ApiProblemException CreateInvalidCompose(IReadOnlyList<string> problems) =>
         new(
             new ApiProblem(

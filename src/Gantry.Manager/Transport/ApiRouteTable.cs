@@ -50,6 +50,11 @@ internal sealed class ApiRouteTable(
         ("If-None-Match", "Set to * to only create the object: returns 412 if it already exists."),
     ];
 
+    public static readonly (string, string) AcceptQuery = (
+        Danger.AcceptParameter,
+        "The names of the dangers to accept, separated by commas. A refusal with the code 'dangerous' lists them."
+    );
+
     private static readonly (string, string)[] ChangeQuery =
     [
         ("dryRun", "If true, returns what would change, without changing anything."),
@@ -312,7 +317,11 @@ internal sealed class ApiRouteTable(
     ) =>
         MapRawMutation(
             route,
-            new RouteMetadata(AccessLevel.Write, summary) { Query = query, Headers = [PreferHeader, .. headers] },
+            new RouteMetadata(AccessLevel.Write, summary)
+            {
+                Query = [.. query, AcceptQuery],
+                Headers = [PreferHeader, .. headers],
+            },
             async request =>
                 ChangeResponseMapper.ToResponse(WarnIfRestoring(await change(request)), request.WantsMinimum)
         );

@@ -33,6 +33,7 @@ internal static class ChangeResponseMapper
                 problems
             ),
             StackChangeOutcome.Rejected(var reason) => ApiProblemFactory.CreateRefused(reason),
+            StackChangeOutcome.Dangerous => ApiProblemFactory.CreateDangerous(refusal.Dangers),
             StackChangeOutcome.Forbidden(var reason) => ApiProblemFactory.CreateForbidden(reason),
             StackChangeOutcome.InvalidCompose(var problems) => ApiProblemFactory.CreateInvalidCompose(problems),
             _ => throw new UnreachableException($"Unexpected result of the change: {refusal}."),
@@ -41,11 +42,19 @@ internal static class ChangeResponseMapper
     private static ApiResponse ToSuccessResponse(StackChangeReport report, bool isMinimal)
     {
         var plan = report.Plan(isMinimal) ?? throw new UnreachableException("A successful change has no plan.");
-        var warnings = report.Warnings.Union(report.Outcome.Warnings);
-        List<string> notes = report.Outcome is StackChangeOutcome.Unchanged { Reason: { } reason }
-            ? [.. warnings, reason]
-            : [.. warnings];
-        var response = new StackChangeResponse(report.DeploymentId, report.Revision.ToString(), plan, notes);
+        var groups = report.GroupWarnings();
+        if (report.Outcome is StackChangeOutcome.Unchanged { Reason: { } reason })
+            groups.Add(new(WarningGroup.Status, [reason]));
+        var response = new StackChangeResponse(
+            report.DeploymentId,
+            report.Revision.ToString(),
+            plan,
+            [.. groups.SelectMany(group => group.Messages)]
+        )
+        {
+            WarningGroups = groups is [] ? null : groups,
+            Dangers = report.Outcome.Dangers is [] ? null : report.Outcome.Dangers,
+        };
         var status = report.DeploymentId is null ? 200 : 202;
         return new ApiResponse(
             status,

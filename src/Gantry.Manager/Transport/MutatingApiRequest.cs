@@ -35,7 +35,8 @@ internal record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte> Body)
 
     public Actor Actor => Caller.Actor;
 
-    public RequestContext Context => new(Caller, IsDryRun);
+    public RequestContext Context =>
+        new(Caller, IsDryRun) { AcceptedDangers = Http.GetQueryText(Danger.AcceptParameter)?.Split(',') ?? [] };
 
     /// <exception cref="InvalidOperationException">
     /// The route is public, so there is no caller. Changes are never public.

@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.Api;
 
 /// <summary><c>application/problem+json</c> (RFC 9457) with a stable code.</summary>
@@ -12,4 +14,9 @@ public sealed record ApiProblem(
     string Detail,
     string Code,
     IReadOnlyList<string>? Problems = null
-);
+)
+{
+    /// <summary>For the code <c>dangerous</c>: what must be accepted.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<Danger>? Dangers { get; init; }
+}

@@ -23,10 +23,7 @@ public sealed record DeployRequest(
     /// </summary>
     public bool KeepsFiles { get; init; }
 
-    /// <summary>
-    /// Lets a service start with an empty volume at a path where it now has data in a volume without a name, or
-    /// only in a standby copy. That volume is kept.
-    /// </summary>
+    /// <summary>Accepts every danger of the kind <c>empty-start</c>. The copies of the data are kept.</summary>
     public bool AllowEmptyVolumes { get; init; }
 
     /// <summary>Other than <c>compose</c> only for a generated file with one service. Omitted otherwise, for older servers.</summary>

@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 
 namespace Gantry.Model.Api;
@@ -10,7 +11,20 @@ public sealed record StackChangeResponse(
     string Revision,
     StackChangePlan Plan,
     IReadOnlyList<string> Warnings
-);
+)
+{
+    /// <summary>The same warnings by kind, worst first. Null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<WarningGroup>? WarningGroups { get; init; }
+
+    /// <summary>In a dry run: the dangers for which the change would be refused. Null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<Danger>? Dangers { get; init; }
+
+    /// <summary>Returns <see cref="WarningGroups"/>, which older servers do not send.</summary>
+    public IReadOnlyList<WarningGroup> GetWarningGroups() =>
+        WarningGroups ?? [.. Warnings.Select(warning => new WarningGroup(WarningGroup.Status, [warning]))];
+}
 
 /// <summary>A running task that moves to a better node.</summary>
 /// <param name="Why">The reason, with numbers, for display.</param>

@@ -81,6 +81,7 @@ public static class EventType
     public const string ServiceScaled = "service.scaled";
     public const string ServiceUpdateHalted = "service.update_halted";
     public const string ServiceUpdated = "service.updated";
+    public const string StackDangerAccepted = "stack.danger_accepted";
     public const string StackDeployed = "stack.deployed";
     public const string StackReconcileFailed = "stack.reconcile_failed";
     public const string StackRecovered = "stack.recovered";

@@ -16,4 +16,8 @@ public sealed record VolumeDiskUsage(string Name, long Bytes, int Containers)
     /// <summary>For the volume of a relative bind mount, if it was compared with the project's files; otherwise null.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public ProjectVolumeStatus? Project { get; init; }
+
+    /// <summary>The folders with the files of a database server, such as <c>/pgdata/</c>; null if they were not looked for.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? DatabaseFolders { get; init; }
 }

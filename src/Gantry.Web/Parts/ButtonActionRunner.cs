@@ -1,5 +1,6 @@
 using Gantry.Client;
 using Gantry.Client.Routes;
+using Gantry.Model.Api;
 using Gantry.Web.Client;
 using MudBlazor;
 
@@ -33,7 +34,44 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
 
     /// <summary>Asks for confirmation first, listing the affected objects.</summary>
     /// <inheritdoc cref="RunAsync"/>
-    public async Task<bool> ConfirmAsync(ConfirmationDialogContent confirmation, string done, Func<Task> change)
+    public async Task<bool> ConfirmAsync(ConfirmationDialogContent confirmation, string done, Func<Task> change) =>
+        await AskAsync(confirmation) && await RunAsync(done, confirmation.Command, change);
+
+    /// <summary>Sends a change of a stack or a service. The user accepts each of its dangers by typing the name of the volume.</summary>
+    /// <exception cref="ApiException">The change was refused.</exception>
+    public async Task<StackChangeResponse> ChangeAsync(ApiRequest<StackChangeResponse> change, string command)
+    {
+        try
+        {
+            return await api.CallAsync(change);
+        }
+        catch (ApiException ex) when (ex.Dangers.Count > 0)
+        {
+            foreach (var danger in ex.Dangers)
+            {
+                if (
+                    !await AskAsync(
+                        new(
+                            "Put data at risk?",
+                            [danger.Message],
+                            "Accept the danger",
+                            $"{command} --accept {danger.Name}",
+                            danger.Subject
+                        )
+                    )
+                )
+                    throw;
+            }
+
+            return await api.CallAsync(change.Accept([.. ex.Dangers.Select(danger => danger.Name)]));
+        }
+    }
+
+    /// <summary>Runs <see cref="ChangeAsync"/>, and shows the result.</summary>
+    public Task<bool> RunChangeAsync(string done, string command, ApiRequest<StackChangeResponse> change) =>
+        RunAsync(done, command, () => ChangeAsync(change, command));
+
+    private async Task<bool> AskAsync(ConfirmationDialogContent confirmation)
     {
         var dialog = await dialogs.ShowAsync<ConfirmationDialog>(
             confirmation.Title,
@@ -45,19 +83,16 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
                 CloseOnEscapeKey = true,
             }
         );
-        return await dialog.Result is { Canceled: false } && await RunAsync(done, confirmation.Command, change);
+        return await dialog.Result is { Canceled: false };
     }
 
     /// <summary>Deploys an earlier revision of a stack.</summary>
     /// <param name="runsJobs">Also runs the revision's <c>pre_deploy</c> commands and other one-time jobs.</param>
     public Task RollBackAsync(string stack, int revision, bool runsJobs = false) =>
-        RunAsync(
+        RunChangeAsync(
             $"Rolling {stack} back to revision {revision}.",
             $"gantry stack rollback {stack} {revision}{(runsJobs ? " --run-jobs" : "")}",
-            () =>
-                api.SendAsync(
-                    StackApi.RollBack.Bind(stack).WithQuery("revision", revision).WithQuery("runJobs", runsJobs)
-                )
+            StackApi.RollBack.Bind(stack).WithQuery("revision", revision).WithQuery("runJobs", runsJobs)
         );
 
     /// <summary>Shows why a requested action was not performed.</summary>

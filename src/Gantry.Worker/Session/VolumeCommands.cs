@@ -23,7 +23,7 @@ internal sealed class VolumeCommands(TaskRunnerContext context, RepositoryConnec
             (inspect, call) =>
             {
                 volumes.RequestReport();
-                return VolumeInspector.InspectAsync(engine, inspect.Names, inspect.IsMeasured, call.Aborted);
+                return VolumeInspector.InspectAsync(engine, inspect, call.Aborted);
             }
         );
         table.Add<RemoveVolume>(

@@ -1,5 +1,6 @@
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Volumes;
+using Gantry.Wire;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Wire;
 using Gantry.Worker.Volumes.Files;
@@ -11,24 +12,34 @@ internal static class VolumeInspector
 {
     private const int SectorBytes = 512;
 
-    /// <param name="names">Names or name templates.</param>
     /// <exception cref="EngineException">The engine does not answer.</exception>
     public static async Task<IReadOnlyList<VolumeDiskUsage>> InspectAsync(
         IEngine engine,
-        IReadOnlyList<string> names,
-        bool isMeasured,
+        NodeCommand.InspectVolumes command,
         CancellationToken ct
     )
     {
         var found = (await engine.Volumes.ListAsync(EngineObjectFilter.None, ct)).Where(v =>
-            names.Any(name => VolumeNameTemplate.Matches(name, v.Name))
+            command.Names.Any(name => VolumeNameTemplate.Matches(name, v.Name))
         );
         return await BlockingStream.RunAsync(
             Stream.Null,
-            _ => found.Select(v => Inspect(v, isMeasured, ct) with { Project = FindProjectStatus(v, ct) }).ToList(),
+            _ =>
+                found
+                    .Select(v =>
+                        Inspect(v, command.IsMeasured, ct) with
+                        {
+                            Project = FindProjectStatus(v, ct),
+                            DatabaseFolders = command.FindsDatabases ? FindDatabases(v) : null,
+                        }
+                    )
+                    .ToList(),
             ct
         );
     }
+
+    private static List<string>? FindDatabases(VolumeDetails volume) =>
+        VolumeFolder.Find(volume) is { HasPlainData: true } folder ? DatabaseFolderFinder.Find(folder) : null;
 
     private static ProjectVolumeStatus? FindProjectStatus(VolumeDetails volume, CancellationToken ct) =>
         ProjectVolumeName.Parse(volume.Name) is not null && VolumeFolder.Find(volume) is { HasPlainData: true } folder

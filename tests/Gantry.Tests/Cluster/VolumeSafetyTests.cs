@@ -63,10 +63,10 @@ public sealed class VolumeSafetyTests
         await cluster.DeployAsync("shop", Compose("data:/d", "renamed", name));
         Assert.Equal("precious", Read(cluster, "order"));
 
-        // The file has named this volume, so a warning is enough.
+        await cluster.DeployAsync("shop", Compose("/d", "renamed"), exitCode: ExitCode.Error);
         Assert.Contains(
             "volume shop_db.",
-            (await cluster.DeployAsync("shop", Compose("/d", "renamed"))).Error,
+            (await cluster.DeployAsync("shop", Compose("/d", "renamed"), "--allow-empty-volumes")).Error,
             StringComparison.Ordinal
         );
         Write(cluster, "order", "disposable");

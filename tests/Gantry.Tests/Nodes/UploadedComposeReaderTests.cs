@@ -21,7 +21,7 @@ public sealed class UploadedComposeReaderTests
                 "compose.yaml:1:42: The variable 'ONE' is not set. Defaulting to a blank string. Set the variable in the environment or in .env, or use ${ONE:-VALUE} to set a default.",
                 "compose.yaml:1:78: The variable 'TWO' is not set. Defaulting to a blank string. Set the variable in the environment or in .env, or use ${TWO:-VALUE} to set a default.",
             ],
-            read.Warnings
+            Assert.Single(read.Warnings).Messages
         );
     }
 }

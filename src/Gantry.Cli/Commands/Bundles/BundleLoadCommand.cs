@@ -20,6 +20,7 @@ internal sealed class BundleLoadCommand(CommandContext context, BundleFileReader
         var replace = new StackFileOptions().ReplaceFiles;
         return new Command("load", "Verify a bundle, store its images in the cluster's registry, and deploy its stack")
             .With(file, allowEmpty, replace, shared.Common.Yes)
+            .With(shared.Common.Accept)
             .WithChangeOptions(shared)
             .WithAction(shared, async (context, ct) =>
             {

@@ -9,6 +9,6 @@ internal static class AllowEmptyVolumesOption
         new("--allow-empty-volumes")
         {
             Description =
-                "Deploy even if a service then starts without the data that it has in an anonymous volume or a standby copy",
+                "Let any service start empty, although a copy of its data exists. --accept does that for one volume",
         };
 }

@@ -25,7 +25,10 @@ internal sealed class ChangeSubmitter(CommandContext context)
         CheckOptions();
         if (!context.IsDryRun)
             return await FollowAsync(await SendAsync(change, ct), isDeploy: false, ct);
-        StackChangePlanFormatter.PrintAs(context, await context.Api.CallAsync(change.AsDryRun(), ct));
+        StackChangePlanFormatter.PrintAs(
+            context,
+            await context.Api.CallAsync(change.Accept(context.AcceptedDangers).AsDryRun(), ct)
+        );
         return ExitCode.Ok;
     }
 
@@ -44,7 +47,9 @@ internal sealed class ChangeSubmitter(CommandContext context)
     // The response's plan is only printed with -o. Otherwise the server need not simulate the change once more.
     private Task<StackChangeResponse> SendAsync(ApiRequest<StackChangeResponse> change, CancellationToken ct) =>
         context.Api.CallAsync(
-            context.IsGiven(context.Common.Output) ? change : change.WithHeader("Prefer", "return=minimal"),
+            (context.IsGiven(context.Common.Output) ? change : change.WithHeader("Prefer", "return=minimal")).Accept(
+                context.AcceptedDangers
+            ),
             Fetches ? FetchTimeout : ApiClient.CallTimeout,
             ct
         );
@@ -55,8 +60,7 @@ internal sealed class ChangeSubmitter(CommandContext context)
         var isSilent = context.IsQuiet || context.IsGiven(context.Common.Output);
         if (context.IsGiven(context.Common.Output))
             StackChangePlanFormatter.PrintAs(context, response);
-        foreach (var warning in response.Warnings)
-            context.Printer.WriteWarning(warning);
+        PrintWarnings(response.GetWarningGroups());
         if (response.DeploymentId is not { } id)
         {
             // For other changes a warning describes the existing state, for example that the stack is stopped.
@@ -120,11 +124,13 @@ internal sealed class ChangeSubmitter(CommandContext context)
         return ExitCode.Ok;
     }
 
+    private void PrintWarnings(IReadOnlyList<WarningGroup> groups) =>
+        WarningSummary.Format(groups, context.Get(context.Common.Verbose)).ForEach(context.Printer.WriteWarning);
+
     // Known only after a container was created, so the response to the change could not include them.
     private void PrintWarnings(Deployment? last)
     {
-        foreach (var warning in last?.EngineWarnings ?? [])
-            context.Printer.WriteWarning(warning);
+        PrintWarnings([new WarningGroup("engine", last?.EngineWarnings ?? [])]);
         foreach (
             var service in last?.Services.Where(s => s is { State: DeploymentState.Succeeded, Blocked: not null }) ?? []
         )

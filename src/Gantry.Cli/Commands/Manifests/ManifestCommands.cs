@@ -26,7 +26,7 @@ internal static class ManifestCommands
             "apply",
             "Set up the nodes, shared volumes, S3 stores, Swarms, K3s clusters and stacks of a manifest"
         )
-            .With(file, prune, shared.Common.Yes, shared.Common.DryRun)
+            .With(file, prune, shared.Common.Yes, shared.Common.DryRun, shared.Common.Accept, shared.Common.Verbose)
             .WithAction(shared, async (context, ct) =>
             {
                 var steps = await PlanAsync(context, context.Get(file)!, context.Get(prune), ct);

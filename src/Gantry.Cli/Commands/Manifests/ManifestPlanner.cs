@@ -186,7 +186,7 @@ internal sealed class ManifestPlanner(CommandContext context, InfrastructureMani
                 existing is null ? PlannedChangeType.Create : PlannedChangeType.Update,
                 entry.Subject,
                 description,
-                token => DeployCommand.RunAsync(context, builder, allowsEmptyVolumes: false, token)
+                token => DeployCommand.RunAsync(context, builder, token)
             )
             : null;
     }

@@ -39,7 +39,7 @@ internal static class MonitorCommands
             "Write the files of the monitor stack, and deploy it. With --dry-run, print its compose file"
         )
             .With(directory, registry, reset, shared.Common.Yes, shared.Common.Detach, shared.Common.DryRun)
-            .With(shared.Common.Timeout.Option, shared.Common.Progress)
+            .With(shared.Common.Timeout.Option, shared.Common.Progress, shared.Common.Accept, shared.Common.Verbose)
             .WithAction(shared, (context, ct) =>
             {
                 var path = Path.GetFullPath(

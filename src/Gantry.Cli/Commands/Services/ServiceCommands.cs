@@ -78,6 +78,7 @@ internal static class ServiceCommands
             "Set the number of replicas of one or more services. The next deploy resets it to the value in the compose file"
         )
             .With(targets)
+            .With(shared.Common.Accept)
             .WithChangeOptions(shared)
             .WithAction(shared, (context, ct) =>
             {
@@ -118,7 +119,7 @@ internal static class ServiceCommands
     {
         var services = SharedArguments.ToVariadic(shared.CreateServiceArgument());
         return new Command(verb, description)
-            .With(services)
+            .With(route == ServiceApi.RollBack ? [services, shared.Common.Accept] : [services])
             .WithChangeOptions(shared)
             .WithAction(shared, (context, ct) =>
                 PerObjectCommandRunner.RunAsync(

@@ -57,6 +57,7 @@ internal static class ServiceCreateCommand
             .With(image, arguments, name, env, envFiles)
             .With(deployer.Flags.Options)
             .With(deployer.NoResolveImage, withAuth)
+            .With(shared.Common.Accept)
             .WithChangeOptions(shared)
             .WithAction(shared, async (context, ct) =>
             {

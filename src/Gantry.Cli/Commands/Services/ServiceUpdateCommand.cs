@@ -52,6 +52,7 @@ internal static class ServiceUpdateCommand
             .With(service, image, replicas, envAdd, envRemove, force, withAuth, rollback)
             .With(deployer.Flags.Options)
             .With(deployer.NoResolveImage, deployer.AllowEmptyVolumes)
+            .With(shared.Common.Accept)
             .WithChangeOptions(shared)
             .WithAction(shared, async (context, ct) =>
             {

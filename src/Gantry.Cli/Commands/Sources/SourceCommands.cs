@@ -45,6 +45,7 @@ internal static class SourceCommands
         var stack = CreateStackArgument(shared);
         return new Command("sync", "Deploy the newest commit now, even if it was refused or rolled back before")
             .With(stack)
+            .With(shared.Common.Accept)
             .WithChangeOptions(shared)
             .WithAction(shared, (context, ct) =>
                 new ChangeSubmitter(context) { Fetches = true }.RunAsync(SourceApi.Sync.Bind(context.Get(stack)), ct)

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Deployments;
 using Gantry.Cli.Commands.Sources;
 using Gantry.Cli.Commands.Volumes;
@@ -53,7 +54,19 @@ internal static class DeployCommand
         var command = new Command(name, "Deploy a stack from compose files and wait until it is running");
         files
             .AddToDeploy(command)
-            .With(stack, prune, strict, resolve, build, message, labels, planOnly, allowEmpty, shared.Common.Yes)
+            .With(
+                stack,
+                prune,
+                strict,
+                resolve,
+                build,
+                message,
+                labels,
+                planOnly,
+                allowEmpty,
+                shared.Common.Accept,
+                shared.Common.Yes
+            )
             .WithChangeOptions(shared);
         var git = new GitOptions();
         command.With(git.All);
@@ -84,10 +97,12 @@ internal static class DeployCommand
             )
             {
                 Labels = LabelOption.Parse(context.GetAll(labels)),
+                AllowsEmptyVolumes = context.Get(allowEmpty),
+                ChecksName = !isDocker,
             };
             return context.Get(planOnly) || context.IsDryRun
                 ? PlanCommand.RunAsync(context, request, detailedExitCode: false, ct)
-                : RunAsync(context, request, context.Get(allowEmpty), ct);
+                : RunAsync(context, request, ct);
         });
 
         async Task<int> DeployFromGitAsync(CommandContext context, string url, CancellationToken ct)
@@ -122,7 +137,11 @@ internal static class DeployCommand
     {
         if (isPlan || !context.Get(context.Common.Yes))
         {
-            var preview = await context.Api.CallAsync(deploy.AsDryRun(), ChangeSubmitter.FetchTimeout, ct);
+            var preview = await context.Api.CallAsync(
+                deploy.Accept(context.AcceptedDangers).AsDryRun(),
+                ChangeSubmitter.FetchTimeout,
+                ct
+            );
             if (isPlan)
             {
                 StackChangePlanFormatter.PrintAs(context, preview);
@@ -140,22 +159,12 @@ internal static class DeployCommand
     public static async Task<int> RunAsync(
         CommandContext context,
         DeployRequestBuilder requestBuilder,
-        bool allowsEmptyVolumes,
         CancellationToken ct
     )
     {
         new ChangeSubmitter(context).CheckOptions();
         var (stack, request) = await requestBuilder.GatherAsync(isDryRun: false, ct);
-        return await SubmitAsync(
-            context,
-            stack,
-            request with
-            {
-                AllowEmptyVolumes = allowsEmptyVolumes,
-            },
-            requestBuilder.ReadChunk,
-            ct
-        );
+        return await SubmitAsync(context, stack, request, requestBuilder.ReadChunk, ct);
     }
 
     /// <summary>Asks for confirmation if needed, sends the deploy, and follows it.</summary>
@@ -199,7 +208,7 @@ internal static class DeployCommand
         return await new ChangeSubmitter(context).DeployAsync(deploy, ct);
 
         Task<StackChangeResponse> PreviewAsync() =>
-            context.Api.CallAsync(StackApi.Deploy.Bind(stack, request).AsDryRun(), ct);
+            context.Api.CallAsync(StackApi.Deploy.Bind(stack, request).Accept(context.AcceptedDangers).AsDryRun(), ct);
     }
 
     private static async Task<bool> ConfirmAsync(
@@ -208,6 +217,9 @@ internal static class DeployCommand
         CancellationToken ct
     )
     {
+        if (preview.Dangers is { } dangers)
+            throw ApiProblemTranslator.ToException(Danger.ToProblem(dangers));
+
         var plan = preview.Plan;
         var removed = plan
             .Services.Where(s => s.Kind == PlannedChangeType.Remove)

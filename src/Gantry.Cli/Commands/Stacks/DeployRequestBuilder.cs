@@ -27,6 +27,12 @@ internal sealed class DeployRequestBuilder(
     /// <inheritdoc cref="DeployRequest.Labels"/>
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 
+    /// <inheritdoc cref="DeployRequest.AllowEmptyVolumes"/>
+    public bool AllowsEmptyVolumes { get; init; }
+
+    /// <summary>Whether to apply <see cref="StackNameCheck"/> to the name that was given as an argument.</summary>
+    public bool ChecksName { get; init; }
+
     /// <summary>Read instead of the files that the options name.</summary>
     public ComposeFileOptions? Files { get; init; }
 
@@ -64,6 +70,7 @@ internal sealed class DeployRequestBuilder(
             new DeployRequest(gathered.Bundle, prune, strict, message, resolveImage)
             {
                 Labels = Labels,
+                AllowEmptyVolumes = AllowsEmptyVolumes,
                 Sources = await ScanSourcesAsync(gathered, ct),
                 ReplaceFiles = context.GetAll(options.ReplaceFiles) is [_, ..] replaced ? replaced : null,
                 InPlace = context.Get(options.InPlace),
@@ -112,12 +119,14 @@ internal sealed class DeployRequestBuilder(
     public async Task<GatheredComposeBundle> GatherAndBuildAsync(CancellationToken ct)
     {
         var gathered = PrintNotes(await new LocalProject(context.Environment, Source).GatherWholeAsync(ct));
+        if (ChecksName && stack is not null)
+            await StackNameCheck.RunAsync(context, Source, gathered, ct);
         if (
             builds
-            && gathered is { Reading: ComposeReadResult.ValidStack(var stack, _), Bundle.ProjectDirectory: { } folder }
+            && gathered is { Reading: ComposeReadResult.ValidStack(var read, _), Bundle.ProjectDirectory: { } folder }
         )
         {
-            var images = await new ImageBuilder(context.Environment, context.IsQuiet).RunAsync(stack, folder, ct);
+            var images = await new ImageBuilder(context.Environment, context.IsQuiet).RunAsync(read, folder, ct);
             gathered = gathered with { Bundle = gathered.Bundle with { BuiltImages = images } };
         }
 

@@ -46,6 +46,8 @@ internal static class PlanCommand
                 strict,
                 resolve,
                 detailed,
+                shared.Common.Accept,
+                shared.Common.Verbose,
                 shared.Common.Output,
                 shared.Common.Format,
                 shared.Common.Quiet
@@ -55,7 +57,9 @@ internal static class PlanCommand
             if (
                 context.GetAll(files.Files) is [var file]
                 && context.Get(stack) is null
-                && !command.Options.Except([files.Files, prune, detailed]).Any(context.IsGiven)
+                && !command
+                    .Options.Except([files.Files, prune, detailed, shared.Common.Accept, shared.Common.Verbose])
+                    .Any(context.IsGiven)
                 && await tryPlanManifest(context, file, context.IsGiven(prune) && context.Get(prune), ct)
                     is { } hasChanges
             )
@@ -96,6 +100,9 @@ internal static class PlanCommand
     )
     {
         var (stack, request) = await requestBuilder.GatherAsync(isDryRun: true, ct);
-        return await context.Api.CallAsync(StackApi.Deploy.Bind(stack, request).AsDryRun(), ct);
+        return await context.Api.CallAsync(
+            StackApi.Deploy.Bind(stack, request).Accept(context.AcceptedDangers).AsDryRun(),
+            ct
+        );
     }
 }

@@ -70,7 +70,10 @@ internal static class StackCommands
     private static Command CreateRm(SharedArguments shared)
     {
         var stacks = SharedArguments.ToVariadic(shared.CreateStackArgument("Stack names"));
-        var volumes = new Option<bool>("--volumes") { Description = "Also remove the stack's volumes and their data" };
+        var volumes = new Option<bool>("--volumes")
+        {
+            Description = "Also remove the stack's volumes and their data, except those of relative mounts",
+        };
         var command = new Command(
             "rm",
             "Remove one or more stacks and all their services, containers and networks, but not their volumes"
@@ -124,7 +127,7 @@ internal static class StackCommands
     {
         var stacks = SharedArguments.ToVariadic(shared.CreateStackArgument("Stack names"));
         return new Command(verb, description)
-            .With(stacks)
+            .With(route == StackApi.Stop ? [stacks] : [stacks, shared.Common.Accept])
             .WithChangeOptions(shared)
             .WithAction(shared, (context, ct) =>
                 PerObjectCommandRunner.RunAsync(

@@ -67,6 +67,7 @@ internal static class StackHistoryCommands
         };
         return new Command("rollback", "Roll a stack back to an earlier revision, without canary steps or migrations")
             .With(stack, revision, runJobs, shared.Common.Yes)
+            .With(shared.Common.Accept)
             .WithChangeOptions(shared)
             .WithAction(shared, (context, ct) =>
                 new ChangeSubmitter(context).RunAsync(

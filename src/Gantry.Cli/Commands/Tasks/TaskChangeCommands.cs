@@ -18,12 +18,14 @@ internal static class TaskChangeCommands
             Required = true,
         };
         return new Command("run", "Create a task from a JSON file, and print its ID")
-            .With(file, shared.Common.DryRun)
+            .With(file, shared.Common.Accept, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
                 var body = await InputFile.ReadAsync(context, context.Get(file), ct);
                 // The file is sent unparsed, so that the server reports its errors.
-                var request = new ApiRequest<TaskItem>(TaskApi.Run.Method, TaskApi.Run.Path) { Body = body };
+                var request = new ApiRequest<TaskItem>(TaskApi.Run.Method, TaskApi.Run.Path) { Body = body }.Accept(
+                    context.AcceptedDangers
+                );
                 if (context.IsDryRun)
                 {
                     await context.Api.SendAsync(request.AsDryRun(), ct);

@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
@@ -45,7 +46,7 @@ internal sealed class ProjectMountResolver(
     private readonly Dictionary<Mount, Mount> _resolved = [];
     private readonly List<(string Service, string Constraint)> _pins = [];
     private readonly Dictionary<string, ProjectTree> _trees = [];
-    private readonly List<string> _warnings = [];
+    private readonly List<WarningGroup> _warnings = [];
     private readonly List<string> _problems = [];
 
     public ResolvedProjectMounts Resolve()
@@ -70,14 +71,16 @@ internal sealed class ProjectMountResolver(
                             .OrderBy(volume => volume.Name, StringComparer.Ordinal),
                     ],
                 };
-        if (_problems.Count == 0 && !request.AllowEmptyVolumes)
-        {
-            CheckAbandonedData(resolved);
-            CheckAbandonedFolders(resolved);
-        }
-
-        return new(resolved, _trees, [.. _warnings.Distinct()], [.. _problems.Distinct()]);
+        return new(
+            resolved,
+            _trees,
+            _warnings,
+            [.. _problems.Distinct()],
+            _problems.Count > 0 ? [] : [.. FindAbandonedVolumes(resolved), .. FindAbandonedFolders(resolved)]
+        );
     }
+
+    private void Warn(string kind, string message) => _warnings.Add(new(kind, [message]));
 
     private void CheckRequest(List<ProjectMountGroup> groups)
     {
@@ -91,7 +94,12 @@ internal sealed class ProjectMountResolver(
             from outer in groups
             from inner in groups
             where outer.Surrounds(inner) && (outer.IsWritable || inner.IsWritable)
-            select $"{inner.Root} lies in '{outer.Root}', but they become separate copies. To share the files, start both paths with '{outer.Root}'."
+            select new WarningGroup(
+                "separate_copies",
+                [
+                    $"{inner.Root} lies in '{outer.Root}', but they become separate copies. To share the files, start both paths with '{outer.Root}'.",
+                ]
+            )
         );
     }
 
@@ -142,7 +150,8 @@ internal sealed class ProjectMountResolver(
         if (!group.IsWritable && folder is not { WasWritable: true } && FindSource(group.Root)?.Tree is not null)
         {
             if (folder is not null)
-                _warnings.Add(
+                Warn(
+                    "mount_source",
                     $"{group.Root} is now sent with the deploy, instead of mounting {folder.Path} of the node."
                 );
             return false;
@@ -160,7 +169,8 @@ internal sealed class ProjectMountResolver(
         }
 
         var place = folder.Node is null ? "on the node of each task" : $"on node {folder.Node}, where its tasks stay";
-        _warnings.Add(
+        Warn(
+            "mount_source",
             $"{group.Root} is not sent: it is mounted from {folder.Path} {place}. To use the project's files instead, deploy with --replace-files {group.Root}."
         );
         return true;
@@ -279,7 +289,7 @@ internal sealed class ProjectMountResolver(
             return sent;
         }
 
-        _warnings.Add($"Volume {volume} keeps {missing}. {startOver}");
+        Warn("files_not_sent", $"Volume {volume} keeps {missing}. {startOver}");
         return merge.Merge();
     }
 
@@ -295,7 +305,8 @@ internal sealed class ProjectMountResolver(
         var reason = volumes[volume] is null
             ? $"the node of volume {volume} does not answer, and it may have data"
             : $"a container has changed volume {volume}";
-        _warnings.Add(
+        Warn(
+            "files_not_sent",
             $"{group.Root} is not sent: {reason}. To start over with the project's files, deploy with --replace-files {group.Root}. The volume is kept."
         );
     }
@@ -311,13 +322,14 @@ internal sealed class ProjectMountResolver(
         MountVolume(group, volume, group.Root, tree ?? previous);
 
         if (!volumes.ContainsKey(volume) && !IsMounted(volume))
-            _warnings.Add(
+            Warn(
+                "mount_volume",
                 tree is null
                     ? $"{group.Root} does not exist, so its tasks start with the empty volume {volume}."
                     : $"{group.Root} is writable, so it is copied to volume {volume}, and its tasks stay on the node of that volume. If they only read it, mount it with :ro, so that they can run on any node."
             );
         else if (tree is null && previous is not null)
-            _warnings.Add($"{group.Root} does not exist. Volume {volume} keeps its files.");
+            Warn("mount_missing", $"{group.Root} does not exist. Volume {volume} keeps its files.");
         else if (tree != previous)
             CheckRefresh(group, volume);
     }
@@ -326,7 +338,8 @@ internal sealed class ProjectMountResolver(
     {
         var services = group.Uses.Select(use => use.Service).Distinct().ToList();
         if (MayHaveData(volume))
-            _warnings.Add(
+            Warn(
+                "files_not_sent",
                 $"The node of volume {volume} does not answer. The volume gets the new files of {group.Root} only if no container has changed it."
             );
         var users = state
@@ -337,11 +350,13 @@ internal sealed class ProjectMountResolver(
                 $"All members of a clustered store would stop at the same time to get the new files of {group.Root}. Mount it with :ro everywhere, or run 'gantry stack stop {stack.Name}' first."
             );
         else if (services.Sum(service => service.Replicas) > 1)
-            _warnings.Add(
+            Warn(
+                "mount_restart",
                 $"All tasks that mount {group.Root} stop at the same time to get its new files. For a rolling update, mount it with :ro everywhere."
             );
         if (services.Count > 1 && services.Find(service => service.Mode.IsJob) is { } job)
-            _warnings.Add(
+            Warn(
+                "mount_restart",
                 $"If job {job.Name} fails, the other services keep the new files of {group.Root} until you restart one of them."
             );
     }
@@ -349,11 +364,13 @@ internal sealed class ProjectMountResolver(
     private void MountVolume(ProjectMountGroup group, ProjectVolumeName volume, string root, string? tree)
     {
         if (!IsMounted(volume) && FindSource(root)?.Tree is { Files: [{ IsFolder: false }] })
-            _warnings.Add(
+            Warn(
+                "single_file",
                 $"{root} is a single file. What a program writes beside it, such as SQLite's write-ahead log, is lost with the container. For a database, mount its folder instead."
             );
         if (group.Uses.Any(use => use.Mount.SeLinux == "Z"))
-            _warnings.Add(
+            Warn(
+                "selinux",
                 $"{group.Root} is in a volume, which gets the shared SELinux label (z) instead of a private one (Z)."
             );
         foreach (var (_, mount) in group.Uses)
@@ -439,32 +456,36 @@ internal sealed class ProjectMountResolver(
             );
     }
 
-    private void CheckAbandonedFolders(StackSpec resolved) =>
-        _problems.AddRange(
-            from service in resolved.Services
-            from mount in service.Container.Mounts
-            where mount.ProjectPath is { } path && !_replaced.Any(root => ProjectPath.Contains(root, path))
-            from old in state.FindService(stack.Name, service.Name)?.Container.Mounts ?? []
-            where old is { Type: MountType.Bind, ReadOnly: false } && old.Target == mount.Target
-            select $"{stack.Name}_{service.Name} would start without its data at {mount.Target}, which is in {old.Source} of its node. To keep the data, mount that path. To use the project's files, deploy with --replace-files {mount.ProjectPath}."
+    private IEnumerable<SuspectedDanger> FindAbandonedFolders(StackSpec resolved) =>
+        from service in resolved.Services
+        from mount in service.Container.Mounts
+        where mount.ProjectPath is { } path && !_replaced.Any(root => ProjectPath.Contains(root, path))
+        from old in state.FindService(stack.Name, service.Name)?.Container.Mounts ?? []
+        where old is { Type: MountType.Bind, ReadOnly: false } && old.Target == mount.Target
+        select new SuspectedDanger(
+            Danger.EmptyStart,
+            old.Source!,
+            $"{stack.Name}_{service.Name} would start without its data at {mount.Target}, which is in {old.Source} of its node. To keep the data, mount that path. To use the project's files, deploy with --replace-files {mount.ProjectPath}."
         );
 
     // The source was renamed, the compose file has moved, or the mount has become one of another kind.
-    private void CheckAbandonedData(StackSpec resolved) =>
-        _problems.AddRange(
-            from old in _deployed.DistinctBy(use => (use.Service, use.Mount.Target))
-            let volume = ProjectVolumeName.Parse(old.Mount.Source!)
-            where
-                volume is not null
-                && MayHaveData(volume)
-                && !_replaced.Any(path => ProjectPath.Contains(path, old.Mount.ProjectPath!))
-            where !resolved.Services.Any(service => service.Container.MountsVolume($"{volume}"))
-            from service in resolved.Services
-            from mount in service.Container.Mounts
-            where
-                mount.Target == old.Mount.Target
-                && (service.Name == old.Service || state.FindService(stack.Name, service.Name) is null)
-            select $"{stack.Name}_{service.Name} would start without its data at {mount.Target}, which is in volume {volume}. To keep the data, mount {old.Mount.ProjectPath} there{(request.InPlace is null ? "" : " without --in-place")}, or a volume with `name: {volume}`. To go on without it, repeat the command with --allow-empty-volumes."
+    private IEnumerable<SuspectedDanger> FindAbandonedVolumes(StackSpec resolved) =>
+        from old in _deployed.DistinctBy(use => (use.Service, use.Mount.Target))
+        let volume = ProjectVolumeName.Parse(old.Mount.Source!)
+        where
+            volume is not null
+            && MayHaveData(volume)
+            && !_replaced.Any(path => ProjectPath.Contains(path, old.Mount.ProjectPath!))
+        where !resolved.Services.Any(service => service.Container.MountsVolume($"{volume}"))
+        from service in resolved.Services
+        from mount in service.Container.Mounts
+        where
+            mount.Target == old.Mount.Target
+            && (service.Name == old.Service || state.FindService(stack.Name, service.Name) is null)
+        select new SuspectedDanger(
+            Danger.EmptyStart,
+            $"{volume}",
+            $"{stack.Name}_{service.Name} would start without its data at {mount.Target}, which is in volume {volume}. To keep the data, mount {old.Mount.ProjectPath} there{(request.InPlace is null ? "" : " without --in-place")}, or a volume with `name: {volume}`."
         );
 
     private ServiceSpec Rewrite(ServiceSpec service) =>

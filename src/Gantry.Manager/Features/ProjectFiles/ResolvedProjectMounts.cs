@@ -1,3 +1,5 @@
+using Gantry.Manager.Orchestration.Dangers;
+using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Stacks;
 
@@ -9,6 +11,7 @@ namespace Gantry.Manager.Features.ProjectFiles;
 internal sealed record ResolvedProjectMounts(
     StackSpec Stack,
     IReadOnlyDictionary<string, ProjectTree> Trees,
-    IReadOnlyList<string> Warnings,
-    IReadOnlyList<string> Problems
+    IReadOnlyList<WarningGroup> Warnings,
+    IReadOnlyList<string> Problems,
+    IReadOnlyList<SuspectedDanger> Dangers
 );

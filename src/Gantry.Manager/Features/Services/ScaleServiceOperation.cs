@@ -1,5 +1,5 @@
 using Gantry.Manager.Changes;
-using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.State;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
@@ -58,7 +58,10 @@ internal sealed class ScaleServiceOperation(ControlOperationExecutor executor)
             {
                 Warnings =
                 [
-                    .. StorageSharing.FindWriterWarnings(scaled, name => context.Tx.State.FindVolume(name)?.Spec),
+                    .. SecondWriterFinder.DescribeReplicas(
+                        DeclaredStack.Read(context.Tx.State, service.Stack),
+                        service.Name
+                    ),
                     .. scaled.FileSpec.Autoscale is null
                         ? []
                         : (string[])[$"Autoscaling of {service.FullName} is paused until the next deploy."],

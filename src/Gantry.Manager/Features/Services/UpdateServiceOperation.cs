@@ -2,8 +2,8 @@ using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.RegistryLogins;
+using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Planning;
-using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Deployments;
@@ -86,7 +86,10 @@ internal sealed class UpdateServiceOperation(
             {
                 Warnings =
                 [
-                    .. StorageSharing.FindWriterWarnings(next, name => context.Tx.State.FindVolume(name)?.Spec),
+                    .. SecondWriterFinder.DescribeReplicas(
+                        DeclaredStack.Read(context.Tx.State, service.Stack),
+                        service.Name
+                    ),
                 ],
             };
         });

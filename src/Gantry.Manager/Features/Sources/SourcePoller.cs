@@ -1,6 +1,7 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
+using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Sources;
@@ -107,8 +108,17 @@ internal sealed class SourcePoller(StateStore store, CommitDeployer deployer, Ti
             // A user was faster. The next poll decides anew.
             if (report.Outcome is StackChangeOutcome.Conflict)
                 return;
+            if (report.Outcome.Dangers is [_, ..] dangers)
+            {
+                await RecordRefusalAsync(source, checkout.Commit, DescribeDangers(source.Stack, dangers), ct);
+                return;
+            }
+
             ChangeResponseMapper.ThrowIfRefused(report);
-            List<string> warnings = [.. report.Warnings.Distinct().Take(MaxWarnings).Select(Truncate)];
+            List<string> warnings =
+            [
+                .. report.GroupWarnings().Select(group => group.Summarize()).Take(MaxWarnings).Select(Truncate),
+            ];
             if (warnings.Count > 0)
                 await UpdateAsync(source, (_, current) => current with { Warnings = warnings }, ct);
         }
@@ -121,6 +131,15 @@ internal sealed class SourcePoller(StateStore store, CommitDeployer deployer, Ti
                 ct
             );
         }
+    }
+
+    // Abandoned data is a danger only while no person attends, so the command alone confirms it.
+    private static string DescribeDangers(string stack, IReadOnlyList<Danger> dangers)
+    {
+        var options = dangers
+            .Where(danger => danger.Kind != Danger.AbandonedData)
+            .Select(danger => $" --accept {danger.Name}");
+        return $"Confirm this change with 'gantry source sync {stack}{string.Concat(options)}': {string.Join('\n', dangers.Select(danger => danger.Message))}";
     }
 
     private Task RecordRefusalAsync(GitSource source, GitCommit commit, string reason, CancellationToken ct) =>

@@ -8,6 +8,7 @@ using Gantry.Manager.Features.ProjectFiles;
 using Gantry.Manager.Features.RegistryLogins;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Features.Volumes;
+using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Planning;
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.Orchestration.Volumes;
@@ -105,22 +106,19 @@ internal sealed class DeployStackOperation(
         if (problems.Count > 0)
             return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(problems), call.IsDryRun);
         var found = await ResolveImagesAsync(read.Stack, request, ct);
-        IReadOnlyList<string> warnings = [.. read.Warnings, .. found.Warnings];
-        if (request.Strict && warnings.Count > 0)
-            return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(warnings), call.IsDryRun);
-
         var prepared = Prepare(read.Stack, request, condition, call.Caller) with
         {
             Images = found,
-            IsUnattended = call.IsUnattended,
+            Warnings = [new("image_lookup", found.Warnings), .. read.Warnings, .. project.Warnings],
+            Notes = read.Notices,
+            Dangers = project.Dangers,
             Secrets = await WithoutReplacedSecretsAsync(retained, values, ct),
             Trees = call.IsDryRun ? [] : await files.StoreAsync(project, ct),
         };
         var report = await CommitAsync(
             prepared,
             wrapper,
-            [.. warnings, .. read.Notices, .. project.Warnings],
-            call,
+            request.AllowEmptyVolumes ? call with { AcceptedKinds = [.. call.AcceptedKinds, Danger.EmptyStart] } : call,
             ct
         );
         return await files.CompleteAsync(report, project, ct);
@@ -163,22 +161,15 @@ internal sealed class DeployStackOperation(
     private async ValueTask<StackChangeReport> CommitAsync(
         PreparedStackDeployment prepared,
         DeployWrapper wrapper,
-        List<string> warnings,
         RequestContext call,
         CancellationToken ct
     )
     {
         var choices = await volumes.FindChoicesAsync(prepared.Stack, ct);
-        if (!prepared.AllowsEmptyVolumes)
-        {
-            choices.AddRange(await volumes.FindAbandonedDataAsync(prepared.Stack, prepared.Prune, ct));
-            choices.AddRange(volumes.FindAbandonedStandbys(prepared.Stack));
-        }
-
         if (choices.Count > 0 && !call.IsDryRun)
             return CreateRejectionReport(StackChangeOutcome.Rejected.FromProblems(choices), call.IsDryRun);
         var report = await executor.RunAsync(context => wrapper(context, () => Apply(context, prepared)), call, ct);
-        return report with { Warnings = [.. warnings, .. choices, .. report.Outcome.Warnings] };
+        return report with { Warnings = [.. choices, .. report.Outcome.Warnings] };
     }
 
     /// <summary>Deploys the files of a stack again, with the images that their tags stand for now.</summary>
@@ -231,28 +222,28 @@ internal sealed class DeployStackOperation(
             ImageDigestPinner.Pin(tx.State, request),
             request.Secrets
         );
-        var stack = tx.State.FindStack(spec.Name);
-        var ignoredKeys = StackEngineCompatibilityCheck.FindIgnoredKeys(tx.State, spec).ToList();
-        if (FindRejection(tx.State, spec, request, ignoredKeys) is { } rejected)
+        if (CheckAdmission(tx.State, spec, request) is { } rejected)
             return rejected;
 
-        // Warn even if the deploy changes nothing, because existing objects differ from the file until a user removes
-        // them. These are not errors, so that an old difference does not break a pipeline.
-        IReadOnlyList<string> warnings =
-        [
-            .. ignoredKeys,
-            .. NetworkAndVolumeDriftDetector.GetWarnings(tx.State, spec),
-            .. OpenDatabasePortFinder.FindWarnings(spec),
-            .. StorageSharing.FindWarnings(spec),
-            .. BackupRetention.FindWarnings(tx.State, spec, request.ApprovesRetention(tx.State), context.Now),
-            .. DisruptionBudget.FindWarnings(tx.State, spec),
-            .. CopyRules.FindStartWarnings(tx.State, spec.Name),
-            .. MountCoverage.FindWarnings(tx.State, spec),
-            .. HostFolderMessages.FindWarnings(tx.State, spec),
-            .. StorageSharing.FindOtherWriterWarnings(tx.State, spec),
-            .. StorageSharing.FindLeftoverWarnings(tx.State, spec),
-            .. DescribeVolumeSwitches(tx.State, spec, request.Prune),
-        ];
+        var before = DeclaredStack.Read(tx.State, spec.Name);
+        var outcome = Store(context, spec, request);
+        var after = DeclaredStack.Read(tx.State, spec.Name);
+
+        // Warn even if the deploy changes nothing, because existing objects differ from the file until a user removes them.
+        var warnings = DeployWarnings.Find(before, after, spec, request, context.Now);
+        if (request.IsStrict && warnings.SelectMany(group => group.Messages).Distinct().ToList() is [_, ..] problems)
+        {
+            tx.Reset();
+            return new StackChangeOutcome.InvalidCompose(problems);
+        }
+
+        return outcome.WithWarnings([.. warnings, .. DeployWarnings.FindNotes(before, after, spec, request)]);
+    }
+
+    private StackChangeOutcome Store(ChangeContext context, StackSpec spec, PreparedStackDeployment request)
+    {
+        var tx = context.Tx;
+        var stack = tx.State.FindStack(spec.Name);
         StoreDependencies(context, spec, request);
         var next = StackHostPrivilegeDetector.WithPlain(
             tx.State,
@@ -269,8 +260,7 @@ internal sealed class DeployStackOperation(
         )
         {
             AllowMore(tx, stack, next);
-            var again = HandleUnchangedStack(context, stack);
-            return again with { Warnings = [.. again.Warnings, .. warnings] };
+            return HandleUnchangedStack(context, stack);
         }
 
         var from = stack?.Revision ?? 0;
@@ -320,38 +310,9 @@ internal sealed class DeployStackOperation(
         RecordDeploy(context, spec.Name, to, request.Message);
         return new StackChangeOutcome.DeploymentStarted(spec.Name, deployment.Id)
         {
-            Warnings = [.. replaced, .. warnings],
-        };
+            Suspects = request.Dangers,
+        }.WithWarnings([new("replaced_override", replaced)]);
     }
-
-    private StackChangeOutcome? FindRejection(
-        Snapshot state,
-        StackSpec spec,
-        PreparedStackDeployment request,
-        List<string> ignoredKeys
-    ) => CheckAdmission(state, spec, request, ignoredKeys) ?? CheckUnattended(state, spec, request);
-
-    private static StackChangeOutcome.Rejected? CheckUnattended(
-        Snapshot state,
-        StackSpec spec,
-        PreparedStackDeployment request
-    )
-    {
-        if (!request.IsUnattended)
-            return null;
-        var risk =
-            spec.Services.Count == 0 && state.GetServices(spec.Name).Any(service => !service.IsRemoved)
-                ? "The compose files have no services."
-                : DescribeVolumeSwitches(state, spec, request.Prune).FirstOrDefault();
-        return risk is null ? null : new($"Confirm this change with 'gantry source sync {spec.Name}': {risk}");
-    }
-
-    private static IEnumerable<string> DescribeVolumeSwitches(Snapshot state, StackSpec spec, bool prune) =>
-        VolumeSwitchFinder.Find(state, spec, prune).Where(MayHideData).Select(change => change.Describe());
-
-    // A deploy replaces the volume of a relative mount with project files only if it has no data, or on request.
-    private static bool MayHideData(VolumeSwitch change) =>
-        change.Replacement?.Type != MountType.Project || ProjectVolumeName.Parse(change.Source) is null;
 
     private void StoreDependencies(ChangeContext context, StackSpec spec, PreparedStackDeployment request)
     {
@@ -398,12 +359,7 @@ internal sealed class DeployStackOperation(
             .FirstOrDefault();
     }
 
-    private StackChangeOutcome? CheckAdmission(
-        Snapshot state,
-        StackSpec spec,
-        PreparedStackDeployment request,
-        List<string> ignoredKeys
-    )
+    private StackChangeOutcome? CheckAdmission(Snapshot state, StackSpec spec, PreparedStackDeployment request)
     {
         if (request.Condition.Check(spec.Name, state.FindStack(spec.Name)) is { } conflict)
             return new StackChangeOutcome.PreconditionFailed(conflict);
@@ -424,9 +380,7 @@ internal sealed class DeployStackOperation(
                 spec.Services.SelectMany(s => SecretTemplateChecks.ValidateService(state, cipher, s, request.Secrets))
                     .Distinct()
             );
-        if (found.ToList() is { Count: > 0 } problems)
-            return StackChangeOutcome.Rejected.FromProblems(problems);
-        return request.IsStrict && ignoredKeys.Count > 0 ? new StackChangeOutcome.InvalidCompose(ignoredKeys) : null;
+        return found.ToList() is { Count: > 0 } problems ? StackChangeOutcome.Rejected.FromProblems(problems) : null;
     }
 
     // With the same files, an operator or a deployer with a new rule can allow a volume or a network that a node has
@@ -532,7 +486,6 @@ internal sealed class DeployStackOperation(
             Origin = request.Origin,
             Labels = request.Labels,
             IsStrict = request.Strict,
-            AllowsEmptyVolumes = request.AllowEmptyVolumes,
             Access = caller.Access,
             IsScoped = caller.Stack is not null,
             BuiltImages = request.Bundle.BuiltImages,
@@ -639,8 +592,8 @@ internal abstract record ComposeReadOutcome
     /// <param name="NamedFiles">The paths of files that the compose files name, other than for secrets.</param>
     public sealed record ParsedCompose(
         StackSpec Stack,
-        IReadOnlyList<string> Warnings,
-        IReadOnlyList<string> Notices,
+        IReadOnlyList<WarningGroup> Warnings,
+        IReadOnlyList<WarningGroup> Notices,
         IReadOnlyDictionary<string, string> Variables,
         IReadOnlyCollection<string> NamedFiles
     ) : ComposeReadOutcome;

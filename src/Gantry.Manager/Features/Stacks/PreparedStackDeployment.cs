@@ -4,6 +4,7 @@ using System.Collections.ObjectModel;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.Secrets;
+using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Registries;
@@ -31,14 +32,17 @@ internal sealed record PreparedStackDeployment(
     /// <inheritdoc cref="DeployRequest.Labels"/>
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
 
-    /// <summary>Refuse the deploy if there are warnings about features that engines here ignore.</summary>
+    /// <summary>Refuse the deploy if there are warnings.</summary>
     public bool IsStrict { get; init; }
 
-    /// <inheritdoc cref="DeployRequest.AllowEmptyVolumes"/>
-    public bool AllowsEmptyVolumes { get; init; }
+    /// <summary>The warnings about its files and images.</summary>
+    public IReadOnlyList<WarningGroup> Warnings { get; init; } = [];
 
-    /// <inheritdoc cref="RequestContext.IsUnattended"/>
-    public bool IsUnattended { get; init; }
+    /// <summary>Reported like warnings, but never a reason to refuse.</summary>
+    public IReadOnlyList<WarningGroup> Notes { get; init; } = [];
+
+    /// <summary>The dangers of its relative mounts.</summary>
+    public IReadOnlyList<SuspectedDanger> Dangers { get; init; } = [];
 
     /// <summary>The caller's access level in the stack. The default grants nothing that needs a role.</summary>
     public AccessLevel Access { get; init; }
@@ -63,5 +67,5 @@ internal sealed record PreparedStackDeployment(
 
     /// <inheritdoc cref="StackRevision.IsRetentionApproved"/>
     public bool ApprovesRetention(Snapshot state) =>
-        Access >= AccessLevel.Operate && !IsScoped && !IsUnattended && state.FindByName<GitSource>(Stack.Name) is null;
+        Access >= AccessLevel.Operate && !IsScoped && state.FindByName<GitSource>(Stack.Name) is null;
 }

@@ -1,5 +1,6 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Volumes;
+using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Deployments;
@@ -120,7 +121,16 @@ internal sealed class RollBackStackOperation(
         );
         return new StackChangeOutcome.DeploymentStarted(name, deployment.Id)
         {
-            Warnings = [.. runsJobs ? [] : DescribeSkippedJobs(state, earlier), .. DescribeDataRisks(state, spec), .. CopyRules.FindStartWarnings(state, spec.Name)],
+            Warnings =
+            [
+                .. CopyRules.FindStartWarnings(state, spec.Name),
+                .. runsJobs ? [] : DescribeSkippedJobs(state, earlier),
+                .. DescribeDowngrades(state, spec),
+                .. VolumeSwitchFinder
+                    .Find(DeclaredStack.Read(state, name), DeclaredStack.Read(context.Tx.State, name))
+                    .Where(change => !change.StartsEmpty)
+                    .Select(change => change.Describe()),
+            ],
         };
     }
 
@@ -138,16 +148,14 @@ internal sealed class RollBackStackOperation(
         };
     }
 
-    private static IEnumerable<string> DescribeDataRisks(Snapshot state, StackSpec target) =>
-        (
-            from spec in target.Services
-            let service = state.FindService(target.Name, spec.Name)
-            where service is { IsRemoved: false, Spec.Mode.IsJob: false }
-            let storage = WritableStorage.FindUpgraded(spec.Container, service)
-            where storage is not null
-            select $"{service.FullName} returns to image {spec.Container.Image}, which may not be able to read what the "
-                + $"newer image wrote to {storage}."
-        ).Concat(VolumeSwitchFinder.Find(state, target, prune: true).Select(change => change.Describe()));
+    private static IEnumerable<string> DescribeDowngrades(Snapshot state, StackSpec target) =>
+        from spec in target.Services
+        let service = state.FindService(target.Name, spec.Name)
+        where service is { IsRemoved: false, Spec.Mode.IsJob: false }
+        let storage = WritableStorage.FindUpgraded(spec.Container, service)
+        where storage is not null
+        select $"{service.FullName} returns to image {spec.Container.Image}, which may not be able to read what the "
+            + $"newer image wrote to {storage}.";
 
     private static IEnumerable<string> DescribeSkippedJobs(Snapshot state, StackRevision target)
     {

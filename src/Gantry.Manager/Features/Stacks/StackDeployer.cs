@@ -26,7 +26,9 @@ internal sealed class StackDeployer(StateStore store, DeployStackOperation deplo
     /// <returns>Why the deployment failed; null if it succeeded.</returns>
     public async Task<string?> DeployAsync(string stack, DeployRequest request, Caller caller, CancellationToken ct)
     {
-        var report = await deploy.RunAsync(stack, request, StackEtagPrecondition.None, new RequestContext(caller), ct);
+        // An import takes over what already runs, and a new S3 store is meant to be empty.
+        var call = new RequestContext(caller) { AcceptedKinds = [Danger.SecondWriter, Danger.EmptyStart] };
+        var report = await deploy.RunAsync(stack, request, StackEtagPrecondition.None, call, ct);
         ChangeResponseMapper.ThrowIfRefused(report);
         if (report.DeploymentId is not { } id)
             return null;

@@ -1,5 +1,6 @@
 using Gantry.Compose;
 using Gantry.Compose.Reading;
+using Gantry.Model.Api;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Stacks;
@@ -17,16 +18,8 @@ internal static class UploadedComposeReader
         {
             ComposeReadResult.ValidStack accepted => new ComposeReadOutcome.ParsedCompose(
                 accepted.Stack,
-                [
-                    .. accepted
-                        .Warnings.Where(w => w.Severity is ProblemSeverity.Warning)
-                        .Select(ComposeProblemFormatter.FormatSingleLine),
-                ],
-                [
-                    .. accepted
-                        .Warnings.Where(w => w.Severity is ProblemSeverity.Notice)
-                        .Select(ComposeProblemFormatter.FormatSingleLine),
-                ],
+                Group(accepted.Warnings, ProblemSeverity.Warning),
+                Group(accepted.Warnings, ProblemSeverity.Notice),
                 whole.Variables,
                 BundleFileClassifier.GetReferencedFiles(accepted.Stack, whole, yamlCache)
             ),
@@ -36,6 +29,14 @@ internal static class UploadedComposeReader
             ),
         };
     }
+
+    private static List<WarningGroup> Group(IReadOnlyList<ComposeProblem> problems, ProblemSeverity severity) =>
+        [
+            .. from problem in problems
+            where problem.Severity == severity
+            group ComposeProblemFormatter.FormatSingleLine(problem) by problem.Code into same
+            select new WarningGroup(same.Key, [.. same]),
+        ];
 
     private static ComposeReadOutcome.Invalid ToInvalidOutcome(IReadOnlyList<ComposeProblem> problems, Bundle bundle) =>
         new([.. problems.Select(p => ComposeProblemFormatter.Write([p], bundle).TrimEnd())]);

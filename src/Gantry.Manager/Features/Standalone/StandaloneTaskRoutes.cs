@@ -34,7 +34,7 @@ internal sealed class StandaloneTaskRoutes(
             {
                 SuccessStatus = StatusCodes.Status201Created,
                 NeedsCurrentState = true,
-                Query = [("node", "Run the task on this node.")],
+                Query = [("node", "Run the task on this node."), ApiRouteTable.AcceptQuery],
             },
             request => RunAsync(request, request.Caller, FindNode(request))
         );
@@ -130,7 +130,7 @@ internal sealed class StandaloneTaskRoutes(
             file.StackName,
             new DeployRequest(file.ToBundle()) { Origin = StackOrigin.Task },
             new StackEtagPrecondition(MustBeNew: true),
-            new RequestContext(caller, request.IsDryRun),
+            new RequestContext(caller, request.IsDryRun) { AcceptedDangers = request.Context.AcceptedDangers },
             request.Aborted
         );
         if (report.Outcome is StackChangeOutcome.PreconditionFailed)

@@ -1,5 +1,7 @@
 using System.Globalization;
+using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
+using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
@@ -71,10 +73,10 @@ internal sealed class VolumeCopyInspector(StateStore store, NodeClient nodeClien
             ct
         );
 
-    /// <summary>Like <see cref="RefreshAsync"/>, for the volumes of a stack that have no home yet.</summary>
+    /// <summary>Like <see cref="RefreshAsync"/>, for the volumes of a stack that have no home yet, and their standby copies.</summary>
     public Task RefreshHomelessAsync(StackSpec stack, CancellationToken ct) =>
         FindHomeless(stack).Select(v => v.Template).Distinct().ToList() is { Count: > 0 } names
-            ? RefreshAsync(names, ct)
+            ? RefreshAsync([.. names, .. names.Select(VolumeStandby.GetName)], ct)
             : Task.CompletedTask;
 
     /// <summary>
@@ -98,43 +100,29 @@ internal sealed class VolumeCopyInspector(StateStore store, NodeClient nodeClien
         return choices;
     }
 
-    /// <summary>
-    /// Returns one text for each service that a deploy would start empty, although it has data in an unnamed volume.
-    /// </summary>
-    public async Task<List<string>> FindAbandonedDataAsync(StackSpec stack, bool prune, CancellationToken ct)
+    /// <inheritdoc cref="VolumeContentReader"/>
+    public async Task<IReadOnlyList<VolumeDiskUsage>> ReadContentsAsync(
+        IReadOnlyList<SuspectedDanger> suspects,
+        CancellationToken ct
+    )
     {
-        var switches = VolumeSwitchFinder
-            .Find(store.Current, stack, prune)
-            .Where(change => change.NeedsConsent)
-            .ToList();
-        if (switches.Count == 0)
-            return [];
-        var sizes = await InspectAsync([.. switches.Select(change => change.Source)], isMeasured: true, ct);
-        return [.. switches.Where(change => !change.Volumes.All(IsEmpty)).Select(change => change.DescribeRejection())];
-
-        // A copy that could not be measured may have data.
-        bool IsEmpty(string volume) =>
-            store
-                .Current.FindCopies(volume)
-                .TrueForAll(copy =>
-                    sizes.Exists(size => (size.Name, size.Node, size.Bytes) == (volume, copy.Node.Name, 0))
-                );
-    }
-
-    /// <summary>Returns one text for each volume that a deploy would create empty, although its standby copy is left.</summary>
-    public IEnumerable<string> FindAbandonedStandbys(StackSpec stack)
-    {
-        var state = store.Current;
-        foreach (var name in FindHomeless(stack).Select(volume => volume.Name).Distinct())
-        {
-            // A volume that was reset keeps its record, and the user has already agreed to start empty.
-            var isNew = state.FindVolume(name) is null && state.FindCopies(name).Count == 0;
-            var standby = VolumeStandby.GetName(name);
-            if (isNew && state.FindCopies(standby) is [{ Node.Name: var node }, ..])
-                yield return $"Volume {name} would start empty, but node {node} has a standby copy of its earlier data. "
-                    + $"To use that, run 'gantry volume backup {standby} FILE --node {node}' and 'gantry volume restore {name} FILE --node {node}'. "
-                    + $"To go on without it, deploy with --allow-empty-volumes, or delete it with 'gantry volume rm {standby}'.";
-        }
+        // Measuring a large volume may time out, which must not hide a database in another one.
+        NodeCommand.InspectVolumes[] commands =
+        [
+            new(
+                [.. suspects.Where(s => s.NeedsDatabaseIn is not null).Select(s => s.Subject)],
+                IsMeasured: false,
+                FindsDatabases: true
+            ),
+            new([.. suspects.Where(s => s.NeedsData).Select(s => s.Subject)], IsMeasured: true),
+        ];
+        var answers = await Task.WhenAll(
+            from command in commands
+            where command.Names.Count > 0
+            from node in nodeClient.ReadyNodes
+            select InspectAsync(node, command, ct)
+        );
+        return [.. answers.SelectMany(found => found)];
     }
 
     /// <summary>Asks the nodes whether containers have changed the volumes of a stack's relative mounts.</summary>
@@ -209,28 +197,23 @@ internal sealed class VolumeCopyInspector(StateStore store, NodeClient nodeClien
     ) =>
         [
             .. (
-                await Task.WhenAll(nodeClient.ReadyNodes.Select(node => InspectAsync(node, names, isMeasured, ct)))
+                await Task.WhenAll(nodeClient.ReadyNodes.Select(node => InspectAsync(node, new(names, isMeasured), ct)))
             ).SelectMany(found => found),
         ];
 
     private async Task<IEnumerable<VolumeDiskUsage>> InspectAsync(
         Node node,
-        IReadOnlyList<string> names,
-        bool isMeasured,
+        NodeCommand.InspectVolumes command,
         CancellationToken ct
     )
     {
-        using var timeout = new CancellationTokenSource(isMeasured ? MeasureTimeout : ReportTimeout, time);
+        using var timeout = new CancellationTokenSource(command.IsMeasured ? MeasureTimeout : ReportTimeout, time);
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeout.Token);
         try
         {
-            var found = await nodeClient.CallAsync(
-                node.Id,
-                new NodeCommand.InspectVolumes(names, isMeasured),
-                linkedCts.Token
-            );
+            var found = await nodeClient.CallAsync(node.Id, command, linkedCts.Token);
             await store.WaitUntilAsync(
-                state => state.Find(node.Id) is not { } stored || HasReported(stored, names, found),
+                state => state.Find(node.Id) is not { } stored || HasReported(stored, command.Names, found),
                 linkedCts.Token
             );
             return found.Select(usage => usage with { Node = node.Name });

@@ -1,3 +1,4 @@
+using Gantry.Manager.Changes;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.Features.VolumeMoves;
 using Gantry.Manager.Leadership;
@@ -15,6 +16,9 @@ internal static class VolumesFeature
             .AddSingleton<RemoveVolumeOperation>()
             .AddSingleton<VolumeBackupRelay>()
             .AddSingleton<VolumeCopyInspector>()
+            .AddSingleton<VolumeContentReader>(provider =>
+                provider.GetRequiredService<VolumeCopyInspector>().ReadContentsAsync
+            )
             .AddSingleton<VolumeDiskUsageCollector>()
             .AddSingleton<INodeOperationHandler, VolumeMoveHandler>()
             .AddSingleton<LeaderLoop, KeptCopyLoop>()

@@ -210,6 +210,7 @@ internal static class StackStateDiffBuilder
     // Also those that the file does not name: anonymous ones, those of earlier revisions, and copies.
     private static IEnumerable<PlannedResourceChange> ListDeletedVolumes(string stack, Snapshot before) =>
         from volume in before.GetVolumes(stack)
+        where !ProjectVolumeName.HoldsFolder(volume.Name)
         from deleted in before.FindRenamedCopies(volume).Prepend(volume)
         where deleted.Nodes.Count > 0
         select new PlannedResourceChange(deleted.Name, PlannedChangeType.Remove, "its data is deleted");

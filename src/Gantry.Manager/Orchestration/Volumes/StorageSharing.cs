@@ -1,5 +1,4 @@
 using Gantry.Manager.State;
-using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
@@ -59,32 +58,13 @@ internal static class StorageSharing
             .OfType<string>()
             .Distinct();
 
-    /// <summary>
-    /// Returns the warnings of <see cref="FindWriterWarnings"/> and <see cref="FindOrderWarnings"/> for all services of
-    /// a stack.
-    /// </summary>
+    /// <summary>Returns the warnings of <see cref="FindOrderWarnings"/> for all services of a stack.</summary>
     public static IEnumerable<string> FindWarnings(StackSpec stack) =>
         from spec in stack.Services
         where spec.Container.Mounts.Count > 0
         let service = new Service(default, stack.Name, spec, ServiceOverrides.None, Revision: 0, default, default)
-        from warning in FindWriterWarnings(service, name => stack.Volumes.FirstOrDefault(v => v.Name == name))
-            .Concat(FindOrderWarnings(service))
+        from warning in FindOrderWarnings(service)
         select warning;
-
-    /// <summary>
-    /// Returns a warning for each local volume that a service of another stack also writes to. The services of one file
-    /// often share a volume on purpose, but the author of a stack does not see the others.
-    /// </summary>
-    public static IEnumerable<string> FindOtherWriterWarnings(Snapshot state, StackSpec stack) =>
-        from spec in stack.Services
-        where IsRunning(spec)
-        from volume in GetWritableVolumes(spec)
-        where state.FindVolume(volume) is { Spec.IsLocal: true }
-        from other in state.Services
-        where other.Stack != stack.Name && !other.IsRemoved && other.FileSpec.Container.MountsVolume(volume)
-        where IsRunning(other.Spec) && GetWritableVolumes(other.Spec).Contains(volume)
-        select $"{stack.Name}_{spec.Name} and {other.FullName} both write to volume {volume}. This corrupts the data of a database. "
-            + "Give each its own volume, or mount it read-only in one of them.";
 
     /// <summary>Returns a warning for each volume that the stack would take over from another one.</summary>
     public static IEnumerable<string> FindLeftoverWarnings(Snapshot state, StackSpec stack) =>
@@ -95,23 +75,6 @@ internal static class StorageSharing
         where left.Stack is not null && left.Stack != stack.Name && VolumeNameTemplate.Matches(volume.Name, left.Name)
         select $"Volume {left.Name} was created by another stack, and its data on node {node.Name} will be used. "
             + $"To start with an empty one, first run: gantry volume rm {left.Name}";
-
-    /// <summary>Returns a warning for each local volume that several replicas write to.</summary>
-    /// <param name="findSpec">Returns the volume of a name; null if it is unknown.</param>
-    public static IEnumerable<string> FindWriterWarnings(Service service, Func<string, VolumeSpec?> findSpec) =>
-        from volume in GetWritableVolumes(service.Spec)
-        where
-            service.Spec
-                is {
-                    Mode.IsGlobal: false,
-                    Replicas: > 1,
-                    Placement.MaxReplicasPerNode: not 1,
-                    Container.SidecarOf: null
-                }
-        where !VolumeNameTemplate.IsTemplate(volume) && findSpec(volume)?.IsLocal != false
-
-        select $"Several replicas of {service.FullName} write to the same folder: they share volume {volume}. This corrupts the data of a database. "
-            + $"For one volume for each replica, {DescribeVolumePerSlot(volume)} in the compose file. If they only read it, mount it with :ro.";
 
     /// <summary>
     /// Returns a warning if the file asks for old and new tasks side by side, and their storage forbids that.
@@ -131,13 +94,6 @@ internal static class StorageSharing
             ]
             : [];
     }
-
-    private static string DescribeVolumePerSlot(string volume) =>
-        ProjectVolumeName.Parse(volume) is null
-            ? $"give it a name such as \"{volume}-{VolumeNameTemplate.Slot}\""
-            : $"mount a volume with a name such as \"data-{VolumeNameTemplate.Slot}\"";
-
-    private static bool IsRunning(ServiceSpec spec) => !spec.Mode.IsJob && (spec.Mode.IsGlobal || spec.Replicas > 0);
 
     private static bool IsPerSlot(Mount mount) =>
         mount.Source is { } source && SwarmPlaceholderExpander.ContainsField(source, SwarmPlaceholderExpander.TaskSlot);

@@ -29,7 +29,7 @@ internal sealed record RestRequest(string Method, string Path, QueryString Query
             var value = field.Accessor.GetValue(message);
             if (field.FieldNumber == 1 && route.Path.Split('{', '}') is [var before, _, var after])
                 path = before + ToSegment(field, (string)value) + after;
-            else if (TakesBody(method) && field.Name != "dry_run")
+            else if (TakesBody(method) && field.Name is not ("dry_run" or "accept"))
                 body.Add(field);
             else if (IsSet(field, message))
                 query = query.Add(field.JsonName, Format(value));

@@ -135,13 +135,17 @@ public sealed class GitSourceTests
         await shop.Cluster.RunAsync(shop.Follow);
         var containers = shop.Cluster.ListContainerIds();
 
+        shop.Cluster.RunningContainers().Single().WriteFile("/d/rows", "orders");
         await shop.Git.CommitAsync("empty", [("compose.yaml", "services: {}")]);
         Assert.Equal("refused", (await shop.PollAsync()).State);
+        await shop.Git.CommitAsync("no database", [("compose.yaml", "services: {web: {image: web}}")]);
+        Assert.Matches("'gantry source sync shop'.*shop_data", (await shop.PollAsync()).Problem);
         await PushVolumeAsync("renamed");
-        Assert.Matches("source sync shop.*shop_data", (await shop.PollAsync()).Problem);
+        var command = (await shop.PollAsync()).Problem!.Split('\'')[1];
+        await shop.Cluster.RunAsync("source sync shop", ExitCode.Error);
         Assert.Equal(containers, shop.Cluster.ListContainerIds());
 
-        await shop.Cluster.RunAsync("source sync shop");
+        await shop.Cluster.RunAsync(command["gantry ".Length..]);
         Assert.Equal("shop_renamed", shop.Cluster.RunningContainers().Single().Details.Mounts[0].Name);
 
         Task PushVolumeAsync(string name) =>

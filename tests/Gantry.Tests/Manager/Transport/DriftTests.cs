@@ -1,3 +1,4 @@
+using System.Net;
 using System.Text.Json;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
@@ -25,9 +26,17 @@ public sealed class DriftTests
     {
         await using var rig = await CreateRigAsync(PlainNetwork, PlainVolume);
 
-        var changed = await StrictAsync(rig);
+        using var refused = await DeployStrictlyAsync(rig);
+        Assert.Equal(HttpStatusCode.UnprocessableEntity, refused.StatusCode);
+        var changed = await ApiRig.ReadAsync(
+            await rig.DeployAsync("shop", Web),
+            ApiJsonContext.Default.StackChangeResponse
+        );
         await rig.WaitUntilFinishedAsync();
-        var again = await StrictAsync(rig);
+        var again = await ApiRig.ReadAsync(
+            await rig.DeployAsync("shop", Web),
+            ApiJsonContext.Default.StackChangeResponse
+        );
         var planned = await ApiRig.ReadAsync(
             await rig.DeployAsync("shop", Web, "?dryRun=true"),
             ApiJsonContext.Default.StackChangeResponse
@@ -80,7 +89,11 @@ public sealed class DriftTests
 
         Assert.Empty((await rig.CallAsync(NetworkApi.Get.Bind("shop_back"))).Drift);
         Assert.Empty((await rig.CallAsync(VolumeApi.Get.Bind("shop_data"))).Drift);
-        Assert.Empty((await StrictAsync(rig)).Warnings);
+        Assert.Empty(
+            (
+                await ApiRig.ReadAsync(await rig.DeployAsync("shop", Web), ApiJsonContext.Default.StackChangeResponse)
+            ).Warnings
+        );
     }
 
     [Fact]
@@ -159,7 +172,7 @@ public sealed class DriftTests
             Ct
         );
 
-    private static async Task<StackChangeResponse> StrictAsync(ApiRig rig)
+    private static async Task<HttpResponseMessage> DeployStrictlyAsync(ApiRig rig)
     {
         var body = JsonSerializer.Serialize(
             ApiRig.Compose(Web) with
@@ -168,9 +181,6 @@ public sealed class DriftTests
             },
             ApiJsonContext.Default.DeployRequest
         );
-        return await ApiRig.ReadAsync(
-            await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", body),
-            ApiJsonContext.Default.StackChangeResponse
-        );
+        return await rig.SendAsync(HttpMethod.Put, "/v1/stacks/shop", body);
     }
 }

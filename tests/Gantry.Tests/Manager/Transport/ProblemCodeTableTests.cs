@@ -42,7 +42,7 @@ public sealed partial class ProblemCodeTableTests
     private static object CreateArgument(ParameterInfo parameter) =>
         parameter.ParameterType == typeof(string) ? "x"
         : parameter.ParameterType == typeof(bool) ? false
-        : Array.Empty<string>();
+        : Array.CreateInstance(parameter.ParameterType.GenericTypeArguments[0], 0);
 
     private static string Document([CallerFilePath] string here = "") =>
         Path.GetFullPath(

@@ -50,8 +50,6 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
             );
             warnings.AddRange(FindWarnings(selection));
             warnings.AddRange(selection.Snapshots.SelectMany(snapshot => FindHistoryWarnings(state, backup, snapshot)));
-            if (request is { As: null, Path: null })
-                warnings.AddRange(FindReplacementWarnings(state, selection));
             if (request.As is null)
                 warnings.AddRange(
                     request.Path is { } path ? [DescribeRestart(path)] : FindReplacementWarnings(state, selection)

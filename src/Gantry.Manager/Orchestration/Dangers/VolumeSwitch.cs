@@ -1,6 +1,6 @@
 using Gantry.Model.Services;
 
-namespace Gantry.Manager.Orchestration.Volumes;
+namespace Gantry.Manager.Orchestration.Dangers;
 
 /// <summary>A path at which a service has data in a volume now, and gets other storage with a deploy.</summary>
 /// <param name="Service">The service's full name after the deploy.</param>
@@ -15,11 +15,8 @@ internal sealed record VolumeSwitch(
     Mount? Replacement
 )
 {
-    /// <summary>
-    /// The service would start empty, and the compose file has never named the volume that has its data. The user may
-    /// not know that this volume exists.
-    /// </summary>
-    public bool NeedsConsent { get; init; }
+    /// <summary>The service would start without its data, which is a danger. Other switches cause a warning.</summary>
+    public bool StartsEmpty { get; init; }
 
     /// <summary>Where the service mounts the present volume after the deploy; null if nowhere.</summary>
     public string? NewPath { get; init; }
@@ -38,9 +35,7 @@ internal sealed record VolumeSwitch(
             + "The data is not copied, and the volume is kept.";
     }
 
-    /// <summary>Returns why a deploy with this change is refused, and what to do.</summary>
-    public string DescribeRejection() =>
-        $"{Service} would start without its data at {Path}, which is in volume {VolumeNames}. "
-        + $"To keep the data, mount a volume with `name: \"{Source}\"` at that path. "
-        + "To start empty, repeat the command with --allow-empty-volumes.";
+    public string DescribeEmptyStart(string volume) =>
+        $"{Service} would start without its data at {Path}, which is in volume {volume}. "
+        + $"To keep the data, mount a volume with `name: \"{Source}\"` at that path.";
 }

@@ -1,0 +1,63 @@
+using Gantry.Manager.Orchestration.Dangers;
+using Gantry.Model.Api;
+using Gantry.Model.Events;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Changes;
+
+/// <summary>Refuses a change with a danger that its caller has not accepted. Pure.</summary>
+/// <param name="contents">What the nodes have in the suspected volumes; null if they have not been asked.</param>
+internal sealed class DangerGuard(RequestContext call, IReadOnlyList<VolumeDiskUsage>? contents)
+{
+    /// <param name="outcome">The result of the change that is in the transaction. A refusal empties the transaction.</param>
+    public StackChangeOutcome Check(ChangeContext context, StackChangeOutcome outcome)
+    {
+        if (outcome is not StackChangeOutcome.DeploymentStarted { Stack: var stack } started)
+            return outcome;
+
+        var tx = context.Tx;
+        List<SuspectedDanger> suspects =
+        [
+            .. started.Suspects,
+            .. DangerFinder.Find(tx.Base, tx.State, stack, call.IsUnattended),
+        ];
+        if (contents is null && suspects.Exists(suspect => suspect.NeedsData || suspect.NeedsDatabaseIn is not null))
+        {
+            tx.Reset();
+            return new StackChangeOutcome.NeedsInspection(suspects);
+        }
+
+        // Data that a service would start without is abandoned too. One name is enough for both.
+        var dangers = suspects
+            .Where(suspect => suspect.IsConfirmed(tx.Base, contents ?? []))
+            .DistinctBy(suspect => (suspect.Subject, suspect.Kind == Danger.SecondWriter))
+            .Select(suspect => suspect.ToDanger(tx.Base))
+            .ToList();
+        var open = dangers.FindAll(danger => !IsAccepted(danger));
+        if (open.Count > 0 && !call.IsDryRun)
+        {
+            tx.Reset();
+            return new StackChangeOutcome.Dangerous { Dangers = open };
+        }
+
+        foreach (var danger in dangers.Except(open))
+            context.RecordEvent(
+                EventType.StackDangerAccepted,
+                $"{context.Actor} accepted {danger.Name}. {danger.Message}",
+                stack
+            );
+        return outcome.WithWarnings([new(WarningGroup.Dangers, dangers.ConvertAll(Describe))]) with { Dangers = open };
+    }
+
+    private bool IsAccepted(Danger danger) =>
+        call.AcceptedDangers.Contains(danger.Name) || call.AcceptedKinds.Contains(danger.Kind);
+
+    private string Describe(Danger danger) =>
+        IsAccepted(danger) ? $"Accepted: {danger.Message}" : $"This change would be refused: {danger.Describe()}";
+}
+
+/// <summary>Asks the nodes what they have in the volumes that these dangers depend on.</summary>
+internal delegate Task<IReadOnlyList<VolumeDiskUsage>> VolumeContentReader(
+    IReadOnlyList<SuspectedDanger> suspects,
+    CancellationToken ct
+);

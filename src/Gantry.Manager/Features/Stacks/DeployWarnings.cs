@@ -1,0 +1,85 @@
+using Gantry.Manager.Orchestration.Dangers;
+using Gantry.Manager.Orchestration.Planning;
+using Gantry.Manager.Orchestration.Schedule.Filters;
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Nodes;
+using Gantry.Model.ProjectFiles;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Manager.Features.Stacks;
+
+/// <summary>Collects the warnings of a deploy by kind, worst first. Pure.</summary>
+internal static class DeployWarnings
+{
+    private const int MinManagersForFailover = 3;
+
+    /// <summary>Returns the warnings for which a strict deploy is refused.</summary>
+    public static List<WarningGroup> Find(
+        DeclaredStack before,
+        DeclaredStack after,
+        StackSpec spec,
+        PreparedStackDeployment request,
+        DateTimeOffset now
+    )
+    {
+        var state = before.State;
+        return
+        [
+            new("cluster_copy", [.. CopyRules.FindStartWarnings(state, spec.Name)]),
+            new("shorter_retention", [.. BackupRetention.FindWarnings(state, spec, request.ApprovesRetention(state), now)]),
+            new("other_writer", [.. SecondWriterFinder.DescribeOtherStacks(after)]),
+            new(
+                "volume_switch",
+                [.. VolumeSwitchFinder.Find(before, after).Where(NeedsWarning).Select(change => change.Describe())]
+            ),
+            new("foreign_data", [.. StorageSharing.FindLeftoverWarnings(state, spec)]),
+            new("not_saved", [.. MountCoverage.FindWarnings(state, spec)]),
+            new("open_port", [.. OpenDatabasePortFinder.FindWarnings(spec)]),
+            new("standby_without_manager", [.. FindStandbyWarnings(after)]),
+            new("host_folder", [.. HostFolderMessages.FindWarnings(state, spec)]),
+            new("ignored_key", [.. StackEngineCompatibilityCheck.FindIgnoredKeys(state, spec)]),
+            new("drift", NetworkAndVolumeDriftDetector.GetWarnings(state, spec)),
+            .. request.Warnings,
+            new("update_order", [.. StorageSharing.FindWarnings(spec)]),
+        ];
+    }
+
+    /// <summary>Returns what the user should know, but need not correct.</summary>
+    public static List<WarningGroup> FindNotes(
+        DeclaredStack before,
+        DeclaredStack after,
+        StackSpec spec,
+        PreparedStackDeployment request
+    ) =>
+        [
+            new("update_waits", [.. DisruptionBudget.FindWarnings(before.State, spec)]),
+            new("shared_by_replicas", [.. SecondWriterFinder.DescribeReplicas(after)]),
+            .. request.Notes,
+        ];
+
+    // A deploy replaces the volume of a relative mount with project files only if it has no data, or on request.
+    private static bool NeedsWarning(VolumeSwitch change) =>
+        !change.StartsEmpty
+        && (change.Replacement?.Type != MountType.Project || ProjectVolumeName.Parse(change.Source) is null);
+
+    private static IEnumerable<string> FindStandbyWarnings(DeclaredStack stack) =>
+        from service in stack.Services
+        where service.FileSpec.Standby is not null && stack.State.GetMembers().Count < MinManagersForFailover
+        from manager in stack.State.Nodes.Where(node => MayHaveDataOnManager(stack.State, service, node)).Take(1)
+        select $"The standby copy of {service.FullName} cannot take over if its data is on node {manager.Name} and that node fails, because a failover needs that manager. "
+            + "Keep the data on a worker with the constraint node.role == worker, or run three managers.";
+
+    private static bool MayHaveDataOnManager(Snapshot state, Service service, Node node)
+    {
+        var homes = state.GetUses(service).SelectMany(use => use.Volume.Homes).ToList();
+        return node is { IsManager: true, HasNoWorker: false }
+            && (
+                homes.Count > 0
+                    ? homes.Exists(home => home.Node == node.Id)
+                    : new LoadIndependentNodeRequirements(service.FileSpec.Placement).MeetsConstraints(node)
+            );
+    }
+}

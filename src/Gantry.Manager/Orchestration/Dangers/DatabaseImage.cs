@@ -1,0 +1,56 @@
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Dangers;
+
+/// <summary>A common database server, as far as a compose file shows it. Pure.</summary>
+/// <param name="Names">The names of its images and of its server programs.</param>
+/// <param name="Folders">Where its images keep the data.</param>
+internal sealed record DatabaseImage(string[] Names, string[] Folders)
+{
+    /// <summary>Many other programs use this folder too.</summary>
+    private const string CommonFolder = "/data";
+
+    private static readonly DatabaseImage[] All =
+    [
+        new(
+            ["postgres", "postgresql", "postgis", "pgvector", "timescaledb"],
+            ["/var/lib/postgresql", "/bitnami/postgresql"]
+        ),
+        new(
+            ["mysql", "mysqld", "mariadb", "mariadbd", "percona"],
+            ["/var/lib/mysql", "/bitnami/mysql", "/bitnami/mariadb"]
+        ),
+        new(["mongo", "mongod", "mongodb"], ["/data/db", "/bitnami/mongodb"]),
+        new(["redis", "redis-server", "valkey", "valkey-server"], [CommonFolder, "/bitnami/redis", "/bitnami/valkey"]),
+        new(["elasticsearch", "opensearch"], ["/usr/share/elasticsearch/data", "/usr/share/opensearch/data"]),
+        new(["clickhouse", "clickhouse-server"], ["/var/lib/clickhouse"]),
+        new(["cassandra"], ["/var/lib/cassandra"]),
+        new(["couchdb"], ["/opt/couchdb/data"]),
+        new(["influxdb", "influxd"], ["/var/lib/influxdb", "/var/lib/influxdb2"]),
+        new(["etcd"], ["/var/lib/etcd", "/etcd-data", "/bitnami/etcd"]),
+        new(["sqlservr"], ["/var/opt/mssql"]),
+    ];
+
+    /// <returns>The database whose files the container has at this path; null if none is known.</returns>
+    public static DatabaseImage? Find(ContainerSpec container, string target) =>
+        container.Environment.TryGetValue("PGDATA", out var path) && IsWithin(path, target)
+            ? All[0]
+            : Array.Find(All, database =>
+                database.Folders.Any(folder =>
+                    IsWithin(target, folder) && (folder != CommonFolder || database.Names.Contains(GetName(container)))
+                )
+            );
+
+    /// <summary>Returns the last part of the image's repository, such as <c>postgres</c>.</summary>
+    public static string GetName(ContainerSpec container) =>
+        ImageReferenceParser.GetRepository(container.Image).Split('/')[^1];
+
+    /// <summary>Whether the container runs the server, rather than a tool that comes with it.</summary>
+    public bool IsServer(ContainerSpec container) =>
+        (container.Entrypoint ?? []).Concat(container.Command ?? []).FirstOrDefault() is [not '-', ..] program
+            ? Names.Contains(program.Split('/')[^1])
+            : Names.Contains(GetName(container));
+
+    private static bool IsWithin(string path, string folder) =>
+        $"{path}/".StartsWith($"{folder.TrimEnd('/')}/", StringComparison.Ordinal);
+}

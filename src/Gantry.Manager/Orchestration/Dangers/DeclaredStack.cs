@@ -1,0 +1,94 @@
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Services;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Orchestration.Dangers;
+
+/// <summary>The services that a stack has once its newest revision is applied. Pure.</summary>
+internal sealed record DeclaredStack(
+    Snapshot State,
+    string Name,
+    IReadOnlyList<Service> Services,
+    IReadOnlyList<VolumeSpec> Volumes
+)
+{
+    public bool IsStopped => State.FindStack(Name) is { IsStopped: true };
+
+    public static DeclaredStack Read(Snapshot state, string name)
+    {
+        if (state.FindStack(name) is not { IsRemoved: false } stack)
+            return new(state, name, [], []);
+
+        var existing = state.GetServices(name).Where(service => service is { IsRemoved: false, OneOffOf: null });
+        var revision = state.FindStackRevision(name, stack.Revision);
+        if (revision is null || stack.AppliedRevision == stack.Revision)
+            return new(state, name, [.. existing], revision?.Volumes ?? []);
+
+        var deployed = revision.Services.Select(spec => Derive(state, name, spec));
+        return new(
+            state,
+            name,
+            [.. deployed.UnionBy(revision.Prune ? [] : existing, service => service.Name)],
+            revision.Volumes
+        );
+    }
+
+    /// <summary>Returns how many replicas a service can get without another request.</summary>
+    public static int GetMaxReplicas(Service service) =>
+        service.FileSpec.Mode.IsGlobal
+            ? ServiceSpec.MaxReplicas
+            : service.Overrides.Replicas ?? service.FileSpec.Autoscale?.Max ?? service.FileSpec.Replicas;
+
+    /// <summary>Returns the mounts of a service's volumes, including those without a name in the file.</summary>
+    public static IEnumerable<Mount> GetVolumeMounts(Service service) =>
+        service
+            .FileSpec.Container.Mounts.Where(mount => mount is { Type: MountType.Volume, Source: not null })
+            .Concat(
+                service
+                    .GetAnonymousPaths(service.FileSpec.Container)
+                    .Select(path => new Mount(
+                        MountType.Volume,
+                        AnonymousVolume.GetNameTemplate(service.FullName, path),
+                        path
+                    ))
+            );
+
+    public IEnumerable<DeclaredStack> ReadOthers() =>
+        State.Stacks.Where(stack => stack.Name != Name).Select(stack => Read(State, stack.Name));
+
+    public Service? Find(string service) => Services.FirstOrDefault(candidate => candidate.Name == service);
+
+    public bool Mounts(string volume) =>
+        Services.SelectMany(GetVolumeMounts).Any(mount => VolumeNameTemplate.Matches(mount.Source!, volume));
+
+    /// <param name="name">A name or a name template.</param>
+    public VolumeSpec GetVolumeSpec(string name) =>
+        Volumes.FirstOrDefault(volume => !volume.External && VolumeNameTemplate.Matches(volume.Name, name))
+        ?? State.FindVolume(name)?.Spec
+        ?? new VolumeSpec(name, External: Volumes.Any(volume => volume.Name == name));
+
+    /// <summary>Returns the volumes of a name or a name template that a node has, or had when it was removed.</summary>
+    public List<string> FindExisting(string template) =>
+        [
+            .. State
+                .Nodes.SelectMany(node => node.GetVolumeNames())
+                .Union(
+                    State
+                        .Volumes.Where(volume => volume.Homes.Any(home => home.State != VolumeHomeState.New))
+                        .Select(volume => volume.Name)
+                )
+                .Where(name => VolumeNameTemplate.Matches(template, name))
+                .Order(StringComparer.Ordinal),
+        ];
+
+    /// <summary>Whether a task that mounts this volume would get a new, empty one.</summary>
+    public bool WouldCreate(string volume) =>
+        GetVolumeSpec(volume) is { IsLocal: true, External: false } && FindExisting(volume).Count == 0;
+
+    private static Service Derive(Snapshot state, string stack, ServiceSpec spec) =>
+        new(default, stack, spec, ServiceOverrides.None, Revision: 0, default, default)
+        {
+            ImageVolumePaths = state.FindService(stack, spec.Name)?.ImageVolumePaths ?? [],
+        };
+}

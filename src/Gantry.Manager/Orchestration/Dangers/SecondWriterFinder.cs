@@ -1,0 +1,147 @@
+using Gantry.Model.Api;
+using Gantry.Model.ProjectFiles;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Orchestration.Dangers;
+
+/// <summary>Finds the tasks that write to the same files. Pure.</summary>
+internal static class SecondWriterFinder
+{
+    /// <summary>Returns the pairs of writers that a change adds, or turns into databases.</summary>
+    public static IEnumerable<SuspectedDanger> FindDangers(DeclaredStack before, DeclaredStack after)
+    {
+        var running = FindPairs(before).ToLookup(pair => pair.Key);
+        return from pair in FindPairs(after)
+            where !running[pair.Key].Any(old => old.IsDatabase || !pair.IsDatabase)
+            where pair.IsDatabase || (pair.One.IsVolume && after.FindExisting(pair.One.Source).Count > 0)
+            select new SuspectedDanger(
+                Danger.SecondWriter,
+                pair.One.Source,
+                pair.Describe("It holds a database, which a second writer corrupts.")
+            )
+            {
+                NeedsDatabaseIn = pair.IsDatabase
+                    ? null
+                    : $"/{pair.One.Mount.Subpath}/".Replace("//", "/", StringComparison.Ordinal),
+            };
+    }
+
+    /// <summary>Describes the volumes that replicas share. That is right for uploads, and wrong for a database that is not recognized.</summary>
+    public static IEnumerable<string> DescribeReplicas(DeclaredStack stack, string? service = null) =>
+        from writer in GetWriters(stack)
+        where (service is null || writer.Service.Name == service) && writer.IsVolume
+        where stack.GetVolumeSpec(writer.Source).IsLocal && IsSharedByReplicas(stack, writer)
+        select new WriterPair(writer, writer).Describe("That is safe for uploads, but not for a database.");
+
+    /// <summary>Describes the local volumes that another stack writes to, which the author of this one does not see.</summary>
+    public static IEnumerable<string> DescribeOtherStacks(DeclaredStack stack) =>
+        from pair in FindAcrossStacks(stack, GetWriters(stack))
+        where pair.One.IsVolume && stack.GetVolumeSpec(pair.One.Source).IsLocal
+        select pair.Describe("That is safe for uploads, but not for a database.");
+
+    private static IEnumerable<WriterPair> FindPairs(DeclaredStack stack)
+    {
+        var writers = GetWriters(stack);
+        var replicas = writers
+            .Where(writer => IsSharedByReplicas(stack, writer))
+            .Select(writer => new WriterPair(writer, writer));
+
+        // Within one file, a backup tool or an init job mounts the volume of a database on purpose.
+        var services = Join(writers, writers)
+            .Where(pair =>
+                string.CompareOrdinal(pair.One.Service.Name, pair.Other.Service.Name) < 0 && pair.RunsSameProgram
+            );
+        return [.. replicas, .. services, .. FindAcrossStacks(stack, writers)];
+    }
+
+    private static IEnumerable<WriterPair> FindAcrossStacks(DeclaredStack stack, List<Writer> writers) =>
+        writers.Count == 0 || stack.IsStopped
+            ? []
+            : Join(writers, stack.ReadOthers().Where(other => !other.IsStopped).SelectMany(GetWriters));
+
+    private static IEnumerable<WriterPair> Join(List<Writer> writers, IEnumerable<Writer> others)
+    {
+        var byFolder = others.ToLookup(other => other.Mount.Subpath);
+        return from one in writers
+            from other in byFolder[one.Mount.Subpath]
+            where one.SharesFilesWith(other)
+            select new WriterPair(one, other);
+    }
+
+    private static List<Writer> GetWriters(DeclaredStack stack) =>
+        [
+            .. from service in stack.Services
+            where DeclaredStack.GetMaxReplicas(service) > 0
+            let container = service.Spec.Container
+            from mount in DeclaredStack.GetVolumeMounts(service).Concat(container.Mounts.Where(IsFixedFolder))
+            where !mount.ReadOnly
+            let writer = new Writer(service, mount, DatabaseImage.Find(container, mount.Target))
+            where
+                writer.IsServer
+                || !(service.FileSpec.Mode.IsJob || stack.State.FindStack(stack.Name)?.Origin == StackOrigin.Task)
+            select writer,
+        ];
+
+    private static bool IsFixedFolder(Mount mount) =>
+        mount is { Type: MountType.Bind, Source: { } path } && !path.Contains("{{", StringComparison.Ordinal);
+
+    private static bool IsSharedByReplicas(DeclaredStack stack, Writer writer)
+    {
+        var spec = writer.Service.FileSpec;
+        var isOnePerNode = spec.Mode.IsGlobal || spec.Placement.MaxReplicasPerNode == 1;
+        var isOnAllNodes = writer.IsVolume
+            ? !stack.GetVolumeSpec(writer.Source).IsLocal
+            : spec.Placement.SharedFolders?.Contains(writer.Source) is true;
+        return DeclaredStack.GetMaxReplicas(writer.Service) > 1
+            && spec.Container.SidecarOf is null
+            && !VolumeNameTemplate.IsTemplate(writer.Source)
+            && (isOnAllNodes || !isOnePerNode);
+    }
+
+    private sealed record Writer(Service Service, Mount Mount, DatabaseImage? Database)
+    {
+        public string Source => Mount.Source!;
+
+        public bool IsVolume => Mount.Type == MountType.Volume;
+
+        public bool IsServer => Database?.IsServer(Container) is true;
+
+        public IEnumerable<string> Program =>
+            [DatabaseImage.GetName(Container), .. Container.Entrypoint ?? [], .. Container.Command ?? []];
+
+        private ContainerSpec Container => Service.Spec.Container;
+
+        // The members of a store often have the same path, each on its own node.
+        public bool SharesFilesWith(Writer other) =>
+            (VolumeNameTemplate.Matches(Source, other.Source) || VolumeNameTemplate.Matches(other.Source, Source))
+            && (
+                IsVolume
+                || Service.FileSpec.Placement.Constraints.SequenceEqual(other.Service.FileSpec.Placement.Constraints)
+            );
+    }
+
+    /// <summary>Two services, or the same one twice for its replicas.</summary>
+    private sealed record WriterPair(Writer One, Writer Other)
+    {
+        public (string, string, string) Key => (One.Source, One.Service.FullName, Other.Service.FullName);
+
+        public bool IsDatabase => (One.Database ?? Other.Database) is not null;
+
+        public bool RunsSameProgram =>
+            (One.IsServer && Other.IsServer && One.Database == Other.Database)
+            || One.Program.SequenceEqual(Other.Program);
+
+        public string Describe(string consequence)
+        {
+            var (name, storage) = (One.Service.FullName, $"{(One.IsVolume ? "volume" : "folder")} {One.Source}");
+            if (name != Other.Service.FullName)
+                return $"{name} and {Other.Service.FullName} both write to {storage}. {consequence} Give each its own volume, or mount it with :ro in one of them.";
+
+            var example = One.IsVolume && ProjectVolumeName.Parse(One.Source) is null ? One.Source : "data";
+            return $"Several replicas of {name} write to the same folder: they share {storage}. {consequence} "
+                + $"For one volume for each replica, mount one with a name such as \"{example}-{VolumeNameTemplate.Slot}\". If they only read it, mount it with :ro.";
+        }
+    }
+}

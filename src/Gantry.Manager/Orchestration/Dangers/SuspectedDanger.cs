@@ -1,0 +1,58 @@
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Volumes;
+
+namespace Gantry.Manager.Orchestration.Dangers;
+
+/// <summary>A danger that the state shows. It may depend on what is in the volume, which only its nodes know. Pure.</summary>
+internal sealed record SuspectedDanger(string Kind, string Subject, string Message)
+{
+    private const int TagLength = 6;
+
+    /// <summary>It is no danger if the nodes say that the volume is empty.</summary>
+    public bool NeedsData { get; init; }
+
+    /// <summary>It is a danger only if a node finds a database in this folder of the volume, such as <c>/</c>.</summary>
+    public string? NeedsDatabaseIn { get; init; }
+
+    /// <summary>Identifies the copies that the danger is about; null if it is about the current data.</summary>
+    public string? CopyId { get; init; }
+
+    /// <param name="contents">What the nodes have answered.</param>
+    public bool IsConfirmed(Snapshot state, IReadOnlyList<VolumeDiskUsage> contents)
+    {
+        var answers = contents.Where(copy => VolumeNameTemplate.Matches(Subject, copy.Name)).ToList();
+        if (NeedsDatabaseIn is { } folder)
+            return answers
+                .SelectMany(copy => copy.DatabaseFolders ?? [])
+                .Any(path => path.StartsWith(folder, StringComparison.Ordinal));
+
+        // A copy that could not be measured may have data.
+        var isEmpty =
+            answers.Count > 0
+            && answers.TrueForAll(copy => copy.Bytes == 0 || copy.Project is { HasData: false })
+            && state.FindCopies(Subject).TrueForAll(copy => answers.Exists(answer => answer.Node == copy.Node.Name));
+        return !(NeedsData && isEmpty);
+    }
+
+    public Danger ToDanger(Snapshot state)
+    {
+        var data = CopyId ?? string.Join(' ', GetLineages(state).Order(StringComparer.Ordinal));
+        var tag = data.Length == 0 ? "" : $"@{StableHash.ComputeSha256Hex(data)[..TagLength]}";
+
+        // The name must pass a shell, and a list with commas.
+        var subject = string.Concat(Subject.Select(c => char.IsLetterOrDigit(c) || "_./".Contains(c) ? c : '-'));
+        return new Danger(Kind, Subject, $"{Kind}:{subject}{tag}", Message);
+    }
+
+    // The volume of a removed stack has no record.
+    private IEnumerable<string> GetLineages(Snapshot state) =>
+        state.FindVolume(Subject) is { Homes: [_, ..] homes }
+            ? homes.Select(home => home.Lineage ?? $"{home.Node}/{home.Generation}")
+            : state
+                .FindCopies(Subject)
+                .Where(copy => copy.IsUsable)
+                .Select(copy => copy.Marker?.Lineage ?? $"{copy.Node.Id}/{copy.Generation}");
+}

@@ -1,0 +1,51 @@
+using System.Text;
+using Gantry.Worker.Volumes.Files;
+
+namespace Gantry.Worker.Volumes;
+
+/// <summary>Finds the data directories of database servers near the root of a volume, by the names of their files.</summary>
+internal static class DatabaseFolderFinder
+{
+    /// <summary>PostgreSQL 18 keeps its data in <c>18/docker</c>, and a relative mount may add a folder.</summary>
+    private const int MaxDepth = 3;
+
+    /// <summary>Bounds the work in a folder of uploads.</summary>
+    private const int MaxEntriesPerFolder = 20;
+
+    // PostgreSQL, MySQL, MariaDB, MongoDB, Redis, Elasticsearch and InfluxDB. SQLite allows several writers on one node.
+    private static readonly string[] KnownNames =
+    [
+        "PG_VERSION",
+        "ibdata1",
+        "aria_log_control",
+        "WiredTiger",
+        "dump.rdb",
+        "appendonlydir",
+        "appendonly.aof",
+        "node.lock",
+        "influxd.bolt",
+    ];
+
+    /// <returns>Paths that begin and end with a slash.</returns>
+    public static List<string> Find(VolumeFolder volume)
+    {
+        using var root = volume.OpenData();
+        return [.. Find(root, "/", MaxDepth)];
+    }
+
+    private static IEnumerable<string> Find(FolderHandle folder, string path, int depth)
+    {
+        if (KnownNames.Any(name => folder.FindStatus(name) is not null))
+            return [Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(path))];
+
+        List<string> found = [];
+        foreach (var name in depth > 0 ? folder.List().Take(MaxEntriesPerFolder) : [])
+        {
+            using var inner = folder.OpenFolder(name);
+            if (inner is not null)
+                found.AddRange(Find(inner, $"{path}{name}/", depth - 1));
+        }
+
+        return found;
+    }
+}
