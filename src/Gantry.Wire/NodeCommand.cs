@@ -254,7 +254,12 @@ public abstract record NodeCommand
     /// resume, delete the copies. The worker ends each with a <see cref="VolumeOperationResult"/>, and waits for a byte.
     /// </summary>
     /// <param name="Parents">As for <see cref="BackUpVolumes"/>.</param>
-    public sealed record HoldSnapshot(int Id, IReadOnlyList<string> Names, IReadOnlyDictionary<string, string> Parents, TimeSpan MaxPause) : StreamCommand
+    public sealed record HoldSnapshot(
+        int Id,
+        IReadOnlyList<string> Names,
+        IReadOnlyDictionary<string, string> Parents,
+        TimeSpan MaxPause
+    ) : StreamCommand
     {
         /// <summary>Starts the next step.</summary>
         public const byte Continue = 1;

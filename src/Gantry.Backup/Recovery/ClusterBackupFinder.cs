@@ -14,23 +14,35 @@ public sealed class ClusterBackupFinder(RecoveryKey? key, Action<string> warn)
     public async Task<RestoreSource> FindAsync(S3Address address, S3Credentials credentials, CancellationToken ct)
     {
         using var storage = new S3BackupStorage(address, credentials);
-        var newest = address.Url.EndsWith(ClusterArchive.Extension, StringComparison.Ordinal) ? null : await FindNewestAsync(storage, ct);
+        var newest = address.Url.EndsWith(ClusterArchive.Extension, StringComparison.Ordinal)
+            ? null
+            : await FindNewestAsync(storage, ct);
         if (newest is null && address.Split().Key is "" or [.., '/'])
             throw new BackupException($"{address.Url} has no cluster backup. Check the bucket and the prefix.");
         var (location, archive) = newest ?? (address.Url, await ReadAsync(storage, ct));
         return new RestoreSource(archive)
         {
             // The newest backup is another one at each start, so an option that was left in a unit file would restore again.
-            Identity = newest is null ? archive.Checksum : StableHash.ComputeSha256Hex($"{address.Url} {archive.Manifest.ClusterId}"),
-            Storage = FindCluster(location) is null ? null : (address with { Url = string.Join('/', location.Split('/')[..^3]) }, credentials),
+            Identity = newest is null
+                ? archive.Checksum
+                : StableHash.ComputeSha256Hex($"{address.Url} {archive.Manifest.ClusterId}"),
+            Storage = FindCluster(location) is null
+                ? null
+                : (address with { Url = string.Join('/', location.Split('/')[..^3]) }, credentials),
         };
     }
 
     /// <returns>The newest intact backup of the one cluster that has the key; null if there is no scheduled backup.</returns>
-    public async Task<(string Location, ClusterArchive Archive)?> FindNewestAsync(IBackupStorage storage, CancellationToken ct)
+    public async Task<(string Location, ClusterArchive Archive)?> FindNewestAsync(
+        IBackupStorage storage,
+        CancellationToken ct
+    )
     {
         var found = new List<(string Location, ClusterArchive Archive)>();
-        var clusters = (await storage.ListAsync("", ct)).GroupBy(file => FindCluster(storage.GetLocation(file.Path)), file => file.Path);
+        var clusters = (await storage.ListAsync("", ct)).GroupBy(
+            file => FindCluster(storage.GetLocation(file.Path)),
+            file => file.Path
+        );
         foreach (var paths in clusters.Where(cluster => cluster.Key is not null))
         {
             if (await FindIntactAsync(storage, paths, ct) is { } backup)
@@ -52,7 +64,11 @@ public sealed class ClusterBackupFinder(RecoveryKey? key, Action<string> warn)
 
     /// <returns>Null unless the location ends in <c>CLUSTER_ID/cluster/TIME.backup</c>.</returns>
     private static string? FindCluster(string location) =>
-        location.Split('/') is [.., var id, BackupStatus.Cluster, var file] && RandomId.TryParse(id, out _) && BackupSeries.ParseTime(file) is not null ? id : null;
+        location.Split('/') is [.., var id, BackupStatus.Cluster, var file]
+        && RandomId.TryParse(id, out _)
+        && BackupSeries.ParseTime(file) is not null
+            ? id
+            : null;
 
     private static async Task<ClusterArchive> ReadAsync(S3BackupStorage storage, CancellationToken ct)
     {
@@ -60,7 +76,11 @@ public sealed class ClusterBackupFinder(RecoveryKey? key, Action<string> warn)
         return await ClusterArchive.ReadAsync(stream, ct);
     }
 
-    private async Task<(string Location, ClusterArchive Archive)?> FindIntactAsync(IBackupStorage storage, IEnumerable<string> paths, CancellationToken ct)
+    private async Task<(string Location, ClusterArchive Archive)?> FindIntactAsync(
+        IBackupStorage storage,
+        IEnumerable<string> paths,
+        CancellationToken ct
+    )
     {
         foreach (var path in paths.OrderByDescending(BackupSeries.ParseTime))
         {

@@ -76,10 +76,24 @@ public sealed class S3BackupStorage : IBackupStorage, IDisposable
         (await TranslateErrorsAsync(path, _s3.GetObjectAsync(_bucket, GetKey(path), ct))).ResponseStream;
 
     public Task<IReadOnlyList<StoredBackup>> ListAsync(string folder, CancellationToken ct) =>
-        ListAsync(folder, delimiter: null, (page, prefix) => page.S3Objects?.Select(item => new StoredBackup($"{folder}/{item.Key[prefix.Length..]}".TrimStart('/'), item.Size ?? 0)), ct);
+        ListAsync(
+            folder,
+            delimiter: null,
+            (page, prefix) =>
+                page.S3Objects?.Select(item => new StoredBackup(
+                    $"{folder}/{item.Key[prefix.Length..]}".TrimStart('/'),
+                    item.Size ?? 0
+                )),
+            ct
+        );
 
     public Task<IReadOnlyList<string>> ListFoldersAsync(string folder, CancellationToken ct) =>
-        ListAsync(folder, delimiter: "/", (page, prefix) => page.CommonPrefixes?.Select(key => key[prefix.Length..].TrimEnd('/')), ct);
+        ListAsync(
+            folder,
+            delimiter: "/",
+            (page, prefix) => page.CommonPrefixes?.Select(key => key[prefix.Length..].TrimEnd('/')),
+            ct
+        );
 
     public Task DeleteAsync(string path, CancellationToken ct) =>
         TranslateErrorsAsync(path, _s3.DeleteObjectAsync(_bucket, GetKey(path), ct));
@@ -89,11 +103,21 @@ public sealed class S3BackupStorage : IBackupStorage, IDisposable
     private string GetKey(string path) =>
         path.Length == 0 || _prefix.Length == 0 ? _prefix + path : $"{_prefix.TrimEnd('/')}/{path}";
 
-    private async Task<IReadOnlyList<T>> ListAsync<T>(string folder, string? delimiter, Func<ListObjectsV2Response, string, IEnumerable<T>?> read, CancellationToken ct)
+    private async Task<IReadOnlyList<T>> ListAsync<T>(
+        string folder,
+        string? delimiter,
+        Func<ListObjectsV2Response, string, IEnumerable<T>?> read,
+        CancellationToken ct
+    )
     {
         var items = new List<T>();
         var prefix = GetKey(folder).TrimEnd('/') is [_, ..] key ? $"{key}/" : "";
-        var request = new ListObjectsV2Request { BucketName = _bucket, Prefix = prefix, Delimiter = delimiter };
+        var request = new ListObjectsV2Request
+        {
+            BucketName = _bucket,
+            Prefix = prefix,
+            Delimiter = delimiter,
+        };
         do
         {
             var page = await TranslateErrorsAsync(folder, _s3.ListObjectsV2Async(request, ct));

@@ -1,6 +1,6 @@
-using Gantry.Backup.Recovery;
 using Gantry.Backup;
 using Gantry.Backup.Archive;
+using Gantry.Backup.Recovery;
 using Gantry.Backup.Storage;
 using Gantry.Cli.Output;
 using Gantry.Host.Files;

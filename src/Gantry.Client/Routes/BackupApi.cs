@@ -1,5 +1,5 @@
-using Gantry.Model.Settings;
 using Gantry.Model.Api;
+using Gantry.Model.Settings;
 
 namespace Gantry.Client.Routes;
 

@@ -63,7 +63,12 @@ public sealed record ResticClient(string Program, RepositoryAccess Repository, s
 
     /// <summary>Returns the paths that only one of two snapshots has, or whose content differs. They begin with a slash.</summary>
     public async Task<HashSet<string>> ListChangesAsync(string before, string after, CancellationToken ct) =>
-        [.. (await RunAsync(["diff", "--no-lock", before, after], ct)).Split('\n').Select(line => Parse(line)?.Path).OfType<string>()];
+        [
+            .. (await RunAsync(["diff", "--no-lock", before, after], ct))
+                .Split('\n')
+                .Select(line => Parse(line)?.Path)
+                .OfType<string>(),
+        ];
 
     public async Task<List<ResticSnapshot>> ListSnapshotsAsync(CancellationToken ct) =>
         JsonSerializer.Deserialize(

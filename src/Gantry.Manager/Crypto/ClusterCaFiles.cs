@@ -22,7 +22,8 @@ internal sealed class ClusterCaFiles(EncryptionKeyStore keys)
     /// <summary>The current CA's certificate signed by the previous CA.</summary>
     private const string CrossSignedFile = "ca-cross.pem";
 
-    public static IReadOnlyList<string> Names { get; } = [CertificateFile, KeyFile, NextFile, PreviousFile, CrossSignedFile];
+    public static IReadOnlyList<string> Names { get; } =
+    [CertificateFile, KeyFile, NextFile, PreviousFile, CrossSignedFile];
 
     /// <returns>Null when there is no CA yet.</returns>
     public ClusterCaKeys? Read()

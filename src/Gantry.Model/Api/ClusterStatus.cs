@@ -1,6 +1,6 @@
-using Gantry.Model.Settings;
 using Gantry.Model.Backups;
 using Gantry.Model.Conditions;
+using Gantry.Model.Settings;
 
 namespace Gantry.Model.Api;
 

@@ -34,5 +34,10 @@ public static class SnapshotTag
 
     /// <returns>Null for null.</returns>
     public static Dictionary<string, string>? ParseLineages(string? tag) =>
-        tag?.Split('+').Select(pair => pair.Split(':')).Where(pair => pair.Length == 2).DistinctBy(pair => pair[0]).ToDictionary(pair => pair[0], pair => pair[1]);
+        tag
+            ?.Split('+')
+            .Select(pair => pair.Split(':'))
+            .Where(pair => pair.Length == 2)
+            .DistinctBy(pair => pair[0])
+            .ToDictionary(pair => pair[0], pair => pair[1]);
 }

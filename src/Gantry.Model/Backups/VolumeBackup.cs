@@ -55,7 +55,11 @@ public sealed record VolumeBackup(
         Lineages?.Any(own => other.Lineages?.GetValueOrDefault(own.Key) is { } lineage && lineage != own.Value) is true;
 
     public DataVersion GetVersion() =>
-        new(Lineages is null ? null : SnapshotTag.FormatLineages(Lineages), CreatedAt, IsHeld: IsPinned || PrecedesShrink);
+        new(
+            Lineages is null ? null : SnapshotTag.FormatLineages(Lineages),
+            CreatedAt,
+            IsHeld: IsPinned || PrecedesShrink
+        );
 
     /// <summary>Whether the own or the default policy of the service with this full name has made it.</summary>
     public bool IsOf(string service) => Service == service || Service == service + BackupStatus.FilesSuffix;

@@ -6,7 +6,11 @@ namespace Gantry.Model.NodeOperations;
 /// <param name="TakenAt">The copies have everything that was written before.</param>
 /// <param name="Volumes">The copies that the nodes hold; empty if the attempt failed.</param>
 /// <param name="Problem">Why it failed; null if it did not.</param>
-public sealed record StackSnapshot(DateTimeOffset TakenAt, IReadOnlyList<SnapshotVolume> Volumes, string? Problem = null);
+public sealed record StackSnapshot(
+    DateTimeOffset TakenAt,
+    IReadOnlyList<SnapshotVolume> Volumes,
+    string? Problem = null
+);
 
 /// <summary>A volume on one node.</summary>
 public sealed record SnapshotVolume(NodeId Node, string Name);

@@ -51,7 +51,10 @@ internal abstract class DirectNotifier(NodeContext node, RequestRouter router, s
                 stoppingToken
             );
             var isDue = Detect();
-            if ((isDue || (IsOver && Told.Count > 0)) && await FindTermAsync(stoppingToken) is { Store.Current.Settings.IsPausedCopy: false } term)
+            if (
+                (isDue || (IsOver && Told.Count > 0))
+                && await FindTermAsync(stoppingToken) is { Store.Current.Settings.IsPausedCopy: false } term
+            )
                 await NotifyAsync(term, isResolved: !isDue, stoppingToken);
         }
     }

@@ -1,6 +1,6 @@
-using Gantry.Backup.Recovery;
 using Gantry.Backup;
 using Gantry.Backup.Archive;
+using Gantry.Backup.Recovery;
 using Gantry.Host.Files;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Features.Backups;

@@ -1,5 +1,5 @@
-using Gantry.Backup.Recovery;
 using Gantry.Backup.Archive;
+using Gantry.Backup.Recovery;
 using Gantry.Backup.Storage;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Etcd;

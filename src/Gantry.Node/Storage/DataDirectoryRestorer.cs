@@ -1,7 +1,7 @@
-using Gantry.Backup.Recovery;
 using System.Text;
 using Gantry.Backup;
 using Gantry.Backup.Archive;
+using Gantry.Backup.Recovery;
 using Gantry.Backup.Storage;
 using Gantry.Host.Files;
 using Gantry.Host.Processes;
@@ -163,7 +163,9 @@ internal sealed partial class DataDirectoryRestorer(
         if (FindOwner(manifest, existing, worker) is not { } owner)
             return;
         if (source.IsCopy)
-            throw new BackupException($"A copy needs a machine of its own, but {dataDirectory} belongs to cluster {owner}.");
+            throw new BackupException(
+                $"A copy needs a machine of its own, but {dataDirectory} belongs to cluster {owner}."
+            );
         if (owner != manifest.ClusterId)
             throw new BackupException(
                 $"It is a backup of cluster {manifest.ClusterId}, but {dataDirectory} belongs to cluster {owner}. Use another machine, or move that directory away."

@@ -48,9 +48,7 @@ internal sealed class VolumeCommands(TaskRunnerContext context, RepositoryConnec
                 new VolumeMoveTarget(engine, volumes, time).RunAsync(receive.Spec, receive.RequiredBytes, stream, ct)
         );
         var standbys = new StandbyTarget(volumes, time);
-        table.Add<GetLineages, IReadOnlyList<string>>(
-            (get, call) => source.GetLineagesAsync(get.Names, call.Aborted)
-        );
+        table.Add<GetLineages, IReadOnlyList<string>>((get, call) => source.GetLineagesAsync(get.Names, call.Aborted));
         table.Add<AssignStandby, IReadOnlyList<string>>((assign, call) => standbys.AssignAsync(assign, call.Aborted));
         table.AddStream<ReceiveStandby>(standbys.ReceiveAsync);
         table.Add<SettleStandby, DateTimeOffset?>((settle, call) => standbys.SettleAsync(settle, call.Aborted));

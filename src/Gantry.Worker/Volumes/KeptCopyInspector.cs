@@ -1,7 +1,7 @@
-using Gantry.Worker.Volumes.Files;
+using Gantry.Model.Volumes;
 using Gantry.Wire;
 using Gantry.Worker.Docker.Wire;
-using Gantry.Model.Volumes;
+using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.Volumes;
 
@@ -15,7 +15,12 @@ internal sealed class KeptCopyInspector(NodeVolumeProvisioner volumes)
             return;
         // The transfer lock would make a user's command fail. If one replaces the files meanwhile, the copy never expires.
         var kept = await MeasureAsync(volume, command.Now, ct);
-        volumes.Markers.Write(volume, marker => (marker ?? new VolumeCopy(volume.Name, 0, VolumeCopyState.Current)) with { Kept = kept });
+        volumes.Markers.Write(volume, marker =>
+            (marker ?? new VolumeCopy(volume.Name, 0, VolumeCopyState.Current)) with
+            {
+                Kept = kept,
+            }
+        );
         volumes.RequestReport();
     }
 
@@ -47,7 +52,11 @@ internal sealed class KeptCopyInspector(NodeVolumeProvisioner volumes)
         using var root = folder.OpenData();
         return await BlockingStream.RunAsync(
             Stream.Null,
-            _ => new KeptCopy(since, VolumeInspector.Inspect(volume, isMeasured: true, ct).Bytes, $"{FolderDigest.Compute(root, ct):x32}"),
+            _ => new KeptCopy(
+                since,
+                VolumeInspector.Inspect(volume, isMeasured: true, ct).Bytes,
+                $"{FolderDigest.Compute(root, ct):x32}"
+            ),
             ct
         );
     }

@@ -255,21 +255,17 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     /// <exception cref="InvalidDataException">A container needs it.</exception>
     public async Task RemoveUnusedAsync(string volume, CancellationToken ct)
     {
-            var users = await engine.Containers.ListAsync(
-                EngineObjectFilter.None.With("volume", volume),
-                all: true,
-                ct
+        var users = await engine.Containers.ListAsync(EngineObjectFilter.None.With("volume", volume), all: true, ct);
+        if (users.Where(u => !IsEndedTask(u)).ToList() is { Count: > 0 } others)
+            throw new InvalidDataException(
+                $"Containers still use the volume: {string.Join(", ", others.Select(u => $"{u.Name} ({u.State})"))}. Remove these containers on the node first: docker rm"
             );
-            if (users.Where(u => !IsEndedTask(u)).ToList() is { Count: > 0 } others)
-                throw new InvalidDataException(
-                    $"Containers still use the volume: {string.Join(", ", others.Select(u => $"{u.Name} ({u.State})"))}. Remove these containers on the node first: docker rm"
-                );
 
-            // These containers are only kept for their logs.
-            foreach (var ended in users)
-                await engine.Containers.RemoveAsync(ended.Id, force: false, volumes: true, ct);
-            await engine.Volumes.RemoveAsync(volume, force: false, ct);
-            RequestReport();
+        // These containers are only kept for their logs.
+        foreach (var ended in users)
+            await engine.Containers.RemoveAsync(ended.Id, force: false, volumes: true, ct);
+        await engine.Volumes.RemoveAsync(volume, force: false, ct);
+        RequestReport();
     }
 
     public bool IsOurs(VolumeDetails volume) =>

@@ -42,7 +42,12 @@ internal sealed class StaleCopyPreserver(NodeVolumeProvisioner volumes, TimeProv
 
     /// <summary>Creates the empty volume that takes replaced data.</summary>
     /// <param name="lineage">That of the data; null if it is unknown, or only a part of a volume.</param>
-    public async Task<VolumeDetails> CreateAsideAsync(string volume, string? stack, string? lineage, CancellationToken ct)
+    public async Task<VolumeDetails> CreateAsideAsync(
+        string volume,
+        string? stack,
+        string? lineage,
+        CancellationToken ct
+    )
     {
         var spec = new VolumeSpec(SetAsideVolumeName.Create(volume, time.GetUtcNow())) { Stack = stack };
         var aside = await volumes.CreateAsync(spec, mustBePlain: false, ct);

@@ -23,7 +23,9 @@ internal sealed class VolumeCopySource(
     public async Task<IReadOnlyList<string>> GetLineagesAsync(IReadOnlyList<string> names, CancellationToken ct) =>
         Array.ConvertAll(await GetFoldersAsync(names, ct), folder =>
             folder.ReadMarker()?.Lineage
-            ?? throw new InvalidDataException($"The node has not marked its copy in {folder.ParentPath} yet. Check that its disk has space.")
+            ?? throw new InvalidDataException(
+                $"The node has not marked its copy in {folder.ParentPath} yet. Check that its disk has space."
+            )
         );
 
     public async Task RunAsync(NodeCommand.SendVolumeCopy command, Stream stream, CancellationToken ct)

@@ -48,7 +48,12 @@ internal static class VolumeInspector
 
     /// <summary>Blocks while it measures.</summary>
     /// <param name="omits">Selects the files whose size does not count.</param>
-    public static VolumeDiskUsage Inspect(VolumeDetails volume, bool isMeasured, CancellationToken ct, Func<ScannedFile, bool>? omits = null)
+    public static VolumeDiskUsage Inspect(
+        VolumeDetails volume,
+        bool isMeasured,
+        CancellationToken ct,
+        Func<ScannedFile, bool>? omits = null
+    )
     {
         if (!isMeasured || VolumeFolder.Find(volume) is not { HasPlainData: true } folder)
             return new VolumeDiskUsage(volume.Name, Bytes: -1, Containers: 0);
@@ -59,7 +64,9 @@ internal static class VolumeInspector
             root,
             file =>
             {
-                bytes += omits?.Invoke(file) is true ? 0 : Math.Min(file.Entry.Bytes, file.Status.Sectors * SectorBytes);
+                bytes += omits?.Invoke(file) is true
+                    ? 0
+                    : Math.Min(file.Entry.Bytes, file.Status.Sectors * SectorBytes);
                 modifiedAt = Math.Clamp(
                     file.Entry.ModifiedAt.Seconds,
                     modifiedAt,

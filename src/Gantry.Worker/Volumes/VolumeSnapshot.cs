@@ -34,7 +34,10 @@ internal sealed class VolumeSnapshot : IDisposable
     {
         (Path, Saved, _source, _time) = (path, saved, volume.OpenData(), time);
         Root = FolderHandle.Open(Directory.CreateDirectory($"{path}/{ResticClient.DataFolder}").FullName);
-        (_sender, _receiver) = (new FolderSyncSender(_source, time) { Omits = saved.CanOmit }, new FolderSyncReceiver(Root));
+        (_sender, _receiver) = (
+            new FolderSyncSender(_source, time) { Omits = saved.CanOmit },
+            new FolderSyncReceiver(Root)
+        );
     }
 
     /// <summary>The folder that contains <see cref="Root"/>, under the name that it has in a volume.</summary>

@@ -36,7 +36,15 @@ internal sealed class VolumeSnapshotSet(ContainerPauser pauser, string clusterId
         try
         {
             foreach (var volume in volumes)
-                _snapshots.Add(await VolumeSnapshot.StartAsync(volume, Parents?.GetValueOrDefault(volume.Name), clusterId, time, ct));
+                _snapshots.Add(
+                    await VolumeSnapshot.StartAsync(
+                        volume,
+                        Parents?.GetValueOrDefault(volume.Name),
+                        clusterId,
+                        time,
+                        ct
+                    )
+                );
 
             // These have changed while the others were copied.
             foreach (var snapshot in _snapshots.SkipLast(1))

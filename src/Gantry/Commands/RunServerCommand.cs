@@ -31,7 +31,8 @@ internal static class RunServerCommand
         );
         var asCopy = new Option<bool>("--as-copy")
         {
-            Description = "With --restore: start a separate cluster for a rehearsal. It only reads the backups of the original, and its stacks are stopped",
+            Description =
+                "With --restore: start a separate cluster for a rehearsal. It only reads the backups of the original, and its stacks are stopped",
         };
         var command = new Command("server", "Run a Gantry server: a manager and a worker in one process")
         {
@@ -50,7 +51,7 @@ internal static class RunServerCommand
                         // Flags only: a setting that was left in a file must not restore an old backup months later.
                         RestoreFrom = parseResult.GetValue(restore),
                         RecoveryKeyFile = parseResult.GetValue(recoveryKey),
-RestoresCopy = parseResult.GetValue(asCopy),
+                        RestoresCopy = parseResult.GetValue(asCopy),
                     };
                     return await process.RunAsync(NodeRole.Manager, ct);
                 }

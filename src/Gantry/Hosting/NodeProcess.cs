@@ -1,5 +1,5 @@
-using Gantry.Backup.Recovery;
 using Gantry.Backup.Archive;
+using Gantry.Backup.Recovery;
 using Gantry.Cli.Client;
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
@@ -64,7 +64,11 @@ internal sealed partial class NodeProcess(ServerSettings settings, CliEnvironmen
             Logs = _logs,
         };
         var key = RecoveryKeyFile is null ? null : RecoveryKey.ReadFile(RecoveryKeyFile);
-        var node = new NodeRunner(role, settings, platform) { Backup = await FindBackupAsync(key, ct), RecoveryKey = key };
+        var node = new NodeRunner(role, settings, platform)
+        {
+            Backup = await FindBackupAsync(key, ct),
+            RecoveryKey = key,
+        };
 
         var stopping = NotifyWhenStoppingAsync(ct);
         using var overdue = new CancellationTokenSource(Timeout.InfiniteTimeSpan, _time);
@@ -146,7 +150,10 @@ internal sealed partial class NodeProcess(ServerSettings settings, CliEnvironmen
             return null;
         var log = _logs.CreateLogger<NodeProcess>();
         var finder = new ClusterBackupFinder(key, warning => LogSkipped(log, warning));
-        var source = await new BackupLocation(RestoreFrom, endpoint: null, environment).FindRestoreSourceAsync(finder, ct);
+        var source = await new BackupLocation(RestoreFrom, endpoint: null, environment).FindRestoreSourceAsync(
+            finder,
+            ct
+        );
         return RestoresCopy ? source.AsCopy() : source;
     }
 

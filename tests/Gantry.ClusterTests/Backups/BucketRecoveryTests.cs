@@ -47,7 +47,13 @@ public sealed class BucketRecoveryTests(LocalEngine engine)
     {
         var original = Path.GetFileName(Directory.GetDirectories(mirror.GetFile("moved/restic")).Single());
         var before = ListObjects();
-        await using var copy = await ServerProcess.StartAsync(place with { Arguments = [.. place.Arguments, "--as-copy"] }, Ct);
+        await using var copy = await ServerProcess.StartAsync(
+            place with
+            {
+                Arguments = [.. place.Arguments, "--as-copy"],
+            },
+            Ct
+        );
         await copy.WaitForStatusAsync(status => status.Restore is null, Ct);
 
         Assert.Equal($"{_shop}\n{_later}", await ReadBackupsAsync(copy));

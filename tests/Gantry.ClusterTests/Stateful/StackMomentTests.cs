@@ -63,15 +63,40 @@ public sealed class StackMomentTests
         await ShopImages.LoadAsync([ShopImages.Postgres], cluster.Lab.Machines, Ct);
         var (server, counts) = (cluster.Server, new HashSet<string>());
         var variables = string.Join(' ', minio.Variables.Select(pair => $"{pair.Key}={pair.Value}"));
-        await File.WriteAllTextAsync($"{server.Folder}/compose.yaml", Compose.Replace("DB_ADDRESS", cluster.Lab.Machines[1].Address, StringComparison.Ordinal), Ct);
-        await server.RunScriptAsync($"{variables} gantry backup configure --s3 s3://backups; gantry deploy shop --yes", Ct);
+        await File.WriteAllTextAsync(
+            $"{server.Folder}/compose.yaml",
+            Compose.Replace("DB_ADDRESS", cluster.Lab.Machines[1].Address, StringComparison.Ordinal),
+            Ct
+        );
+        await server.RunScriptAsync(
+            $"{variables} gantry backup configure --s3 s3://backups; gantry deploy shop --yes",
+            Ct
+        );
 
         for (var round = 0; round < Backups; round++)
         {
-            var output = await server.RunScriptAsync($"gantry backup run shop 2>&1; gantry backup restore shop --as check{round} --node m1", Ct);
+            var output = await server.RunScriptAsync(
+                $"gantry backup run shop 2>&1; gantry backup restore shop --as check{round} --node m1",
+                Ct
+            );
 
             TestContext.Current.TestOutputHelper?.WriteLine(output);
-            counts.Add(await cluster.Lab.Machines[0].Engine.RunDockerAsync(Ct, "run", "--rm", "--network=none", $"-v=check{round}_rows:/var/lib/postgresql/data", $"-v=check{round}_files:/files", ShopImages.Postgres, "bash", "-ec", Check));
+            counts.Add(
+                await cluster
+                    .Lab.Machines[0]
+                    .Engine.RunDockerAsync(
+                        Ct,
+                        "run",
+                        "--rm",
+                        "--network=none",
+                        $"-v=check{round}_rows:/var/lib/postgresql/data",
+                        $"-v=check{round}_files:/files",
+                        ShopImages.Postgres,
+                        "bash",
+                        "-ec",
+                        Check
+                    )
+            );
         }
 
         Assert.Equal(Backups, counts.Count);

@@ -20,7 +20,11 @@ public sealed class ClusterBackupFinderTests : IDisposable
     {
         Write("old", Ours, day: 1, _key);
         var newest = Write("new/prefix", Ours, day: 2, _key);
-        await File.AppendAllTextAsync(Write("new/prefix", Ours, day: 3, _key), "x", TestContext.Current.CancellationToken);
+        await File.AppendAllTextAsync(
+            Write("new/prefix", Ours, day: 3, _key),
+            "x",
+            TestContext.Current.CancellationToken
+        );
         Write("new/prefix", "bbbbbbbbbbbbbbbb", day: 4, RecoveryKey.Create());
 
         Assert.Equal(newest, await FindAsync(_key));
@@ -39,15 +43,29 @@ public sealed class ClusterBackupFinderTests : IDisposable
 
     private async Task<string?> FindAsync(RecoveryKey? key)
     {
-        var (finder, storage) = (new ClusterBackupFinder(key, _warnings.Add), new FolderBackupStorage(_folder.FullName));
+        var (finder, storage) = (
+            new ClusterBackupFinder(key, _warnings.Add),
+            new FolderBackupStorage(_folder.FullName)
+        );
         return (await finder.FindNewestAsync(storage, TestContext.Current.CancellationToken))?.Location;
     }
 
     private string Write(string prefix, string cluster, int day, RecoveryKey key)
     {
         var path = $"{_folder.CreateSubdirectory($"{prefix}/{cluster}/cluster").FullName}/2030010{day}T000000Z.backup";
-        var manifest = new BackupManifest(cluster, "0.1.0", 1, 1, DateTimeOffset.UnixEpoch, key.Id, HasPassphrase: false);
-        File.WriteAllBytes(path, ClusterArchive.Create(manifest, new([], [], new Dictionary<string, byte[]>()), key).Bytes.Span);
+        var manifest = new BackupManifest(
+            cluster,
+            "0.1.0",
+            1,
+            1,
+            DateTimeOffset.UnixEpoch,
+            key.Id,
+            HasPassphrase: false
+        );
+        File.WriteAllBytes(
+            path,
+            ClusterArchive.Create(manifest, new([], [], new Dictionary<string, byte[]>()), key).Bytes.Span
+        );
         return path;
     }
 }

@@ -1,7 +1,7 @@
-using Gantry.Backup.Recovery;
 using System.Security.Cryptography;
 using System.Text;
 using Gantry.Backup.Archive;
+using Gantry.Backup.Recovery;
 using Gantry.Cli.Client;
 using Gantry.Manager.Features.Backups;
 using Gantry.Manager.State;

@@ -1,9 +1,9 @@
-using Gantry.Client;
 using System.CommandLine;
 using Gantry.Cli.Client;
 using Gantry.Cli.Commands.Cluster;
 using Gantry.Cli.Commands.Volumes;
 using Gantry.Cli.Output;
+using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Compose.Values;
 using Gantry.Model.Api;
@@ -26,7 +26,11 @@ internal static class BackupCommands
             BackupVerifyCommand.Create(shared),
             CreateHold(shared, new("pin", "Keep backups of volumes from expiring"), BackupApi.Pin),
             CreateHold(shared, new("unpin", "Let pinned backups expire"), BackupApi.Unpin),
-            CreateHold(shared, new("accept-shrink", "Accept that the data has shrunk after these backups, and let them expire"), BackupApi.AcceptShrink),
+            CreateHold(
+                shared,
+                new("accept-shrink", "Accept that the data has shrunk after these backups, and let them expire"),
+                BackupApi.AcceptShrink
+            ),
             CreateRm(shared),
             CreateConfigure(shared),
             CreateKey(shared)
@@ -53,13 +57,19 @@ internal static class BackupCommands
             Description = "Full name of a service, or a stack to save all its volumes at one moment (default: cluster)",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var noPin = new Option<bool>("--no-pin") { Description = "Let the backup of volumes expire like a scheduled one" };
+        var noPin = new Option<bool>("--no-pin")
+        {
+            Description = "Let the backup of volumes expire like a scheduled one",
+        };
         return new Command("run", "Run a scheduled backup now, wait for it to finish, and print its ID or location")
             .With(service, noPin)
             .WithAction(shared, async (context, ct) =>
             {
                 var name = context.Get(service) ?? BackupStatus.Cluster;
-                var first = await context.Api.CallAsync(BackupApi.Run.Bind(new RunBackupRequest(name, context.Get(noPin))), ct);
+                var first = await context.Api.CallAsync(
+                    BackupApi.Run.Bind(new RunBackupRequest(name, context.Get(noPin))),
+                    ct
+                );
                 var (names, bar) = (first.Requested ?? [name], new TransferBar(context.Printer));
                 var status = await ClusterStatusCommand.WaitAsync(
                     context,
@@ -169,15 +179,23 @@ internal static class BackupCommands
             });
     }
 
-    private static Argument<string[]> CreateIdsArgument() => new("ID") { Description = "IDs of backups of volumes", Arity = ArgumentArity.OneOrMore };
+    private static Argument<string[]> CreateIdsArgument() =>
+        new("ID") { Description = "IDs of backups of volumes", Arity = ArgumentArity.OneOrMore };
 
     private static Command CreateHold(SharedArguments shared, Command command, ApiRoute<BackupFileItem> route)
     {
         var ids = CreateIdsArgument();
-        return command.With(ids).WithAction(shared, (context, ct) => ChangeEachAsync(context, context.Get(ids), route, ct));
+        return command
+            .With(ids)
+            .WithAction(shared, (context, ct) => ChangeEachAsync(context, context.Get(ids), route, ct));
     }
 
-    private static Task<int> ChangeEachAsync(CommandContext context, string[] ids, ApiRoute<BackupFileItem> route, CancellationToken ct) =>
+    private static Task<int> ChangeEachAsync(
+        CommandContext context,
+        string[] ids,
+        ApiRoute<BackupFileItem> route,
+        CancellationToken ct
+    ) =>
         PerObjectCommandRunner.RunAsync(
             context,
             ids,
@@ -200,7 +218,9 @@ internal static class BackupCommands
         foreach (var warning in good.Select(backup => backup.Warning).OfType<string>().Distinct())
             printer.WriteWarning(warning);
         if (good.FindAll(backup => backup.IsOnSameMachine) is [_, ..] exposed)
-            printer.WriteWarning(ClusterStatusCommand.DescribeSameMachine(string.Join(", ", exposed.Select(b => b.Name))));
+            printer.WriteWarning(
+                ClusterStatusCommand.DescribeSameMachine(string.Join(", ", exposed.Select(b => b.Name)))
+            );
         var failures =
             from name in names.Except(good.Select(backup => backup.Name))
             let problem = status.Backups.FirstOrDefault(backup => backup.Name == name)?.Problem
@@ -236,7 +256,9 @@ internal static class BackupCommands
                 new("NAME", (file, _) => file.Name),
                 new("CREATED", (file, cell) => AgeFormatter.FormatAgo(cell.Now, file.CreatedAt)),
                 new("VOLUMES", (file, _) => string.Join(", ", GetVolumes(file).DefaultIfEmpty("-"))),
-                new("MOMENT", (file, _) => file.Backup is null ? "-" : file.Backup.IsOfStackMoment ? "stack" : "separate"),
+                new("MOMENT", (file, _) => file.Backup is null ? "-"
+                    : file.Backup.IsOfStackMoment ? "stack"
+                    : "separate"),
                 new("SIZE", (file, _) => ByteSizeFormatter.Format(file.Bytes)),
                 new("ADDED", (file, _) =>
                     ByteSizeFormatter.Format(file.Backup?.Snapshots.Sum(s => s.AddedBytes) ?? file.Bytes)

@@ -21,7 +21,7 @@ internal static class ClusterCommands
             CreateUpdate(shared),
             ClusterUpgradeCommand.Create(shared),
             ConfirmRestoreCommand.Create(shared),
-ResumeCopyCommand.Create(shared)
+            ResumeCopyCommand.Create(shared)
         );
 
     private static Command CreateInspect(SharedArguments shared) =>

@@ -1,9 +1,9 @@
-using Gantry.Model.Settings;
 using System.CommandLine;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
 using Gantry.Model.Conditions;
+using Gantry.Model.Settings;
 
 namespace Gantry.Cli.Commands.Cluster;
 
@@ -171,7 +171,9 @@ internal static class ClusterStatusCommand
             printer.WriteLine(line);
         WarnAboutBackups(printer, status.Backups);
         if (status.BackupsWithOldKey.Count > 0)
-            printer.WriteWarningLine($"Keep the old recovery key. These backups still need it: {string.Join(", ", status.BackupsWithOldKey)}.");
+            printer.WriteWarningLine(
+                $"Keep the old recovery key. These backups still need it: {string.Join(", ", status.BackupsWithOldKey)}."
+            );
         if (status.UnsavedFolders.Count > 0)
             printer.WriteLine($"Host folders that are not saved: {string.Join(", ", status.UnsavedFolders)}.");
         printer.WriteLine();

@@ -13,10 +13,19 @@ internal static class ResumeCopyCommand
             .With(shared.Common.Yes)
             .WithAction(shared, async (context, ct) =>
             {
-                if (!context.Get(shared.Common.Yes) && !await ConfirmationPrompt.ConfirmAsync(context.Printer, $"{ClusterCopy.ResumeWarning} Resume?", ct))
+                if (
+                    !context.Get(shared.Common.Yes)
+                    && !await ConfirmationPrompt.ConfirmAsync(
+                        context.Printer,
+                        $"{ClusterCopy.ResumeWarning} Resume?",
+                        ct
+                    )
+                )
                     return ExitCode.Error;
                 await context.Api.CallAsync(BackupApi.ResumeCopy, ct);
-                context.Printer.WriteLine("The copy is resumed. Jobs and git sources stay paused until 'gantry cron resume' and 'gantry source resume'.");
+                context.Printer.WriteLine(
+                    "The copy is resumed. Jobs and git sources stay paused until 'gantry cron resume' and 'gantry source resume'."
+                );
                 return ExitCode.Ok;
             });
 }

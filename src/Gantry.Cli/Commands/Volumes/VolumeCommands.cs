@@ -63,7 +63,10 @@ internal static class VolumeCommands
     private static string FormatCopy(VolumeItem volume, string node)
     {
         var notes = volume.KeptCopies?.FirstOrDefault(copy => copy.Node == node)?.Describe();
-        var kind = volume.StaleNodes.Contains(node) ? "stale" : notes is null ? null : "kept";
+        var kind =
+            volume.StaleNodes.Contains(node) ? "stale"
+            : notes is null ? null
+            : "kept";
         return kind is null ? node : $"{node} ({string.Join(", ", (notes ?? []).Prepend(kind))})";
     }
 
@@ -71,7 +74,8 @@ internal static class VolumeCommands
     {
         var nodes = string.Join(", ", volume.Nodes.Union(volume.StaleNodes).Select(node => FormatCopy(volume, node)));
         if (volume.StandbySyncedAt is { } syncedAt)
-            nodes += $", {volume.StandbyNode} (standby, {AgeFormatter.FormatShort(now - syncedAt)} old{(volume.IsStandbyOtherLineage ? ", other lineage" : "")})";
+            nodes +=
+                $", {volume.StandbyNode} (standby, {AgeFormatter.FormatShort(now - syncedAt)} old{(volume.IsStandbyOtherLineage ? ", other lineage" : "")})";
         return volume.SharedOn is { } server ? $"{server} (shared)"
             : volume.Move is { Message: null } move ? $"{nodes}; moving to {move.To}"
             : volume.Problem is not null ? $"{nodes}; unusable, see inspect".TrimStart(';', ' ')

@@ -60,7 +60,8 @@ internal sealed partial class BackupLoop(
 
     // Maintenance locks its repository. The two backups of a service would end each other's pause.
     private static bool MustWait(Snapshot state, BackupPlanHandler handler, BackupPlan plan) =>
-        state.GetAll<NodeOperation>().Where(o => o.IsActive && o.Type == handler.Type).DistinctBy(o => o.Batch).Count() >= handler.MaxConcurrency
+        state.GetAll<NodeOperation>().Where(o => o.IsActive && o.Type == handler.Type).DistinctBy(o => o.Batch).Count()
+            >= handler.MaxConcurrency
         || state
             .FindRepositoryUsers(plan.Stack)
             .Any(other =>
@@ -72,11 +73,22 @@ internal sealed partial class BackupLoop(
             );
 
     /// <returns>The names of the plans that start only together with others.</returns>
-    private async Task<HashSet<string>> EnqueueStacksAsync(Snapshot state, List<(BackupPlanHandler Handler, BackupPlan Plan)> plans, DateTimeOffset now, CancellationToken ct)
+    private async Task<HashSet<string>> EnqueueStacksAsync(
+        Snapshot state,
+        List<(BackupPlanHandler Handler, BackupPlan Plan)> plans,
+        DateTimeOffset now,
+        CancellationToken ct
+    )
     {
         var backups = plans.FindAll(pair => pair.Handler.Type == NodeOperationType.BackUpVolumes);
         var stacks = StackBackupRules.FindDue(state, backups.Select(pair => pair.Plan), now).ToList();
-        foreach (var stack in stacks.Where(stack => stack.TrueForAll(plan => !plan.Status.IsRunning && !((now - plan.Status.LastAttemptAt)?.Duration() < MinInterval))))
+        foreach (
+            var stack in stacks.Where(stack =>
+                stack.TrueForAll(plan =>
+                    !plan.Status.IsRunning && !((now - plan.Status.LastAttemptAt)?.Duration() < MinInterval)
+                )
+            )
+        )
             await Store.UpdateAsync(tx => TryEnqueueStack(tx, backups[0].Handler, stack, now), ct);
         return [.. stacks.SelectMany(stack => stack).Select(plan => plan.Name)];
     }
@@ -84,11 +96,20 @@ internal sealed partial class BackupLoop(
     private void TryEnqueueStack(Transaction tx, BackupPlanHandler handler, List<BackupPlan> plans, DateTimeOffset now)
     {
         var stack = plans[0].Stack;
-        if (MustWait(tx.State, handler, plans[0]) || tx.State.FindRepositoryUsers(stack).Any(o => o.Type == handler.Type))
+        if (
+            MustWait(tx.State, handler, plans[0])
+            || tx.State.FindRepositoryUsers(stack).Any(o => o.Type == handler.Type)
+        )
             return;
         var (batch, subject, timeout) = (CreateBatch(tx), $"snapshot/{stack}", StackSnapshotHandler.GetTimeout(plans));
         tx.State.GetLatestBatch(subject).ForEach(tx.Remove);
-        batch.Add(NodeOperationType.SnapshotStack, subject, node: null, plans.Aggregate(timeout, (sum, plan) => sum + plan.Timeout), operation => operation with { RepositoryStack = stack });
+        batch.Add(
+            NodeOperationType.SnapshotStack,
+            subject,
+            node: null,
+            plans.Aggregate(timeout, (sum, plan) => sum + plan.Timeout),
+            operation => operation with { RepositoryStack = stack }
+        );
 
         // Each waits for those before it. What does not fit in one commit gets the next snapshot.
         foreach (var plan in plans.TakeWhile(_ => !tx.IsFull))
@@ -98,7 +119,8 @@ internal sealed partial class BackupLoop(
         }
     }
 
-    private NodeOperationBatch CreateBatch(Transaction tx) => new(new ChangeContext(tx, Actor.Manager, clock.GetUtcNow(), ids));
+    private NodeOperationBatch CreateBatch(Transaction tx) =>
+        new(new ChangeContext(tx, Actor.Manager, clock.GetUtcNow(), ids));
 
     private void TryEnqueue(Transaction tx, BackupPlanHandler handler, BackupPlan plan, DateTimeOffset now)
     {
@@ -106,7 +128,13 @@ internal sealed partial class BackupLoop(
             Enqueue(tx, CreateBatch(tx), handler, plan, now);
     }
 
-    private static void Enqueue(Transaction tx, NodeOperationBatch batch, BackupPlanHandler handler, BackupPlan plan, DateTimeOffset now)
+    private static void Enqueue(
+        Transaction tx,
+        NodeOperationBatch batch,
+        BackupPlanHandler handler,
+        BackupPlan plan,
+        DateTimeOffset now
+    )
     {
         tx.Put(
             tx.State.GetBackupStatus(plan.Name) with
@@ -120,12 +148,11 @@ internal sealed partial class BackupLoop(
             }
         );
         var previous = tx.State.GetLatestBatch(plan.Subject);
-        batch.Add(
-            handler.Type,
-            plan.Subject,
-            node: null,
-            plan.Timeout,
-            operation => operation with { RepositoryStack = plan.Stack }
+        batch.Add(handler.Type, plan.Subject, node: null, plan.Timeout, operation =>
+            operation with
+            {
+                RepositoryStack = plan.Stack,
+            }
         );
         // Hourly backups would push all other operations out of the history.
         foreach (var operation in previous)

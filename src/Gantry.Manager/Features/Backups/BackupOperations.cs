@@ -17,11 +17,19 @@ internal sealed class BackupOperations(
 )
 {
     /// <summary>Makes a scheduled backup, or its drill, due now.</summary>
-    public ValueTask<BackupItem> RequestAsync(string name, bool isDrill, bool pins, RequestContext call, CancellationToken ct) =>
+    public ValueTask<BackupItem> RequestAsync(
+        string name,
+        bool isDrill,
+        bool pins,
+        RequestContext call,
+        CancellationToken ct
+    ) =>
         store.UpdateAsync(
             tx =>
             {
-                var names = isDrill ? BackupRequests.RequestDrill(tx, name) : BackupRequests.RequestBackups(tx, name, pins);
+                var names = isDrill
+                    ? BackupRequests.RequestDrill(tx, name)
+                    : BackupRequests.RequestBackups(tx, name, pins);
                 RecordEvent(
                     tx,
                     call.Actor,

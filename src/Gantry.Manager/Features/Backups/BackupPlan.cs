@@ -68,7 +68,7 @@ internal sealed record BackupPlan(BackupStatus Status, string Schedule, DateTime
         return new BackupPlan(state.GetBackupStatus(BackupStatus.Cluster), schedule, createdAt)
         {
             Stack = BackupRepository.Registry,
-IsSuspended = state.Settings.IsPausedCopy,
+            IsSuspended = state.Settings.IsPausedCopy,
         };
     }
 
@@ -123,26 +123,44 @@ IsSuspended = state.Settings.IsPausedCopy,
             ? failed
             : now;
 
-    private static BackupPlan Create(Snapshot state, string name, Service service, VolumeBackupPolicy policy, string defaultSchedule) =>
+    private static BackupPlan Create(
+        Snapshot state,
+        string name,
+        Service service,
+        VolumeBackupPolicy policy,
+        string defaultSchedule
+    ) =>
         new(state.GetBackupStatus(name), policy.Schedule ?? defaultSchedule, service.UpdatedAt)
         {
             Service = service,
             Policy = policy,
             Stack = service.Stack,
             Timeout = policy.Timeout ?? VolumeBackupPolicy.DefaultTimeout,
-            IsSuspended = state.Settings.IsPausedCopy || (VolumeBackupSource.IsIdle(service)
-                ? !NeedsBackupWhileIdle(state, state.GetBackupStatus(name), service, policy)
-                : service.FileSpec.Mode.IsJob && !state.GetUses(service).Any(use => use.Volume.Homes.Count > 0)),
+            IsSuspended =
+                state.Settings.IsPausedCopy
+                || (
+                    VolumeBackupSource.IsIdle(service)
+                        ? !NeedsBackupWhileIdle(state, state.GetBackupStatus(name), service, policy)
+                        : service.FileSpec.Mode.IsJob && !state.GetUses(service).Any(use => use.Volume.Homes.Count > 0)
+                ),
         };
 
     // Once is enough unless others write to its volumes: equal backups would only displace those from before the stop.
-    private static bool NeedsBackupWhileIdle(Snapshot state, BackupStatus status, Service service, VolumeBackupPolicy policy)
+    private static bool NeedsBackupWhileIdle(
+        Snapshot state,
+        BackupStatus status,
+        Service service,
+        VolumeBackupPolicy policy
+    )
     {
         var sources = VolumeBackupSource.FindAll(state, service, policy).FindAll(source => source.Node is not null);
         if (sources is [] || state.GetTasks(service.Id).Any(task => task.HoldsResources))
             return false;
         var isSaved = status.LastSuccessAt >= service.UpdatedAt;
-        return !isSaved || sources.SelectMany(source => state.FindUses(source.Volume)).Any(use => !VolumeBackupSource.IsIdle(use.Service));
+        return !isSaved
+            || sources
+                .SelectMany(source => state.FindUses(source.Volume))
+                .Any(use => !VolumeBackupSource.IsIdle(use.Service));
     }
 
     private DateTimeOffset? GetNextOccurrence(DateTimeOffset after) =>

@@ -52,6 +52,12 @@ internal static class BackupQueries
     public static void RequestRun(this Transaction tx, string name, bool pins = false)
     {
         var status = tx.State.GetBackupStatus(name);
-        tx.Put(status with { Requests = status.Requests + 1, PinnedRequest = pins ? status.Requests + 1 : status.PinnedRequest });
+        tx.Put(
+            status with
+            {
+                Requests = status.Requests + 1,
+                PinnedRequest = pins ? status.Requests + 1 : status.PinnedRequest,
+            }
+        );
     }
 }

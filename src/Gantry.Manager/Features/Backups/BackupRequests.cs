@@ -12,7 +12,10 @@ internal static class BackupRequests
     public static List<string> RequestBackups(Transaction tx, string name, bool pins)
     {
         var used = BackupPlan.FindAll(tx.State).Select(plan => plan.Name).ToHashSet();
-        var all = BackupPlan.FindForServices(tx.State, includesUnused: true).Prepend(BackupPlan.CreateForCluster(tx.State)).ToList();
+        var all = BackupPlan
+            .FindForServices(tx.State, includesUnused: true)
+            .Prepend(BackupPlan.CreateForCluster(tx.State))
+            .ToList();
         var named = all.FindAll(plan => HasName(plan, name, used));
         var plans = named is [] ? all.FindAll(plan => plan.Service?.Stack == name) : named;
         if (plans is [])
@@ -21,7 +24,13 @@ internal static class BackupRequests
             plans.RemoveAll(plan => HasNothingToSave(tx.State, plan));
         foreach (var status in plans.Select(plan => plan.Status))
         {
-            tx.Put(status with { IsOnDemand = status.IsOnDemand || !used.Contains(status.Name), StackRequest = named is [] ? status.Requests + 1 : status.StackRequest });
+            tx.Put(
+                status with
+                {
+                    IsOnDemand = status.IsOnDemand || !used.Contains(status.Name),
+                    StackRequest = named is [] ? status.Requests + 1 : status.StackRequest,
+                }
+            );
             tx.RequestRun(status.Name, pins);
         }
 
@@ -45,8 +54,11 @@ internal static class BackupRequests
         plan.Service is { FileSpec.Backup.Dump: not null } service && VolumeBackupSource.IsIdle(service);
 
     private static bool HasNothingToSave(Snapshot state, BackupPlan plan) =>
-        plan is { IsSuspended: true, Service: { } service } && VolumeBackupSource.FindAll(state, service, plan.Policy!) is [];
+        plan is { IsSuspended: true, Service: { } service }
+        && VolumeBackupSource.FindAll(state, service, plan.Policy!) is [];
 
     private static ApiProblemException CreateNotFound(string name) =>
-        ApiProblemFactory.CreateNotFound($"Nothing is backed up under the name '{name}'. List the backups with 'gantry cluster status'.");
+        ApiProblemFactory.CreateNotFound(
+            $"Nothing is backed up under the name '{name}'. List the backups with 'gantry cluster status'."
+        );
 }

@@ -21,7 +21,9 @@ internal sealed class BackupStorageProvider(FolderBackupStorage local, DataKeyCi
     public S3Credentials? FindCredentials(Snapshot state) =>
         state.GetBackupSettings().SealedCredentials is { } credentials
             ? JsonSerializer.Deserialize(cipher.Open(credentials), ApiJsonContext.Default.S3Credentials)
-            : keys.Read(UnsealedCredentialsFile) is { } unsealed ? JsonSerializer.Deserialize(unsealed, ApiJsonContext.Default.S3Credentials) : null;
+        : keys.Read(UnsealedCredentialsFile) is { } unsealed
+            ? JsonSerializer.Deserialize(unsealed, ApiJsonContext.Default.S3Credentials)
+        : null;
 
     /// <inheritdoc cref="FindCredentials"/>
     public S3BackupStorage? OpenS3(Snapshot state) =>

@@ -15,12 +15,17 @@ namespace Gantry.Manager.Features.Backups;
 /// </remarks>
 internal static class DefaultBackupPolicy
 {
-    public static IEnumerable<(Service Service, VolumeBackupPolicy Policy)> Assign(Snapshot state, List<Service> services)
+    public static IEnumerable<(Service Service, VolumeBackupPolicy Policy)> Assign(
+        Snapshot state,
+        List<Service> services
+    )
     {
         var storage = state.FindStorageService(state.GetBackupSettings().S3);
         var taken = MountCoverage.GetScheduled(services);
         var byOff = services.ToLookup(service => service.FileSpec.Backup?.Schedule == BackupSettings.Off);
-        taken.UnionWith(byOff[true].SelectMany(MountCoverage.GetWritten).Except(byOff[false].SelectMany(MountCoverage.GetWritten)));
+        taken.UnionWith(
+            byOff[true].SelectMany(MountCoverage.GetWritten).Except(byOff[false].SelectMany(MountCoverage.GetWritten))
+        );
         taken.UnionWith(storage is null ? [] : GetVolumes(state, storage));
         var candidates = byOff[false]
             .OrderBy(VolumeBackupSource.IsIdle)
@@ -35,7 +40,12 @@ internal static class DefaultBackupPolicy
 
     // What a service says about pausing it for some of its files holds for the others too.
     private static VolumeBackupPolicy Create(VolumeBackupPolicy? own, List<string> volumes) =>
-        VolumeBackupPolicy.Default with { Volumes = volumes, Pause = own?.Volumes is null ? null : own.Pause, MaxPause = own?.MaxPause };
+        VolumeBackupPolicy.Default with
+        {
+            Volumes = volumes,
+            Pause = own?.Volumes is null ? null : own.Pause,
+            MaxPause = own?.MaxPause,
+        };
 
     private static IEnumerable<string> GetVolumes(Snapshot state, Service service) =>
         service.GetVolumes(service.Spec.Container).Where(name => state.FindVolume(name)?.Spec.IsPersistent != false);

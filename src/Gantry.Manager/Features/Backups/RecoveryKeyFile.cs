@@ -1,9 +1,9 @@
-using Gantry.Model.Backups;
-using Gantry.Manager.State;
 using System.Text;
 using Gantry.Backup;
 using Gantry.Backup.Archive;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.State;
+using Gantry.Model.Backups;
 
 namespace Gantry.Manager.Features.Backups;
 
@@ -45,9 +45,15 @@ internal sealed class RecoveryKeyFile(EncryptionKeyStore keys)
     /// <summary>Returns where the backups are that the current key does not open yet.</summary>
     public List<string> ListOutdated(Snapshot state)
     {
-        var repositories = state.GetAll<BackupRepository>().Where(repository => repository.Original is null && !HasKey(repository.RecoveryKeyId));
+        var repositories = state
+            .GetAll<BackupRepository>()
+            .Where(repository => repository.Original is null && !HasKey(repository.RecoveryKeyId));
         var hasOldArchives = keys.Read(PreviousName) is { } previous && previous != keys.Read(Name);
-        return [.. hasOldArchives ? [BackupStatus.Cluster] : (string[])[], .. repositories.Select(repository => repository.Location)];
+        return
+        [
+            .. hasOldArchives ? [BackupStatus.Cluster] : (string[])[],
+            .. repositories.Select(repository => repository.Location),
+        ];
     }
 
     public void DeletePrevious() => keys.Delete(PreviousName);

@@ -1,5 +1,5 @@
-using Gantry.Model.Ids;
 using Gantry.Manager.NodeCalls;
+using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Wire;
 
@@ -12,7 +12,10 @@ internal sealed class SnapshotSession(NodeClient client) : IDisposable
     private readonly List<NodeTransfer> _nodes = [];
 
     /// <summary>Copies the volumes while their containers run.</summary>
-    public async Task PrepareAsync(IEnumerable<(NodeId Node, NodeCommand.HoldSnapshot Command)> commands, CancellationToken ct)
+    public async Task PrepareAsync(
+        IEnumerable<(NodeId Node, NodeCommand.HoldSnapshot Command)> commands,
+        CancellationToken ct
+    )
     {
         try
         {
@@ -55,9 +58,11 @@ internal sealed class SnapshotSession(NodeClient client) : IDisposable
     }
 
     private Task StepAsync(byte signal, CancellationToken ct) =>
-        Task.WhenAll(_nodes.Select(async node =>
-        {
-            await node.WriteAsync(new[] { signal }, ct);
-            await ReadResultAsync(node, ct);
-        }));
+        Task.WhenAll(
+            _nodes.Select(async node =>
+            {
+                await node.WriteAsync(new[] { signal }, ct);
+                await ReadResultAsync(node, ct);
+            })
+        );
 }

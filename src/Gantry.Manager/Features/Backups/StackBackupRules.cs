@@ -11,27 +11,48 @@ namespace Gantry.Manager.Features.Backups;
 internal static class StackBackupRules
 {
     /// <summary>Returns the plans that are due together, for each stack where one pause of one task does not cover them.</summary>
-    public static IEnumerable<List<BackupPlan>> FindDue(Snapshot state, IEnumerable<BackupPlan> plans, DateTimeOffset now) =>
+    public static IEnumerable<List<BackupPlan>> FindDue(
+        Snapshot state,
+        IEnumerable<BackupPlan> plans,
+        DateTimeOffset now
+    ) =>
         from plan in plans
         where IsForStack(plan, now) && plan.GetDueTime(now) <= now
         orderby plan.Name
         group plan by plan.Stack into stack
-        where stack.SelectMany(plan => VolumeBackupSource.FindAll(state, plan.Service!, plan.Policy!).DistinctBy(source => (source.Slot, source.Node))).Skip(1).Any()
+        where
+            stack
+                .SelectMany(plan =>
+                    VolumeBackupSource
+                        .FindAll(state, plan.Service!, plan.Policy!)
+                        .DistinctBy(source => (source.Slot, source.Node))
+                )
+                .Skip(1)
+                .Any()
         select stack.ToList();
 
     /// <summary>Returns the backups of a snapshot that have not ended, in order.</summary>
     public static IEnumerable<NodeOperation> FindBackups(Snapshot state, int batch) =>
-        state.GetAll<NodeOperation>().Where(o => o is { IsActive: true, Type: NodeOperationType.BackUpVolumes } && o.Batch == batch);
+        state
+            .GetAll<NodeOperation>()
+            .Where(o => o is { IsActive: true, Type: NodeOperationType.BackUpVolumes } && o.Batch == batch);
 
     /// <summary>They run one at a time, because separate pauses of the same container would end each other.</summary>
     public static bool CanStart(Snapshot state, NodeOperation backup) =>
-        FindSnapshotOperation(state, backup) is not { IsActive: true, Snapshot: null } && FindBackups(state, backup.Batch).All(other => other.Id >= backup.Id);
+        FindSnapshotOperation(state, backup) is not { IsActive: true, Snapshot: null }
+        && FindBackups(state, backup.Batch).All(other => other.Id >= backup.Id);
 
     /// <returns>The snapshot that the nodes hold of these sources; null if they must be saved separately.</returns>
     public static StackSnapshot? FindHeld(Snapshot state, NodeOperation backup, List<VolumeBackupSource> sources)
     {
         var volumes = ToVolumes(sources);
-        return FindSnapshotOperation(state, backup) is { IsActive: true, Snapshot: { } snapshot } && backup.Failures == 0 && volumes.Count > 0 && volumes.TrueForAll(snapshot.Volumes.Contains) ? snapshot : null;
+        return
+            FindSnapshotOperation(state, backup) is { IsActive: true, Snapshot: { } snapshot }
+            && backup.Failures == 0
+            && volumes.Count > 0
+            && volumes.TrueForAll(snapshot.Volumes.Contains)
+            ? snapshot
+            : null;
     }
 
     /// <param name="made">The IDs of the backups that the operation has made.</param>
@@ -48,7 +69,12 @@ internal static class StackBackupRules
     }
 
     public static List<SnapshotVolume> ToVolumes(IEnumerable<VolumeBackupSource> sources) =>
-        [.. sources.Where(source => !source.IsDump).Select(source => new SnapshotVolume(source.Node!.Value, source.Volume)).Distinct()];
+        [
+            .. sources
+                .Where(source => !source.IsDump)
+                .Select(source => new SnapshotVolume(source.Node!.Value, source.Volume))
+                .Distinct(),
+        ];
 
     // A retry only completes a backup that has failed.
     private static bool IsForStack(BackupPlan plan, DateTimeOffset now) =>

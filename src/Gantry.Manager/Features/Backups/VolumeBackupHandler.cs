@@ -1,16 +1,16 @@
-using Gantry.Model.Tasks;
-using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Backup;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Backups.Repositories;
 using Gantry.Manager.Features.NodeOperations;
 using Gantry.Manager.NodeCalls;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Services;
+using Gantry.Model.Tasks;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Backups;
@@ -29,10 +29,19 @@ internal sealed class VolumeBackupHandler(
     public override int MaxConcurrency => 4;
 
     /// <summary>Runs the policy's command, unless the service is stopped.</summary>
-    public static async Task RunCommandAsync(NodeClient client, VolumeBackupPolicy policy, ServiceTask? task, CancellationToken ct)
+    public static async Task RunCommandAsync(
+        NodeClient client,
+        VolumeBackupPolicy policy,
+        ServiceTask? task,
+        CancellationToken ct
+    )
     {
         // Standard output is dropped: it may be the dump itself, which must not end up in an event.
-        if (policy.Command is { } before && task is not null && await TaskCommandRunner.RunAsync(client, task, before, Stream.Null, ct) is { } failure)
+        if (
+            policy.Command is { } before
+            && task is not null
+            && await TaskCommandRunner.RunAsync(client, task, before, Stream.Null, ct) is { } failure
+        )
             throw new BackupException($"The backup command failed in {task.Name}: {failure}");
     }
 
@@ -55,9 +64,7 @@ internal sealed class VolumeBackupHandler(
 
         // One task after the other, so that the members of a quorum are not paused together.
         foreach (
-            var group in sources
-                .Where(source => source.Node is not null)
-                .GroupBy(source => (source.Slot, source.Node))
+            var group in sources.Where(source => source.Node is not null).GroupBy(source => (source.Slot, source.Node))
         )
         {
             List<VolumeBackupSource> volumes = [.. group];
@@ -148,7 +155,10 @@ internal sealed class VolumeBackupHandler(
                 sources.Find(source => source.IsDump) is { } dump
                     ? new DumpCommand(dump.Volume, task!.Observed.ContainerId!, policy.Dump!)
                     : null
-            ) { Snapshot = backup.IsOfStackMoment ? attempt.Operation.Batch : null },
+            )
+            {
+                Snapshot = backup.IsOfStackMoment ? attempt.Operation.Batch : null,
+            },
             ct
         );
         await catalog.CommitAsync(repository, backup, sources.Select(source => source.Volume), policy, ct);

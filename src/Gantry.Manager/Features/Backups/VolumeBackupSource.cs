@@ -40,14 +40,18 @@ internal sealed record VolumeBackupSource(string Volume, string Folder, ServiceT
             return IsIdle(service)
                 ? $"Service {service.FullName} is stopped, and has no volume with data to save. A dump needs a running task."
                 : $"Service {service.FullName} has no volumes. Bind mounts are not backed up.";
-        var cause = IsIdle(service) || service.FileSpec.Mode.IsJob ? "no ready node has its data" : "no ready and up-to-date task uses it";
+        var cause =
+            IsIdle(service) || service.FileSpec.Mode.IsJob
+                ? "no ready node has its data"
+                : "no ready and up-to-date task uses it";
         return sources.Find(source => source.Node is null) is { } missing
             ? $"Volume {missing.Folder} was not saved, because {cause}. Run 'gantry explain {service.FullName}'."
             : null;
     }
 
     /// <summary>Returns the names of the volumes that its data comes from.</summary>
-    public IEnumerable<string> GetOrigins(Snapshot state) => IsDump ? state.GetUses(Task!).Select(use => use.Volume.Name) : [Volume];
+    public IEnumerable<string> GetOrigins(Snapshot state) =>
+        IsDump ? state.GetUses(Task!).Select(use => use.Volume.Name) : [Volume];
 
     private static List<VolumeBackupSource> FindInTasks(Snapshot state, Service service, VolumeBackupPolicy policy)
     {
@@ -71,10 +75,7 @@ internal sealed record VolumeBackupSource(string Volume, string Folder, ServiceT
             from slot in slots
             from template in templates
             let name = VolumeNameTemplate.Expand(template, slot.Number, slot.Node)
-            select new VolumeBackupSource(name, GetFolder(state, name, slot.Task), slot.Task)
-            {
-Slot = slot.Number,
-            };
+            select new VolumeBackupSource(name, GetFolder(state, name, slot.Task), slot.Task) { Slot = slot.Number };
         var dumps =
             from slot in policy.Dump is null ? [] : slots
             let name = $"{service.FullName}.{slot.Node?.ToString() ?? $"{slot.Number}"}.dump"
@@ -103,7 +104,11 @@ Slot = slot.Number,
         where state.FindVolume(name)?.FindHome(node.Id) is not null
         select new VolumeBackupSource(name, $"{name}/{node.Name}", Task: null);
 
-    private static IEnumerable<VolumeBackupSource> FindAtHomes(Snapshot state, Service service, VolumeBackupPolicy policy) =>
+    private static IEnumerable<VolumeBackupSource> FindAtHomes(
+        Snapshot state,
+        Service service,
+        VolumeBackupPolicy policy
+    ) =>
         from slot in service.Spec.Mode.IsGlobal
             ? state.Nodes.Select(node => (Number: 0, Node: (NodeId?)node.Id))
             : state.GetSlots(service).Union(state.GetSlots(service with { Overrides = ServiceOverrides.None }))
@@ -127,7 +132,8 @@ Slot = slot.Number,
 
         // A backup must not give a stack the data that the node would refuse to mount for it.
         var mustBePlain = state.FindStack(service.Stack)?.PlainVolumes ?? [];
-        return !node.ForeignVolumes.Contains(volume.Name) || !mustBePlain.Any(name => VolumeNameTemplate.Matches(name, volume.Name));
+        return !node.ForeignVolumes.Contains(volume.Name)
+            || !mustBePlain.Any(name => VolumeNameTemplate.Matches(name, volume.Name));
     }
 
     private static string GetFolder(Snapshot state, string volume, ServiceTask? task) =>

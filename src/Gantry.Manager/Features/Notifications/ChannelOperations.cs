@@ -77,7 +77,9 @@ internal sealed class ChannelOperations(StateStore store, DataKeyCipher cipher, 
             tx =>
             {
                 if (tx.State.Settings.IsPausedCopy)
-                    throw ApiProblemFactory.CreateRefused("This cluster is a copy, and sends no notifications until you run 'gantry cluster resume-copy'.");
+                    throw ApiProblemFactory.CreateRefused(
+                        "This cluster is a copy, and sends no notifications until you run 'gantry cluster resume-copy'."
+                    );
                 var alert = new Alert(
                     "test",
                     name,

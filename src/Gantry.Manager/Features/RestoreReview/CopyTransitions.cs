@@ -33,15 +33,24 @@ internal static class CopyTransitions
         SeparateVolumes(tx);
         ForgetNodes(tx);
         StopWork(tx);
-        tx.AddEvent(new ClusterEvent(now, RestoreEventType.Copied, $"Cluster {id} was created as a copy of cluster {copy.Original}."));
+        tx.AddEvent(
+            new ClusterEvent(
+                now,
+                RestoreEventType.Copied,
+                $"Cluster {id} was created as a copy of cluster {copy.Original}."
+            )
+        );
     }
 
     /// <summary>Safe to repeat.</summary>
     public static ClusterCopy Resume(Transaction tx, Actor actor, DateTimeOffset now)
     {
-        var copy = tx.State.Settings.Copy ?? throw ApiProblemFactory.CreateRefused("This cluster is not a copy, so nothing is paused.");
+        var copy = tx.State.Settings.Copy
+            ?? throw ApiProblemFactory.CreateRefused("This cluster is not a copy, so nothing is paused.");
         if (copy.IsPaused)
-            tx.AddEvent(actor.CreateEvent(now, RestoreEventType.CopyResumed, $"{actor} resumed {ClusterCopy.PausedWork}."));
+            tx.AddEvent(
+                actor.CreateEvent(now, RestoreEventType.CopyResumed, $"{actor} resumed {ClusterCopy.PausedWork}.")
+            );
         copy = copy with { IsPaused = false };
         tx.Put(tx.State.Settings with { Copy = copy });
         return copy;
@@ -60,7 +69,11 @@ internal static class CopyTransitions
                 tx.Remove(repository);
         }
 
-        foreach (var backup in tx.State.GetAll<VolumeBackup>().Where(b => tx.State.FindByName<BackupRepository>(b.Repository) is null))
+        foreach (
+            var backup in tx
+                .State.GetAll<VolumeBackup>()
+                .Where(b => tx.State.FindByName<BackupRepository>(b.Repository) is null)
+        )
             BackupCatalog.Forget(tx, backup);
     }
 
@@ -70,8 +83,16 @@ internal static class CopyTransitions
         foreach (var volume in tx.State.Volumes)
         {
             // A shared volume would be mounted from a node of the original.
-            var next = volume with { Standby = null, Spec = volume.Spec.SharedOn is null ? volume.Spec : new VolumeSpec(volume.Name) };
-            tx.Put(volume.Spec.SharedOn is { } name && tx.State.FindNode(name) is { } server ? next.AddHome(server.Id, VolumeHomeState.Confirmed, []) : next);
+            var next = volume with
+            {
+                Standby = null,
+                Spec = volume.Spec.SharedOn is null ? volume.Spec : new VolumeSpec(volume.Name),
+            };
+            tx.Put(
+                volume.Spec.SharedOn is { } name && tx.State.FindNode(name) is { } server
+                    ? next.AddHome(server.Id, VolumeHomeState.Confirmed, [])
+                    : next
+            );
         }
     }
 
@@ -100,7 +121,14 @@ internal static class CopyTransitions
         foreach (var stack in state.Stacks)
             tx.Put(stack with { IsStopped = true });
         foreach (var service in state.Services)
-            tx.Put(service with { IsStopped = true, IsCronSuspended = service.FileSpec.Cron is not null, IsRemoved = service.IsRemoved || service.OneOffOf is not null });
+            tx.Put(
+                service with
+                {
+                    IsStopped = true,
+                    IsCronSuspended = service.FileSpec.Cron is not null,
+                    IsRemoved = service.IsRemoved || service.OneOffOf is not null,
+                }
+            );
         foreach (var source in state.GetAll<GitSource>())
             tx.Put(source with { IsPaused = true });
         foreach (var channel in state.GetAll<NotificationChannel>())

@@ -1,4 +1,3 @@
-using Gantry.Model.Settings;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
@@ -6,6 +5,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Ids;
 using Gantry.Model.Nodes;
 using Gantry.Model.ProjectFiles;
+using Gantry.Model.Settings;
 using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Features.RestoreReview;

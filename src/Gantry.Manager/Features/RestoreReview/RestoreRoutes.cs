@@ -1,10 +1,10 @@
-using Gantry.Model.Settings;
 using Gantry.Client.Routes;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Settings;
 
 namespace Gantry.Manager.Features.RestoreReview;
 
@@ -21,13 +21,21 @@ internal sealed class RestoreRoutes(StateStore store, BlobStore blobs, TimeProvi
             ),
             ConfirmAsync
         );
-        routes.MapMutation(BackupApi.ResumeCopy, new RouteMetadata(AccessLevel.Admin, $"Resumes the {ClusterCopy.PausedWork} of a copy of a cluster."), ResumeAsync);
+        routes.MapMutation(
+            BackupApi.ResumeCopy,
+            new RouteMetadata(AccessLevel.Admin, $"Resumes the {ClusterCopy.PausedWork} of a copy of a cluster."),
+            ResumeAsync
+        );
     }
 
     private async Task<ClusterCopy> ResumeAsync(MutatingApiRequest request)
     {
         request.RejectPrecondition("A copy");
-        return await store.UpdateAsync(tx => CopyTransitions.Resume(tx, request.Actor, time.GetUtcNow()), request.IsDryRun, request.Aborted);
+        return await store.UpdateAsync(
+            tx => CopyTransitions.Resume(tx, request.Actor, time.GetUtcNow()),
+            request.IsDryRun,
+            request.Aborted
+        );
     }
 
     private async Task<RestoreItem> ConfirmAsync(MutatingApiRequest<ConfirmRestoreRequest> request)

@@ -22,7 +22,15 @@ internal static class RestoreTransitions
             .State.Nodes.Where(node => node.IsManager && node.Id != ownNode)
             .Select(node => node.Id)
             .ToList();
-        RestoreHold.Begin(tx, restore with { FormerManagers = former.Count > 0 ? former : null, IsReadingStorage = (tx.State.GetBackupSettings().S3 ?? tx.State.Settings.Copy?.S3) is not null }, now);
+        RestoreHold.Begin(
+            tx,
+            restore with
+            {
+                FormerManagers = former.Count > 0 ? former : null,
+                IsReadingStorage = (tx.State.GetBackupSettings().S3 ?? tx.State.Settings.Copy?.S3) is not null,
+            },
+            now
+        );
         tx.ResetToSingleManager(ownNode);
         tx.AddEvent(
             new ClusterEvent(

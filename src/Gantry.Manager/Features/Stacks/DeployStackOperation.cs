@@ -280,7 +280,10 @@ internal sealed class DeployStackOperation(
                 context.Now,
                 context.Actor.Name,
                 request.Prune
-            ) { IsRetentionApproved = request.ApprovesRetention(tx.State) }
+            )
+            {
+                IsRetentionApproved = request.ApprovesRetention(tx.State),
+            }
         );
         tx.Put(
             next with

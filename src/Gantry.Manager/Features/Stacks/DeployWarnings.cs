@@ -29,7 +29,10 @@ internal static class DeployWarnings
         return
         [
             new("cluster_copy", [.. CopyRules.FindStartWarnings(state, spec.Name)]),
-            new("shorter_retention", [.. BackupRetention.FindWarnings(state, spec, request.ApprovesRetention(state), now)]),
+            new(
+                "shorter_retention",
+                [.. BackupRetention.FindWarnings(state, spec, request.ApprovesRetention(state), now)]
+            ),
             new("other_writer", [.. SecondWriterFinder.DescribeOtherStacks(after)]),
             new(
                 "volume_switch",

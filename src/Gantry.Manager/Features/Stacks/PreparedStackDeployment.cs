@@ -1,13 +1,13 @@
-using Gantry.Manager.State;
-using Gantry.Model.Sources;
 using System.Collections.ObjectModel;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Orchestration.Dangers;
+using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Registries;
+using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Features.Stacks;

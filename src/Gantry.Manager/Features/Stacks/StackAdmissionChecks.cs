@@ -1,10 +1,10 @@
-using Gantry.Manager.Orchestration.Volumes;
 using System.Text.RegularExpressions;
 using Gantry.Compose;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Ingress;
 using Gantry.Manager.Orchestration.Allocate;
 using Gantry.Manager.Orchestration.Schedule;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Networks;
 using Gantry.Model.Services;

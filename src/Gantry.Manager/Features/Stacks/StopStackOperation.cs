@@ -1,5 +1,5 @@
-using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.Changes;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 

@@ -115,9 +115,13 @@ internal sealed class FailoverRoutes(
         var node = change.Tx.State.GetNodeName(standby.Node);
         var warnings = volumes
             .FindAll(volume => change.Tx.State.IsOtherLineage(volume, standby))
-            .ConvertAll(volume => $"The standby copy of {volume.Name} is of another lineage: it is from before the volume was restored, reset or created again.");
+            .ConvertAll(volume =>
+                $"The standby copy of {volume.Name} is of another lineage: it is from before the volume was restored, reset or created again."
+            );
         if (newer is not null)
-            warnings.Add($"Backup {newer.Id} is newer, from {newer.CreatedAt:u}. To use it instead: gantry backup restore {newer.Id}");
+            warnings.Add(
+                $"Backup {newer.Id} is newer, from {newer.CreatedAt:u}. To use it instead: gantry backup restore {newer.Id}"
+            );
         return new RestorePlan(
             FailoverHandler.Enqueue(change, volumes, standby.Node, standby.SyncedAt).Batch,
             volumes.ConvertAll(volume => new RestoredVolume(volume.Name, node, Backup: null, standby.SyncedAt)),

@@ -1,8 +1,8 @@
-using Gantry.Model.Events;
 using Gantry.Manager.Features.VolumeMoves;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
+using Gantry.Model.Events;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Volumes;
 using Gantry.Wire;
@@ -49,8 +49,13 @@ internal sealed partial class StandbyCleanupLoop(
                 );
                 await Store.UpdateAsync(tx => StandbyCalls.Forget(tx, original, node.Id), ct);
                 await nodeClient.CallAsync(node.Id, new NodeCommand.RemoveVolume(name, AllowsForeign: false), ct);
-                var message = $"Deleted {name} on node {node.Name}, which is no longer the standby copy of volume {original}.";
-                var expired = new ClusterEvent(Time.GetUtcNow(), EventType.VolumeCopyExpired, message) { Stack = volume.Stack, NodeId = node.Id };
+                var message =
+                    $"Deleted {name} on node {node.Name}, which is no longer the standby copy of volume {original}.";
+                var expired = new ClusterEvent(Time.GetUtcNow(), EventType.VolumeCopyExpired, message)
+                {
+                    Stack = volume.Stack,
+                    NodeId = node.Id,
+                };
                 await Store.UpdateAsync(tx => tx.AddEvent(expired), ct);
             }
             catch (NodeOperationException ex)

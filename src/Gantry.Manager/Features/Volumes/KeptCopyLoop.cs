@@ -1,21 +1,25 @@
-using Gantry.Model.Nodes;
-using Gantry.Model.Ids;
-using Gantry.Model.Volumes;
-using Gantry.Model.Api;
 using Gantry.Manager.Leadership;
-using Gantry.Manager.State;
 using Gantry.Manager.NodeCalls;
-using Gantry.Model.NodeOperations;
+using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Events;
+using Gantry.Model.Ids;
+using Gantry.Model.NodeOperations;
+using Gantry.Model.Nodes;
+using Gantry.Model.Volumes;
 using Gantry.Wire;
 using Microsoft.Extensions.Logging;
-using Gantry.Manager.Orchestration.Volumes;
 
 namespace Gantry.Manager.Features.Volumes;
 
 /// <summary>Has the nodes measure their kept copies, and remove those that <see cref="KeptCopyRules"/> lets expire.</summary>
-internal sealed partial class KeptCopyLoop(StateStore store, NodeClient nodeClient, MonotonicClock clock, ILogger<KeptCopyLoop> log)
-    : SnapshotLoop(store, clock, log)
+internal sealed partial class KeptCopyLoop(
+    StateStore store,
+    NodeClient nodeClient,
+    MonotonicClock clock,
+    ILogger<KeptCopyLoop> log
+) : SnapshotLoop(store, clock, log)
 {
     private readonly ILogger _log = log;
 
@@ -27,7 +31,13 @@ internal sealed partial class KeptCopyLoop(StateStore store, NodeClient nodeClie
     protected override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
     {
         var earlier = _seen;
-        _seen = [.. nodeClient.ReadyNodes.SelectMany(node => KeptCopyRules.FindAll(state, node), (node, name) => (node.Id, name))];
+        _seen =
+        [
+            .. nodeClient.ReadyNodes.SelectMany(
+                node => KeptCopyRules.FindAll(state, node),
+                (node, name) => (node.Id, name)
+            ),
+        ];
         foreach (var (node, name) in _seen.Intersect(earlier))
         {
             try
@@ -40,7 +50,9 @@ internal sealed partial class KeptCopyLoop(StateStore store, NodeClient nodeClie
             }
         }
 
-        return _seen.Count == 0 ? null : _seen.IsSubsetOf(earlier) ? TimeSpan.FromHours(1) : TimeSpan.Zero;
+        return _seen.Count == 0 ? null
+            : _seen.IsSubsetOf(earlier) ? TimeSpan.FromHours(1)
+            : TimeSpan.Zero;
     }
 
     private async Task ReviewAsync(NodeId id, string name, CancellationToken ct)
@@ -54,10 +66,18 @@ internal sealed partial class KeptCopyLoop(StateStore store, NodeClient nodeClie
             return;
         }
 
-        if (!KeptCopyRules.HasExpired(state, node, name, now) || !await nodeClient.CallAsync(id, new NodeCommand.ExpireKeptCopy(name, kept), ct))
+        if (
+            !KeptCopyRules.HasExpired(state, node, name, now)
+            || !await nodeClient.CallAsync(id, new NodeCommand.ExpireKeptCopy(name, kept), ct)
+        )
             return;
-        var message = $"Deleted the copy {name} on node {node.Name} ({ByteSizeFormatter.Format(kept.Bytes ?? 0)}), which a move had left behind before {kept.Since:u}.";
-        var expired = new ClusterEvent(now, EventType.VolumeCopyExpired, message) { Stack = VolumeItemMapper.Find(state, name)?.Stack, NodeId = id };
+        var message =
+            $"Deleted the copy {name} on node {node.Name} ({ByteSizeFormatter.Format(kept.Bytes ?? 0)}), which a move had left behind before {kept.Since:u}.";
+        var expired = new ClusterEvent(now, EventType.VolumeCopyExpired, message)
+        {
+            Stack = VolumeItemMapper.Find(state, name)?.Stack,
+            NodeId = id,
+        };
         await Store.UpdateAsync(tx => tx.AddEvent(expired), ct);
     }
 

@@ -99,7 +99,11 @@ internal static class VolumeItemMapper
             Labels = volume.Spec.Labels,
             StaleNodes = GetNames(state, volume.StaleNodes.Except(newer)),
             BackedUpAt = backedUpAt,
-            DumpedAt = FindDumpTime(state, volume.Name, users[volume.Name].SelectMany(service => backups[(service, true)])),
+            DumpedAt = FindDumpTime(
+                state,
+                volume.Name,
+                users[volume.Name].SelectMany(service => backups[(service, true)])
+            ),
             LacksBackup = backedUpAt is null && users.Contains(volume.Name) && volume.Spec.IsPersistent,
             StandbyNode = standby is null ? null : state.GetNodeName(standby.Node),
             StandbySyncedAt = standby?.SyncedAt,
@@ -128,8 +132,11 @@ internal static class VolumeItemMapper
     }
 
     // Finding the writers of a volume reads all services.
-    private static DateTimeOffset? FindDumpTime(Snapshot state, string volume, IEnumerable<DateTimeOffset?> dumpsOfUsers) =>
-        dumpsOfUsers.Any() ? state.FindDump(volume)?.CreatedAt : null;
+    private static DateTimeOffset? FindDumpTime(
+        Snapshot state,
+        string volume,
+        IEnumerable<DateTimeOffset?> dumpsOfUsers
+    ) => dumpsOfUsers.Any() ? state.FindDump(volume)?.CreatedAt : null;
 
     // Nothing is stored about a removed stack any more; its remaining volumes are known only from what the nodes
     // report.
@@ -161,7 +168,10 @@ internal static class VolumeItemMapper
     }
 
     private static List<KeptCopyItem>? FindKeptCopies(Snapshot state, string name) =>
-        state.Nodes.Select(node => KeptCopyRules.Describe(state, node, name)).OfType<KeptCopyItem>().ToList() is [_, ..] copies ? copies : null;
+        state.Nodes.Select(node => KeptCopyRules.Describe(state, node, name)).OfType<KeptCopyItem>().ToList()
+            is [_, ..] copies
+            ? copies
+            : null;
 
     // A volume that was restored for the next deploy has no stack yet.
     private static bool HasPrefixOfStack(Snapshot state, string volume) =>

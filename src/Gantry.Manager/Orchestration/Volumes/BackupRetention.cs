@@ -1,10 +1,10 @@
-using Gantry.Model.Api;
-using Gantry.Model.Stacks;
 using System.Globalization;
-using Gantry.Model.Backups;
-using Gantry.Model.Settings;
-using Gantry.Model.Services;
 using Gantry.Manager.State;
+using Gantry.Model.Api;
+using Gantry.Model.Backups;
+using Gantry.Model.Services;
+using Gantry.Model.Settings;
+using Gantry.Model.Stacks;
 
 namespace Gantry.Manager.Orchestration.Volumes;
 
@@ -28,7 +28,12 @@ internal static class BackupRetention
     /// <param name="added">Its <see cref="VolumeBackup.Term"/> applies.</param>
     /// <param name="isApproved">See <see cref="IsApproved"/>.</param>
     /// <param name="lastRestore">The backups of the time that it undid are neither counted nor deleted.</param>
-    public static List<VolumeBackup> FindExpired(IEnumerable<VolumeBackup> backups, VolumeBackup added, bool isApproved, ClusterRestore? lastRestore)
+    public static List<VolumeBackup> FindExpired(
+        IEnumerable<VolumeBackup> backups,
+        VolumeBackup added,
+        bool isApproved,
+        ClusterRestore? lastRestore
+    )
     {
         if (added is not { Term: { } term, IsPinned: false })
             return [];
@@ -58,12 +63,18 @@ internal static class BackupRetention
     /// <summary>Whether an operator has deployed the service's present retention by hand.</summary>
     public static bool IsApproved(Snapshot state, Service service) =>
         state.GetRevisions(service.Stack).LastOrDefault() is { IsRetentionApproved: true, RollbackTo: null } revision
-        && revision.Services.Any(spec => spec.Name == service.Name && GetTerm(spec, now: default) == GetTerm(service.FileSpec, now: default));
+        && revision.Services.Any(spec =>
+            spec.Name == service.Name && GetTerm(spec, now: default) == GetTerm(service.FileSpec, now: default)
+        );
 
     /// <returns>The last backup of the same data before this one, in its repository; null if there is none.</returns>
     public static VolumeBackup? FindPrevious(IEnumerable<VolumeBackup> backups, VolumeBackup added) =>
         backups
-            .Where(other => other.CreatedAt < added.CreatedAt && IsSameSeries(added, other) && other.GetVersion().Lineage == added.GetVersion().Lineage)
+            .Where(other =>
+                other.CreatedAt < added.CreatedAt
+                && IsSameSeries(added, other)
+                && other.GetVersion().Lineage == added.GetVersion().Lineage
+            )
             .MaxBy(other => other.CreatedAt);
 
     /// <returns>A sentence about a volume or dump that has lost more than half of its size; null if none has.</returns>
@@ -84,18 +95,35 @@ internal static class BackupRetention
         {
             var name = $"{stack.Name}_{spec.Name}";
             // An operator's deploy also ends the week of an earlier change.
-            var wasApproved = !isApproved || (state.FindService(stack.Name, spec.Name) is { } service && IsApproved(state, service));
-            var lost = FindLost(state, [.. backups[name].OrderByDescending(backup => backup.CreatedAt)], GetTerm(spec, now), wasApproved);
+            var wasApproved =
+                !isApproved || (state.FindService(stack.Name, spec.Name) is { } service && IsApproved(state, service));
+            var lost = FindLost(
+                state,
+                [.. backups[name].OrderByDescending(backup => backup.CreatedAt)],
+                GetTerm(spec, now),
+                wasApproved
+            );
             if (lost is not [])
                 yield return $"The retention of {name} deletes these backups {(isApproved ? "with" : "a week after")} its next one: {string.Join(", ", lost.Take(10).Select(backup => backup.Id))}{(lost.Count > 10 ? $" and {lost.Count - 10} more" : "")}. The oldest is from {lost[0].CreatedAt:u}. To keep one: gantry backup pin ID";
         }
     }
 
-    private static List<VolumeBackup> FindLost(Snapshot state, List<VolumeBackup> newestFirst, RetentionTerm term, bool wasApproved) =>
+    private static List<VolumeBackup> FindLost(
+        Snapshot state,
+        List<VolumeBackup> newestFirst,
+        RetentionTerm term,
+        bool wasApproved
+    ) =>
         [
             .. from last in newestFirst.DistinctBy(backup => (backup.CopyName, backup.Snapshots[0].Volume))
             where !last.Snapshots.Any(snapshot => state.IsOtherLineage(last, snapshot))
-            let next = last with { Id = "", CreatedAt = term.Since, IsPinned = false, Drill = null }
+            let next = last with
+            {
+                Id = "",
+                CreatedAt = term.Since,
+                IsPinned = false,
+                Drill = null,
+            }
             let expired = FindExpired(newestFirst, next with { Term = term }, isApproved: true, state.Settings.Restore)
             // A full series loses backups at every run.
             where expired.Except(FindExpired(newestFirst, next, wasApproved, state.Settings.Restore)).Any()
@@ -113,7 +141,8 @@ internal static class BackupRetention
         && lastRestore?.HasUndone(other.CreatedAt) is not true
         && GetVolumesWithFiles(other).SetEquals(GetVolumesWithFiles(added));
 
-    private static bool IsSameSeries(VolumeBackup one, VolumeBackup other) => one.Repository == other.Repository && one.HasSameVolumes(other);
+    private static bool IsSameSeries(VolumeBackup one, VolumeBackup other) =>
+        one.Repository == other.Repository && one.HasSameVolumes(other);
 
     private static bool HasPassedDrill(VolumeBackup backup) => backup.Drill is { Problem: null };
 

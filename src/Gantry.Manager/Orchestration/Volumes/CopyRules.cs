@@ -11,7 +11,13 @@ internal static class CopyRules
         if (state.Settings.Copy is not { } copy || state.FindStack(stack) is not { IsStopped: true })
             yield break;
         yield return $"Stack {stack} has the secrets of cluster {copy.Original}, of which this is a copy. It may mail real customers, and write to the external databases and buckets of production.";
-        foreach (var name in state.GetServices(stack).SelectMany(MountCoverage.GetWritten).Distinct().Where(name => IsRemote(state, name)))
+        foreach (
+            var name in state
+                .GetServices(stack)
+                .SelectMany(MountCoverage.GetWritten)
+                .Distinct()
+                .Where(name => IsRemote(state, name))
+        )
             yield return $"Volume {name} is on a network storage, so stack {stack} may write to the data of production.";
     }
 

@@ -1,8 +1,8 @@
-using Gantry.Model.Backups;
+using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Backups;
 using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
-using Gantry.Manager.State;
 
 namespace Gantry.Manager.Orchestration.Volumes;
 
@@ -20,14 +20,19 @@ internal static class KeptCopyRules
 
     /// <summary>Returns the names of the node's volumes that are stale, or were set aside.</summary>
     public static IEnumerable<string> FindAll(Snapshot state, Node node) =>
-        node.VolumeCopies.Where(copy => copy.State == VolumeCopyState.Stale).Select(copy => copy.Name)
+        node
+            .VolumeCopies.Where(copy => copy.State == VolumeCopyState.Stale)
+            .Select(copy => copy.Name)
             .Union((node.MadeVolumes ?? []).Select(volume => volume.Name).Where(name => IsSetAside(state, name)));
 
     /// <returns>Null if the node has no such kept copy.</returns>
     public static KeptCopyItem? Describe(Snapshot state, Node node, string name)
     {
         var marker = node.FindMarker(name);
-        if (marker?.State != VolumeCopyState.Stale && !(IsSetAside(state, name) && node.GetVolumeNames().Contains(name)))
+        if (
+            marker?.State != VolumeCopyState.Stale
+            && !(IsSetAside(state, name) && node.GetVolumeNames().Contains(name))
+        )
             return null;
         var isOtherLineage = FindOriginal(state, name)?.HasOtherLineage(marker?.Lineage) is true;
         return new KeptCopyItem(node.Name, marker?.Kept?.Bytes, isOtherLineage, FindExpiry(state, node, name));
@@ -42,9 +47,16 @@ internal static class KeptCopyRules
         if (!(FindExpiry(state, node, name) <= now))
             return false;
         var (volume, home) = (FindOriginal(state, name)!, FindSuccessor(state, node, name)!);
-        var isInService = state.Find(home.Node)?.State == NodeState.Ready && state.FindHolders(home.Node, [volume]).Any(task => task.IsInService);
-        var hasShrunk = state.GetAll<VolumeBackup>().Any(backup => backup.PrecedesShrink && backup.Lineages?.ContainsKey(volume.Name) is true);
-        return isInService && !hasShrunk && volume.Move is not { IsActive: true } && VolumeProblem.Find(state, volume) is null;
+        var isInService =
+            state.Find(home.Node)?.State == NodeState.Ready
+            && state.FindHolders(home.Node, [volume]).Any(task => task.IsInService);
+        var hasShrunk = state
+            .GetAll<VolumeBackup>()
+            .Any(backup => backup.PrecedesShrink && backup.Lineages?.ContainsKey(volume.Name) is true);
+        return isInService
+            && !hasShrunk
+            && volume.Move is not { IsActive: true }
+            && VolumeProblem.Find(state, volume) is null;
     }
 
     private static bool IsSetAside(Snapshot state, string name) =>
@@ -55,14 +67,18 @@ internal static class KeptCopyRules
 
     private static VolumeHome? FindSuccessor(Snapshot state, Node node, string name)
     {
-        if (node.FindMarker(name) is not { Kept: { Digest: not null } kept } marker || node.ForeignVolumes.Contains(name))
+        if (
+            node.FindMarker(name) is not { Kept: { Digest: not null } kept } marker
+            || node.ForeignVolumes.Contains(name)
+        )
             return null;
         if (state.FindVolume(name) is { } recorded && !recorded.StaleNodes.Contains(node.Id))
             return null;
-        return FindOriginal(state, name)?.Homes.FirstOrDefault(home =>
-            home.State == VolumeHomeState.Confirmed
-            && home.Generation > marker.Generation
-            && new DataVersion(marker.Lineage, kept.Since).IsSupersededBy(DataVersion.OfHome(home.Lineage))
-        );
+        return FindOriginal(state, name)
+            ?.Homes.FirstOrDefault(home =>
+                home.State == VolumeHomeState.Confirmed
+                && home.Generation > marker.Generation
+                && new DataVersion(marker.Lineage, kept.Since).IsSupersededBy(DataVersion.OfHome(home.Lineage))
+            );
     }
 }

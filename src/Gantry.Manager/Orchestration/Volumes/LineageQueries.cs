@@ -1,7 +1,7 @@
+using Gantry.Manager.State;
+using Gantry.Model.Backups;
 using Gantry.Model.Ids;
 using Gantry.Model.Volumes;
-using Gantry.Model.Backups;
-using Gantry.Manager.State;
 
 namespace Gantry.Manager.Orchestration.Volumes;
 
@@ -10,7 +10,9 @@ internal static class LineageQueries
 {
     /// <summary>Whether the current data is known not to come from this lineage.</summary>
     public static bool HasOtherLineage(this Volume volume, string? lineage) =>
-        lineage is not null && volume.Homes.Count > 0 && volume.Homes.All(home => home.Lineage is not null && home.Lineage != lineage);
+        lineage is not null
+        && volume.Homes.Count > 0
+        && volume.Homes.All(home => home.Lineage is not null && home.Lineage != lineage);
 
     extension(Snapshot state)
     {
@@ -21,8 +23,10 @@ internal static class LineageQueries
         /// <summary>Whether a snapshot is known to be of other data than its volume has now. A dump stands for all volumes of its task.</summary>
         public bool IsOtherLineage(VolumeBackup backup, BackupSnapshot snapshot) =>
             backup.Lineages?.Any(saved =>
-                (snapshot.IsDump || saved.Key == snapshot.Volume) && state.FindVolume(saved.Key)?.HasOtherLineage(saved.Value) is true
-            ) is true;
+                (snapshot.IsDump || saved.Key == snapshot.Volume)
+                && state.FindVolume(saved.Key)?.HasOtherLineage(saved.Value) is true
+            )
+                is true;
 
         /// <summary>Returns the lineage of each of these volumes that has one on the node.</summary>
         public Dictionary<string, string> GetLineages(IEnumerable<string> volumes, NodeId node) =>

@@ -25,7 +25,8 @@ internal sealed record NodeVolumeCopy(Node Node, VolumeCopy? Marker)
         volume.Homes.Any(home => Matches(home) && state.Find(home.Node) is null);
 
     /// <summary>Returns the name of its node, with a note if the volume's current data does not come from it.</summary>
-    public string Describe(Volume volume) => volume.HasOtherLineage(Marker?.Lineage) ? $"{Node.Name} (another lineage)" : Node.Name;
+    public string Describe(Volume volume) =>
+        volume.HasOtherLineage(Marker?.Lineage) ? $"{Node.Name} (another lineage)" : Node.Name;
 
     public bool Matches(VolumeHome home) => IsUsable && Generation == home.Generation;
 }

@@ -31,7 +31,9 @@ internal static class VolumeBackupQueries
 
         /// <returns>The time of the data in the volume's standby copy; null if it has none of the current lineage.</returns>
         public DateTimeOffset? FindStandbyTime(Volume volume) =>
-            state.FindStandby(volume) is { } standby && !state.IsOtherLineage(volume, standby) ? standby.SyncedAt : null;
+            state.FindStandby(volume) is { } standby && !state.IsOtherLineage(volume, standby)
+                ? standby.SyncedAt
+                : null;
 
         /// <summary>Says what brings back the data of a volume that has neither a standby copy nor a backup of its files.</summary>
         /// <param name="restoreOn">What follows <c>--node</c> in the command.</param>
@@ -43,7 +45,9 @@ internal static class VolumeBackupQueries
         /// <returns>The newest backup with a dump of a service that writes to the volume; null if there is none.</returns>
         public VolumeBackup? FindDump(string volume) =>
             state
-                .Services.Where(service => MountCoverage.GetWritten(service).Any(name => VolumeNameTemplate.Matches(name, volume)))
+                .Services.Where(service =>
+                    MountCoverage.GetWritten(service).Any(name => VolumeNameTemplate.Matches(name, volume))
+                )
                 .Join(state.GetAll<VolumeBackup>(), service => service.FullName, b => b.Service, (_, backup) => backup)
                 .Where(backup => backup.Snapshots.Any(snapshot => snapshot.IsDump))
                 .MaxBy(backup => backup.CreatedAt);

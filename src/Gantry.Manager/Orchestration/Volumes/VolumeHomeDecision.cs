@@ -93,7 +93,12 @@ internal static class VolumeHomeDecision
     )
     {
         var highest = Math.Max(volume.Generation, copies.Max(other => other.Generation));
-        return (volume with { Generation = highest }).AddHome(copy.Node.Id, VolumeHomeState.Chosen, slots, isNewest ? copy.Marker?.Lineage : null);
+        return (volume with { Generation = highest }).AddHome(
+            copy.Node.Id,
+            VolumeHomeState.Chosen,
+            slots,
+            isNewest ? copy.Marker?.Lineage : null
+        );
     }
 
     private static bool CanForget(

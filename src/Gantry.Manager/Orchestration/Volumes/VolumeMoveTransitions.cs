@@ -42,7 +42,12 @@ internal static class VolumeMoveTransitions
             tx.Put(
                 volume
                     .MarkStale(move.From)
-                    .AddHome(move.To, VolumeHomeState.Chosen, volume.FindHome(move.From)?.Slots ?? [], volume.FindHome(move.From)?.Lineage) with
+                    .AddHome(
+                        move.To,
+                        VolumeHomeState.Chosen,
+                        volume.FindHome(move.From)?.Slots ?? [],
+                        volume.FindHome(move.From)?.Lineage
+                    ) with
                 {
                     Move = ended,
                 }

@@ -108,7 +108,9 @@ internal static class VolumeQueries
             where node.State == NodeState.Ready
             from copy in node.MadeVolumes ?? []
             where copy.Stack == volume.Stack && state.FindVolume(copy.Name) is null
-            where (copy.Labels.GetValueOrDefault(VolumeStandby.Label) ?? SetAsideVolumeName.FindOriginal(copy.Name)) == volume.Name
+            where
+                (copy.Labels.GetValueOrDefault(VolumeStandby.Label) ?? SetAsideVolumeName.FindOriginal(copy.Name))
+                == volume.Name
             group node.Id by copy.Name into holders
             select new Volume(volume.Stack, new VolumeSpec(holders.Key), [.. holders]);
 

@@ -12,9 +12,10 @@ internal sealed class HeldSnapshots(TaskRunnerContext context, TimeProvider time
 
     public async Task HoldAsync(NodeCommand.HoldSnapshot command, Stream stream, CancellationToken ct)
     {
-        var problem = await context.Volumes.Transfers.TryRunAsync(command.Names, () => RunStepsAsync(command, stream, ct));
-        do
-            await stream.WriteMessageAsync(new VolumeOperationResult(problem), ct);
+        var problem = await context.Volumes.Transfers.TryRunAsync(command.Names, () =>
+            RunStepsAsync(command, stream, ct)
+        );
+        do await stream.WriteMessageAsync(new VolumeOperationResult(problem), ct);
         while (await stream.ReadAsync(new byte[1], ct) > 0);
     }
 
@@ -28,7 +29,10 @@ internal sealed class HeldSnapshots(TaskRunnerContext context, TimeProvider time
 
         // restic does not report the files that are deleted while it runs.
         if (held is null || _held.GetValueOrDefault(id) != held)
-            throw new NodeOperationException($"It no longer has the snapshot of volume {volume}.") { IsTransient = true };
+            throw new NodeOperationException($"It no longer has the snapshot of volume {volume}.")
+            {
+                IsTransient = true,
+            };
     }
 
     /// <returns>Whether the manager wants the next step.</returns>
@@ -43,7 +47,10 @@ internal sealed class HeldSnapshots(TaskRunnerContext context, TimeProvider time
     private async Task RunStepsAsync(NodeCommand.HoldSnapshot command, Stream stream, CancellationToken ct)
     {
         var found = await Task.WhenAll(command.Names.Select(name => context.Volumes.GetCurrentAsync(name, ct)));
-        using var copies = new VolumeSnapshotSet(context.VolumeContents.Pauser, context.ClusterId, time) { Parents = command.Parents };
+        using var copies = new VolumeSnapshotSet(context.VolumeContents.Pauser, context.ClusterId, time)
+        {
+            Parents = command.Parents,
+        };
         if (await copies.TryStartAsync(found, ct) is { } obstacle)
             throw new IOException(obstacle);
         if (!await EndStepAsync(stream, ct))
@@ -65,17 +72,30 @@ internal sealed class HeldSnapshots(TaskRunnerContext context, TimeProvider time
     }
 
     /// <returns>Whether all other nodes were paused too.</returns>
-    private async Task<bool> PauseAsync(NodeCommand.HoldSnapshot command, VolumeSnapshotSet copies, Stream stream, CancellationToken ct)
+    private async Task<bool> PauseAsync(
+        NodeCommand.HoldSnapshot command,
+        VolumeSnapshotSet copies,
+        Stream stream,
+        CancellationToken ct
+    )
     {
         var areAllPaused = false;
         try
         {
-            await context.VolumeContents.Pauser.RunAsync(command.Names, command.MaxPause, pause => Task.WhenAll(WaitForOthersAsync(), copies.CompleteAsync(pause)), ct);
+            await context.VolumeContents.Pauser.RunAsync(
+                command.Names,
+                command.MaxPause,
+                pause => Task.WhenAll(WaitForOthersAsync(), copies.CompleteAsync(pause)),
+                ct
+            );
             return areAllPaused;
         }
         catch (InvalidDataException ex) when (ex.InnerException is OperationCanceledException)
         {
-            throw new InvalidDataException($"The pause would have taken more than {command.MaxPause.TotalSeconds:0.#} s.", ex);
+            throw new InvalidDataException(
+                $"The pause would have taken more than {command.MaxPause.TotalSeconds:0.#} s.",
+                ex
+            );
         }
 
         async Task WaitForOthersAsync() => areAllPaused = await EndStepAsync(stream, ct);

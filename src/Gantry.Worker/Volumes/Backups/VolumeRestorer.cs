@@ -133,7 +133,12 @@ internal sealed class VolumeRestorer(
         }
 
         var archiver = context.VolumeContents;
-        var aside = await _preserver.CreateAsideAsync(volume.Name, spec.Stack, VolumeFolder.Find(volume)?.ReadMarker()?.Lineage, ct);
+        var aside = await _preserver.CreateAsideAsync(
+            volume.Name,
+            spec.Stack,
+            VolumeFolder.Find(volume)?.ReadMarker()?.Lineage,
+            ct
+        );
         await archiver.ReadAsync(volume, tar => archiver.WriteAsync(aside, tar, write => write(), ct), ct);
         _volumes.Markers.Write(volume, _ => new VolumeCopy(volume.Name, 0, VolumeCopyState.Incomplete));
         using var root = FolderHandle.Open(folder);

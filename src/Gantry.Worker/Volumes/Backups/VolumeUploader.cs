@@ -36,7 +36,9 @@ internal sealed class VolumeUploader(
             if (command.Snapshot is { } id)
             {
                 foreach (var volume in found)
-                    await snapshots.ReadAsync(id, volume.Name, (copy, parent) => UploadCopyAsync(volume, copy, parent, ct));
+                    await snapshots.ReadAsync(id, volume.Name, (copy, parent) =>
+                        UploadCopyAsync(volume, copy, parent, ct)
+                    );
                 return null;
             }
 
@@ -78,10 +80,19 @@ internal sealed class VolumeUploader(
     }
 
     /// <summary>Saves a copy that lacks the content of unchanged files. See decision 0073.</summary>
-    private async Task<string> UploadChangesAsync(string name, VolumeSnapshot copy, string parent, List<IndexedFile> files, CancellationToken ct)
+    private async Task<string> UploadChangesAsync(
+        string name,
+        VolumeSnapshot copy,
+        string parent,
+        List<IndexedFile> files,
+        CancellationToken ct
+    )
     {
         var source = new Source(copy.Path, Parent: parent, TrustsModifiedTime: true);
-        if (files.Where(copy.Saved.MayHideChange).Select(file => file.Version.Inode).ToHashSet() is { Count: > 0 } inodes)
+        if (
+            files.Where(copy.Saved.MayHideChange).Select(file => file.Version.Inode).ToHashSet() is
+            { Count: > 0 } inodes
+        )
         {
             // restic reads them only if their mtime differs from that in the parent.
             var paths = files.Where(file => inodes.Contains(file.Version.Inode)).Select(file => file.Path).ToHashSet();
@@ -92,8 +103,12 @@ internal sealed class VolumeUploader(
 
         var snapshot = await UploadAsync(restic, name, SnapshotTag.Volume, source, ct);
         var changed = (await restic.ListChangesAsync(parent, snapshot, ct)).Select(FileEntry.ToRawName).ToHashSet();
-        return files.Find(file => file.IsOmitted && changed.Contains($"/{ResticClient.DataFolder}/{file.Path}")) is { } zeroed
-            ? throw new InvalidDataException($"The last backup of volume {name} lacks its unchanged file /{zeroed.Path}. Run the backup again: it then reads all files.")
+        return
+            files.Find(file => file.IsOmitted && changed.Contains($"/{ResticClient.DataFolder}/{file.Path}"))
+                is { } zeroed
+            ? throw new InvalidDataException(
+                $"The last backup of volume {name} lacks its unchanged file /{zeroed.Path}. Run the backup again: it then reads all files."
+            )
             : snapshot;
     }
 
@@ -103,7 +118,10 @@ internal sealed class VolumeUploader(
         using var root = VolumeFolder.GetPlain(volume).OpenData();
         var files = await BlockingStream.RunAsync(Stream.Null, _ => BackupIndex.ListSettled(root, ct), ct);
         // A parent that was made from a copy has other inodes.
-        source = source with { TrustsModifiedTime = BackupIndex.Read(source.Folder, source.Parent).ShowsAllChanges(files) };
+        source = source with
+        {
+            TrustsModifiedTime = BackupIndex.Read(source.Folder, source.Parent).ShowsAllChanges(files),
+        };
         var snapshot = await UploadAsync(restic, volume.Name, SnapshotTag.Volume, source, ct);
         return () => BackupIndex.Write(source.Folder, snapshot, files);
     }

@@ -1,6 +1,6 @@
-using Gantry.Host.Files;
 using System.Text;
 using System.Text.Unicode;
+using Gantry.Host.Files;
 
 namespace Gantry.Worker.Volumes.Files;
 
@@ -73,7 +73,9 @@ internal sealed class BackupIndex
 
     /// <summary>Whether restic can take the file's content from the backup, and can report by name that it has.</summary>
     public bool CanOmit(ScannedFile file) =>
-        file.Status.Links == 1 && Has(file.Entry.Path, FileVersion.FromStatus(file.Status)) && Utf8.IsValid(Encoding.Latin1.GetBytes(file.Entry.Path));
+        file.Status.Links == 1
+        && Has(file.Entry.Path, FileVersion.FromStatus(file.Status))
+        && Utf8.IsValid(Encoding.Latin1.GetBytes(file.Entry.Path));
 
     /// <summary>Whether size and mtime tell for each of these files whether it has changed.</summary>
     public bool ShowsAllChanges(List<IndexedFile> files) => _files.Count > 0 && !files.Exists(MayHideChange);
@@ -87,7 +89,9 @@ internal sealed class BackupIndex
     private static string GetPath(string folder) => Path.Combine(folder, "gantry-backup.index");
 
     // After a power loss, a file may have new content and its old times: fdatasync does not write them.
-    private static string CreateHeader(string? snapshot) => $"1 {snapshot} {File.ReadAllText("/proc/sys/kernel/random/boot_id")}";
+    private static string CreateHeader(string? snapshot) =>
+        $"1 {snapshot} {File.ReadAllText("/proc/sys/kernel/random/boot_id")}";
 
-    private bool Has(string path, FileVersion version) => _files.GetValueOrDefault(path) is { IsSettled: true } saved && saved.Version == version;
+    private bool Has(string path, FileVersion version) =>
+        _files.GetValueOrDefault(path) is { IsSettled: true } saved && saved.Version == version;
 }

@@ -56,7 +56,11 @@ internal static class FileTimes
             {
                 var (seconds, nanoseconds) = file.Status.ModifiedAt;
                 if (file.Content is { } content && paths.Contains(file.Entry.Path))
-                    LibC.Check(LibC.SetTimes(content, [0, Omit, seconds ^ 1, nanoseconds]), "set the time of", file.Entry.Path);
+                    LibC.Check(
+                        LibC.SetTimes(content, [0, Omit, seconds ^ 1, nanoseconds]),
+                        "set the time of",
+                        file.Entry.Path
+                    );
             },
             ct
         );

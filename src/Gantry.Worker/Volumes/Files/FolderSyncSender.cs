@@ -30,7 +30,12 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
         [
             .. from pair in _sent
             where pair.Value.Type is FileEntryType.File or FileEntryType.HardLink
-            select new IndexedFile(pair.Key, pair.Value.Version, settled.Contains(pair.Value.Version), pair.Value.IsOmitted),
+            select new IndexedFile(
+                pair.Key,
+                pair.Value.Version,
+                settled.Contains(pair.Value.Version),
+                pair.Value.IsOmitted
+            ),
         ];
     }
 
@@ -97,7 +102,16 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
         if (!isRetained)
             WriteEntry(writer, FolderSyncOperation.Create, entry);
         if (file.Content is not null)
-            next = SendContent(writer, file, next with { IsOmitted = Omits(file) }, isRetained ? sent?.Blocks : null, ct);
+            next = SendContent(
+                writer,
+                file,
+                next with
+                {
+                    IsOmitted = Omits(file),
+                },
+                isRetained ? sent?.Blocks : null,
+                ct
+            );
         if (entry.Type is not (FileEntryType.Directory or FileEntryType.HardLink))
             WriteEntry(writer, FolderSyncOperation.SetMetadata, entry);
         return next;
@@ -206,10 +220,7 @@ internal sealed class FolderSyncSender(FolderHandle root, TimeProvider time)
     }
 
     /// <summary>An entry as the receiver has it.</summary>
-    private sealed record SentFile(
-        FileEntryType Type,
-        FileVersion Version
-    )
+    private sealed record SentFile(FileEntryType Type, FileVersion Version)
     {
         /// <summary>An equal <see cref="Version"/> proves that the file has not changed.</summary>
         public bool IsSettled { get; init; }

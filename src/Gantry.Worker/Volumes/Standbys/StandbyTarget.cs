@@ -22,7 +22,12 @@ internal sealed class StandbyTarget(NodeVolumeProvisioner volumes, TimeProvider 
                 var copy = await FindAsync(spec.Name, ct) ?? await CreateAsync(spec, isIncremental: false, ct);
                 await copy.AssignAsync(lineage, async () =>
                 {
-                    var aside = await new StaleCopyPreserver(volumes, time).CreateAsideAsync(spec.Name, spec.Stack, copy.State.Lineage, ct);
+                    var aside = await new StaleCopyPreserver(volumes, time).CreateAsideAsync(
+                        spec.Name,
+                        spec.Stack,
+                        copy.State.Lineage,
+                        ct
+                    );
                     notes.Add(
                         $"The standby copy of {spec.Name} may have data that its home lacks, so it is kept as volume {aside.Name}. Export it with 'gantry volume backup', or remove it with 'gantry volume rm'."
                     );

@@ -31,7 +31,9 @@ public sealed class BackupCoverageTests
 
         await shop.RunAsync("backup restore shop_log --yes");
         await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(5));
-        var saved = (await shop.Cluster.ListAsync<VolumeItem>("volume ls")).Where(volume => volume.BackedUpAt is not null);
+        var saved = (await shop.Cluster.ListAsync<VolumeItem>("volume ls")).Where(volume =>
+            volume.BackedUpAt is not null
+        );
         Assert.Equal("shop_data", Assert.Single(saved).Name);
     }
 
@@ -67,7 +69,11 @@ public sealed class BackupCoverageTests
     {
         await using var cluster = await TestCluster.StartAsync();
 
-        var deploy = await cluster.DeployAsync("s", $$"""services: {db: {image: 'sim:runs', volumes: [{{mounts}}], x-gantry: { {{policy}} } } }""", exitCode: exitCode);
+        var deploy = await cluster.DeployAsync(
+            "s",
+            $$"""services: {db: {image: 'sim:runs', volumes: [{{mounts}}], x-gantry: { {{policy}} } } }""",
+            exitCode: exitCode
+        );
 
         Assert.Contains(text, deploy.Out + deploy.Error, StringComparison.Ordinal);
     }

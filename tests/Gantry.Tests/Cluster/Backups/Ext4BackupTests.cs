@@ -102,7 +102,11 @@ public sealed class Ext4BackupTests : IAsyncLifetime
     [Fact]
     public async Task A_second_backup_copies_only_changed_files_also_if_they_keep_their_size_and_time()
     {
-        await using var shop = await Shop.StartAsync("{backup: {schedule: '@yearly', volumes: [data]}}", nodes: 1, volumesFolder: Disk);
+        await using var shop = await Shop.StartAsync(
+            "{backup: {schedule: '@yearly', volumes: [data]}}",
+            nodes: 1,
+            volumesFolder: Disk
+        );
         var ct = TestContext.Current.CancellationToken;
         var (order, ballast) = (shop.Home.GetVolumePath("shop_data", "order"), new string('b', MostOfTheDisk));
         await File.WriteAllTextAsync(shop.Home.GetVolumePath("shop_data", "ballast"), ballast, ct);
@@ -135,7 +139,10 @@ public sealed class Ext4BackupTests : IAsyncLifetime
         // The disk has no room for a whole copy.
         Assert.Equal(longPauses, await shop.RunAsync("events --filter type=volume.long_pause"));
         Assert.Equal("later", await shop.RunAsync("backup cat shop_data late"));
-        Assert.True(ballast == await shop.RunAsync("backup cat shop_data ballast"), "The unchanged file has other content.");
+        Assert.True(
+            ballast == await shop.RunAsync("backup cat shop_data ballast"),
+            "The unchanged file has other content."
+        );
         await shop.RunAsync("backup restore shop_data --path order --as copy");
         Assert.Equal(modifiedAt, File.GetLastWriteTimeUtc(shop.Home.GetVolumePath("copy", "order")));
 

@@ -13,13 +13,20 @@ public sealed class KeptCopyTests
         await shop.RunAsync("volume move shop_data --to two");
         await PassAsync(shop, days: 0);
         await PassAsync(shop, days: 6);
-        Assert.Matches(@"one \(stale, 5 ?B, until [^$]*two \(kept, 5 ?B, until ", await shop.RunAsync("volume ls --no-trunc"));
+        Assert.Matches(
+            @"one \(stale, 5 ?B, until [^$]*two \(kept, 5 ?B, until ",
+            await shop.RunAsync("volume ls --no-trunc")
+        );
 
         await PassAsync(shop, days: 1);
 
         Assert.Equal(["shop_data", "shop_log"], shop.Cluster.Nodes.SelectMany(Shop.ListVolumes));
         Assert.Equal(["first", "first"], Shop.Read(shop.Home));
-        Assert.Contains("shop_data on node one", await shop.RunAsync("events --filter type=volume.copy_expired"), StringComparison.Ordinal);
+        Assert.Contains(
+            "shop_data on node one",
+            await shop.RunAsync("events --filter type=volume.copy_expired"),
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]
@@ -27,7 +34,11 @@ public sealed class KeptCopyTests
     {
         await using var shop = await StartMovedAsync();
         await shop.RunAsync("stack stop shop");
-        await File.WriteAllTextAsync(shop.Home.GetVolumePath("shop_log", "by-hand"), "x", TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(
+            shop.Home.GetVolumePath("shop_log", "by-hand"),
+            "x",
+            TestContext.Current.CancellationToken
+        );
 
         await PassAsync(shop, days: 8);
         Assert.Equal(["shop_data", "shop_log"], Shop.ListVolumes(shop.Home));

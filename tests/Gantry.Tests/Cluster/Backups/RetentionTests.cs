@@ -59,7 +59,10 @@ public sealed class RetentionTests
     [Theory]
     [InlineData("deployer:shop", true)]
     [InlineData("operator", false)]
-    public async Task A_shorter_retention_names_what_it_deletes_and_waits_a_week_unless_an_operator_deploys_it(string role, bool waits)
+    public async Task A_shorter_retention_names_what_it_deletes_and_waits_a_week_unless_an_operator_deploys_it(
+        string role,
+        bool waits
+    )
     {
         await using var shop = await Shop.StartAsync(Keep(5), nodes: 1);
         var (cluster, old) = (shop.Cluster, await shop.BackUpAsync());
@@ -72,14 +75,19 @@ public sealed class RetentionTests
         cluster.Client["GANTRY_TOKEN"] = "";
         await shop.BackUpAsync();
 
-        Assert.Contains($"{(waits ? "a week after" : "with")} its next one: {old}", plan.Out + plan.Error, StringComparison.Ordinal);
+        Assert.Contains(
+            $"{(waits ? "a week after" : "with")} its next one: {old}",
+            plan.Out + plan.Error,
+            StringComparison.Ordinal
+        );
         Assert.Equal(waits, (await ListAsync(shop)).Contains(old));
         await cluster.SkipAsync(TimeSpan.FromDays(7));
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(30));
         Assert.Equal([await shop.BackUpAsync()], await ListAsync(shop));
     }
 
-    private static string Keep(int count) => $"{{backup: {{schedule: 'off', keep: {count}, keep_daily: 0, keep_weekly: 0, volumes: [data]}}}}";
+    private static string Keep(int count) =>
+        $"{{backup: {{schedule: 'off', keep: {count}, keep_daily: 0, keep_weekly: 0, volumes: [data]}}}}";
 
     private static async Task<List<string>> ListAsync(Shop shop) =>
         [

@@ -55,7 +55,8 @@ internal sealed class Shop(TestCluster cluster) : IAsyncDisposable
     public static string Compose(string extension, string keys = "") =>
         $"services:\n  db: {{image: db, {keys} volumes: ['data:/data', 'log:/log'], x-gantry: {extension}}}\nvolumes: {{data: {{}}, log: {{}}}}";
 
-    public Task DeployAsync(string extension, string keys = "") => cluster.DeployAsync("shop", Compose(extension, keys));
+    public Task DeployAsync(string extension, string keys = "") =>
+        cluster.DeployAsync("shop", Compose(extension, keys));
 
     /// <returns>The standard output, or for a failure the error.</returns>
     public async Task<string> RunAsync(string command, int exitCode = 0) =>

@@ -69,7 +69,10 @@ public sealed class StackBackupTests
     }
 
     private static async Task<IEnumerable<bool>> ListMomentsAsync(TestCluster cluster) =>
-        (await cluster.ListAsync<BackupFileItem>("backup ls")).Select(item => item.Backup).OfType<VolumeBackup>().Select(backup => backup.IsOfStackMoment);
+        (await cluster.ListAsync<BackupFileItem>("backup ls"))
+            .Select(item => item.Backup)
+            .OfType<VolumeBackup>()
+            .Select(backup => backup.IsOfStackMoment);
 
     private static async Task<string> RestoreAsync(TestCluster cluster)
     {

@@ -118,7 +118,10 @@ public sealed class VolumeBackupTests
         var (archive, old) = (await shop.RunAsync("backup run"), await shop.OpenRepositoryAsync());
 
         shop.Cluster.WriteFile("new.key", await shop.RunAsync("backup key --rotate"));
-        Assert.Contains(shop.Repository, (await shop.Cluster.GetAsync<ClusterStatus>("cluster status")).BackupsWithOldKey);
+        Assert.Contains(
+            shop.Repository,
+            (await shop.Cluster.GetAsync<ClusterStatus>("cluster status")).BackupsWithOldKey
+        );
         await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
 
         Assert.Empty((await shop.Cluster.GetAsync<ClusterStatus>("cluster status")).BackupsWithOldKey);

@@ -1,7 +1,7 @@
+using System.Globalization;
+using Gantry.Model.Nodes;
 using Gantry.Tests.Cluster.Backups;
 using Gantry.Tests.Cluster.Simulation;
-using Gantry.Model.Nodes;
-using System.Globalization;
 
 namespace Gantry.Tests.Cluster.Faults;
 
@@ -10,7 +10,8 @@ internal sealed class CopyLedger(Shop shop)
 {
     private readonly Dictionary<string, string[]> _snapshots = [];
 
-    public static DateTimeOffset GetTime(string row) => DateTimeOffset.Parse(row.Split(' ')[1], CultureInfo.InvariantCulture);
+    public static DateTimeOffset GetTime(string row) =>
+        DateTimeOffset.Parse(row.Split(' ')[1], CultureInfo.InvariantCulture);
 
     public static string[] Read(TestNode node, string volume) =>
         node.GetVolumePath(volume, "rows") is var path && File.Exists(path) ? File.ReadAllLines(path) : [];
@@ -20,7 +21,10 @@ internal sealed class CopyLedger(Shop shop)
     {
         foreach (var container in shop.Cluster.RunningContainers("shop_db"))
         foreach (var volume in Shop.Volumes)
-            File.AppendAllText(container.Node.GetVolumePath(volume, "rows"), $"{volume} {shop.Cluster.Time.Clock.GetUtcNow():O}\n");
+            File.AppendAllText(
+                container.Node.GetVolumePath(volume, "rows"),
+                $"{volume} {shop.Cluster.Time.Clock.GetUtcNow():O}\n"
+            );
     }
 
     public async Task<List<Copy>> ListCopiesAsync(IEnumerable<TestNode> nodes)
@@ -33,7 +37,11 @@ internal sealed class CopyLedger(Shop shop)
             select new Copy(volume, node, Read(node, volume)),
         ];
         var hasRepository = Directory.Exists($"{shop.Cluster["one"].Settings.DataDirectory}/backups/restic");
-        foreach (var id in (hasRepository ? Directory.GetFiles($"{shop.Repository}/snapshots") : []).Select(path => Path.GetFileName(path)))
+        foreach (
+            var id in (hasRepository ? Directory.GetFiles($"{shop.Repository}/snapshots") : []).Select(path =>
+                Path.GetFileName(path)
+            )
+        )
         {
             if (!_snapshots.TryGetValue(id, out var rows))
             {

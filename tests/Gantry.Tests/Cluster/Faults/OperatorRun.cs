@@ -1,9 +1,9 @@
-using Gantry.Tests.Testing;
 using Gantry.Cli.Output;
-using Gantry.Tests.Cluster.Backups;
 using Gantry.Model.Api;
-using Gantry.Tests.Cluster.Simulation;
 using Gantry.Model.Nodes;
+using Gantry.Tests.Cluster.Backups;
+using Gantry.Tests.Cluster.Simulation;
+using Gantry.Tests.Testing;
 using Microsoft.Extensions.Logging;
 using Xunit.Sdk;
 
@@ -22,7 +22,8 @@ internal sealed class OperatorRun(Shop shop)
 
     private static readonly Dictionary<OperatorStep, string> Policies = new()
     {
-        [OperatorStep.KeepOne] = "{standby: {interval: 20s}, backup: {schedule: 'off', keep: 1, keep_daily: 0, keep_weekly: 0}}",
+        [OperatorStep.KeepOne] =
+            "{standby: {interval: 20s}, backup: {schedule: 'off', keep: 1, keep_daily: 0, keep_weekly: 0}}",
         [OperatorStep.DumpOnly] = "{backup: {schedule: 'off', dump: dump}}",
         [OperatorStep.NoPolicy] = "{}",
     };
@@ -30,8 +31,27 @@ internal sealed class OperatorRun(Shop shop)
     /// <summary>Most commands apply only after a fault, so steps are drawn in groups.</summary>
     private static readonly string[] Groups =
     [
-        "BackUp", "Move", "Move, Week", "BackUp, Restore", "Restore, BackUp", "Redeploy", "RedeployWithoutVolumes, BackUp", "PruneAndRedeploy", "KeepOne", "DumpOnly, BackUp", "NoPolicy", "Week",
-        "HomeOff", "HomeOff, RemoveLostNodes", "HomeOff, Reset", "HomeOff, FailOver", "HomeOff, RemoveLostNodes, Redeploy", "HomeOff, RemoveLostNodes, Reset", "NodesOn", "NodesOn, Week", "UseStale",
+        "BackUp",
+        "Move",
+        "Move, Week",
+        "BackUp, Restore",
+        "Restore, BackUp",
+        "Redeploy",
+        "RedeployWithoutVolumes, BackUp",
+        "PruneAndRedeploy",
+        "KeepOne",
+        "DumpOnly, BackUp",
+        "NoPolicy",
+        "Week",
+        "HomeOff",
+        "HomeOff, RemoveLostNodes",
+        "HomeOff, Reset",
+        "HomeOff, FailOver",
+        "HomeOff, RemoveLostNodes, Redeploy",
+        "HomeOff, RemoveLostNodes, Reset",
+        "NodesOn",
+        "NodesOn, Week",
+        "UseStale",
     ];
 
     private readonly CopyLedger _ledger = new(shop);
@@ -40,7 +60,8 @@ internal sealed class OperatorRun(Shop shop)
 
     private TestNode Home => shop.Cluster.History.Last().Node;
 
-    public static List<OperatorStep> Generate(int seed) => ParseList(string.Join(", ", new Random(seed).GetItems(Groups, StepsPerRun)))[..StepsPerRun];
+    public static List<OperatorStep> Generate(int seed) =>
+        ParseList(string.Join(", ", new Random(seed).GetItems(Groups, StepsPerRun)))[..StepsPerRun];
 
     public static List<OperatorStep> ParseList(string text) => [.. text.Split(", ").Select(Enum.Parse<OperatorStep>)];
 
@@ -78,7 +99,9 @@ internal sealed class OperatorRun(Shop shop)
         await (step < OperatorStep.Week ? ChangeAsync(step) : DisturbAsync(step));
         await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(40));
 
-        var expected = _copies.Where(copy => copy.Node is null || _nodes.Contains(copy.Node)).SelectMany(copy => copy.Rows);
+        var expected = _copies
+            .Where(copy => copy.Node is null || _nodes.Contains(copy.Node))
+            .SelectMany(copy => copy.Rows);
         _copies = await _ledger.ListCopiesAsync(_nodes);
         return expected.Except(_copies.SelectMany(copy => copy.Rows)).FirstOrDefault() is { } lost
             ? $"Loss: no copy has the row '{lost}'"
@@ -102,7 +125,9 @@ internal sealed class OperatorRun(Shop shop)
         step switch
         {
             OperatorStep.BackUp => TryRunAsync("backup run shop_db --no-pin"),
-            OperatorStep.Move => TryRunAsync($"volume move shop_data --to {_nodes.LastOrDefault(node => node.IsRunning && node != Home) ?? Home} --detach"),
+            OperatorStep.Move => TryRunAsync(
+                $"volume move shop_data --to {_nodes.LastOrDefault(node => node.IsRunning && node != Home) ?? Home} --detach"
+            ),
             OperatorStep.Restore => TryRunAsync("backup restore shop_db --yes --detach"),
             < OperatorStep.KeepOne => RedeployAsync(step),
             _ => DeployAsync(Policies[step]),
@@ -124,7 +149,9 @@ internal sealed class OperatorRun(Shop shop)
 
     private async Task ReplaceHomesAsync(bool isReset)
     {
-        var stale = _copies.Find(copy => copy is { Name: "shop_data", Node.IsRunning: true } && copy.Node != Home)?.Node;
+        var stale = _copies
+            .Find(copy => copy is { Name: "shop_data", Node.IsRunning: true } && copy.Node != Home)
+            ?.Node;
         foreach (var volume in isReset || stale is not null ? Shop.Volumes : [])
             await TryRunAsync(isReset ? $"volume reset {volume} --yes" : $"volume use {volume} --node {stale} --yes");
     }
@@ -138,7 +165,11 @@ internal sealed class OperatorRun(Shop shop)
 
     private async Task RedeployAsync(OperatorStep step)
     {
-        await (step == OperatorStep.RedeployWithoutVolumes ? DeleteAsync("stack rm shop --volumes --detach") : TryRunAsync("stack rm shop --yes --detach"));
+        await (
+            step == OperatorStep.RedeployWithoutVolumes
+                ? DeleteAsync("stack rm shop --volumes --detach")
+                : TryRunAsync("stack rm shop --yes --detach")
+        );
         await shop.Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
         if (step == OperatorStep.PruneAndRedeploy)
             await DeleteAsync("volume prune");
@@ -163,7 +194,10 @@ internal sealed class OperatorRun(Shop shop)
     private async Task<string> TryRunAsync(string command)
     {
         var result = await shop.Cluster.TryRunAsync(command);
-        Assert.False(result.ExitCode == ExitCode.Usage || result.Error.Contains("Unexpected error", StringComparison.Ordinal), $"gantry {command}: {result.Error}");
+        Assert.False(
+            result.ExitCode == ExitCode.Usage || result.Error.Contains("Unexpected error", StringComparison.Ordinal),
+            $"gantry {command}: {result.Error}"
+        );
         return result.Out;
     }
 }

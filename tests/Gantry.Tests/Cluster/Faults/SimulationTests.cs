@@ -44,7 +44,9 @@ public sealed class SimulationTests
     {
         var steps = OperatorRun.Generate(seed);
         if (await OperatorRun.FindViolationAsync(steps) is { } violation)
-            Assert.Fail($"Seed {seed}: {violation}\n{string.Join(", ", await ShrinkAsync(steps, violation, OperatorRun.FindViolationAsync))}");
+            Assert.Fail(
+                $"Seed {seed}: {violation}\n{string.Join(", ", await ShrinkAsync(steps, violation, OperatorRun.FindViolationAsync))}"
+            );
     }
 
     /// <summary>Leaves out ever smaller parts, as long as the same property fails (source: Zeller, delta debugging).</summary>

@@ -1,7 +1,7 @@
-using Gantry.Backup.Recovery;
 using System.Collections.Concurrent;
 using System.Net;
 using Gantry.Backup.Archive;
+using Gantry.Backup.Recovery;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Sqlite;
 using Gantry.Model.Ids;
@@ -131,7 +131,13 @@ internal sealed class TestNode : IAsyncDisposable
         };
         var command = Settings.Join is null || JoinsAsManager ? NodeRole.Manager : NodeRole.Worker;
         var source = backup is null ? null : new RestoreSource(backup);
-        process.Start(new NodeRunner(command, Settings, platform) { Backup = asCopy ? source?.AsCopy() : source, RecoveryKey = key });
+        process.Start(
+            new NodeRunner(command, Settings, platform)
+            {
+                Backup = asCopy ? source?.AsCopy() : source,
+                RecoveryKey = key,
+            }
+        );
         await _cluster.AdvanceUntilAsync(() => process.IsReady || process.Exit.IsCompleted);
         if (process.Exit.IsCompleted)
             await WaitForExitAsync();

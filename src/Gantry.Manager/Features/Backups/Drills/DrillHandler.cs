@@ -83,7 +83,9 @@ internal sealed class DrillHandler(
     private static string GetSubject(BackupPlan plan) => plan.Name[BackupStatus.DrillPrefix.Length..];
 
     private static bool IsSuspended(BackupPlan backup) =>
-        backup.IsSuspended || backup.Status.LastSuccessAt is null || (backup.Service is { } service && VolumeBackupSource.IsIdle(service));
+        backup.IsSuspended
+        || backup.Status.LastSuccessAt is null
+        || (backup.Service is { } service && VolumeBackupSource.IsIdle(service));
 
     // The backup of a stopped service lacks the dump that the check expects, so only its files are restored.
     private static DrillPolicy? FindPolicy(VolumeBackupPolicy policy, VolumeBackup backup) =>

@@ -1,7 +1,7 @@
-using Gantry.Manager.Orchestration.Volumes;
 using System.Globalization;
 using Gantry.Backup;
 using Gantry.Host.Restic;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Backups;
 using Gantry.Model.Events;
@@ -97,7 +97,11 @@ internal sealed class BackupCatalog(
                     );
                 var good = Read(repository.Record, backup.Id, parts);
                 var previous = BackupRetention.FindPrevious(store.Current.GetAll<VolumeBackup>(), good);
-                good = good with { IsPinned = backup.IsPinned, Term = RetentionTerm.Continue(previous?.Term, policy, good.CreatedAt) };
+                good = good with
+                {
+                    IsPinned = backup.IsPinned,
+                    Term = RetentionTerm.Continue(previous?.Term, policy, good.CreatedAt),
+                };
                 await AddHoldsAsync(repository, good, previous, ct);
                 await repository.WriteLinesAsync(OpenRepository.Complete, backup.Id, parts.Select(part => part.Id), ct);
                 await store.UpdateAsync(tx => tx.Put(CountDrafts(good, areDrafts[true])), ct);
@@ -189,10 +193,26 @@ internal sealed class BackupCatalog(
                     .Any(o => o.Type is NodeOperationType.RestoreVolumes or NodeOperationType.DrillBackup);
                 if (isRead || state.FindBackup(added) is not { } backup)
                     return;
-                foreach (var expired in BackupRetention.FindExpired(state.GetAll<VolumeBackup>(), backup, isApproved, state.Settings.Restore))
+                foreach (
+                    var expired in BackupRetention.FindExpired(
+                        state.GetAll<VolumeBackup>(),
+                        backup,
+                        isApproved,
+                        state.Settings.Restore
+                    )
+                )
                 {
                     var message = $"Backup {expired.Id} of {expired.Service}, from {expired.CreatedAt:u}, has expired.";
-                    await store.UpdateAsync(tx => tx.AddEvent(new ClusterEvent(clock.GetUtcNow(), BackupEventType.Expired, message) { Stack = expired.Stack }), ct);
+                    await store.UpdateAsync(
+                        tx =>
+                            tx.AddEvent(
+                                new ClusterEvent(clock.GetUtcNow(), BackupEventType.Expired, message)
+                                {
+                                    Stack = expired.Stack,
+                                }
+                            ),
+                        ct
+                    );
                     await DeleteAsync(repository, expired, ct);
                 }
             },
@@ -204,13 +224,23 @@ internal sealed class BackupCatalog(
         RunLockedAsync(() => DeleteAsync(repository, backup, ct), ct);
 
     /// <summary>Adds a hold to a backup or removes it, and records the event.</summary>
-    public Task SetHoldAsync(OpenRepository repository, VolumeBackup backup, BackupHold hold, bool holds, ClusterEvent recorded, CancellationToken ct) =>
-        RunLockedAsync(() => WriteHoldAsync(repository, backup, hold, holds, recorded, ct), ct);
+    public Task SetHoldAsync(
+        OpenRepository repository,
+        VolumeBackup backup,
+        BackupHold hold,
+        bool holds,
+        ClusterEvent recorded,
+        CancellationToken ct
+    ) => RunLockedAsync(() => WriteHoldAsync(repository, backup, hold, holds, recorded, ct), ct);
 
     public void Dispose() => _lock.Dispose();
 
-    private static Task DeleteHoldsAsync(OpenRepository repository, VolumeBackup backup, BackupHold[] holds, CancellationToken ct) =>
-        repository.DeleteAsync(OpenRepository.Holds, holds.Select(hold => hold.GetFileName(backup)), ct);
+    private static Task DeleteHoldsAsync(
+        OpenRepository repository,
+        VolumeBackup backup,
+        BackupHold[] holds,
+        CancellationToken ct
+    ) => repository.DeleteAsync(OpenRepository.Holds, holds.Select(hold => hold.GetFileName(backup)), ct);
 
     // A drill may have changed the record since it was read.
     private static void Update(Transaction tx, string id, Func<VolumeBackup, VolumeBackup> change)
@@ -296,15 +326,37 @@ internal sealed class BackupCatalog(
     }
 
     // Before the backup counts, so that no crash leaves it without them.
-    private async Task AddHoldsAsync(OpenRepository repository, VolumeBackup added, VolumeBackup? previous, CancellationToken ct)
+    private async Task AddHoldsAsync(
+        OpenRepository repository,
+        VolumeBackup added,
+        VolumeBackup? previous,
+        CancellationToken ct
+    )
     {
         if (added.IsPinned)
             await repository.WriteLinesAsync(OpenRepository.Holds, BackupHold.Pin.GetFileName(added), [], ct);
-        if (previous is { Stack: not BackupRepository.Registry } && BackupRetention.DescribeShrink(previous, added) is { } shrink)
-            await WriteHoldAsync(repository, previous, BackupHold.Shrink, holds: true, new ClusterEvent(clock.GetUtcNow(), BackupEventType.Shrunk, shrink), ct);
+        if (
+            previous is { Stack: not BackupRepository.Registry }
+            && BackupRetention.DescribeShrink(previous, added) is { } shrink
+        )
+            await WriteHoldAsync(
+                repository,
+                previous,
+                BackupHold.Shrink,
+                holds: true,
+                new ClusterEvent(clock.GetUtcNow(), BackupEventType.Shrunk, shrink),
+                ct
+            );
     }
 
-    private async Task WriteHoldAsync(OpenRepository repository, VolumeBackup backup, BackupHold hold, bool holds, ClusterEvent recorded, CancellationToken ct)
+    private async Task WriteHoldAsync(
+        OpenRepository repository,
+        VolumeBackup backup,
+        BackupHold hold,
+        bool holds,
+        ClusterEvent recorded,
+        CancellationToken ct
+    )
     {
         if (store.Current.FindBackup(backup.Id) is null)
             throw new BackupException($"Backup {backup.Id} has just expired, or was removed.");

@@ -12,7 +12,9 @@ internal sealed record BackupHold(string Name, Func<VolumeBackup, bool, VolumeBa
 
     /// <summary>Returns the backup with exactly the holds that have one of these files.</summary>
     public static VolumeBackup Apply(VolumeBackup backup, HashSet<string> files) =>
-        ((BackupHold[])[Pin, Shrink]).Aggregate(backup, (next, hold) => hold.Set(next, files.Contains(hold.GetFileName(backup))));
+        ((BackupHold[])[Pin, Shrink]).Aggregate(backup, (next, hold) =>
+            hold.Set(next, files.Contains(hold.GetFileName(backup)))
+        );
 
     public string GetFileName(VolumeBackup backup) => $"{backup.Id}.{Name}";
 }

@@ -1,6 +1,6 @@
-using Gantry.Backup;
 using System.Text;
 using System.Text.Json;
+using Gantry.Backup;
 using Gantry.Backup.Storage;
 using Gantry.Host.Restic;
 using Gantry.Model.Backups;
@@ -37,11 +37,12 @@ internal sealed record OpenRepository(
         [.. (await Storage.ListAsync($"{Folder}/{type}", ct)).Select(file => Path.GetFileName(file.Path))];
 
     public Task WriteLinesAsync(string type, string name, IEnumerable<string> lines, CancellationToken ct) =>
-        GetWritableStorage().WriteAsync(
-            $"{Folder}/{type}/{name}",
-            file => file.WriteAsync(Encoding.ASCII.GetBytes(string.Join('\n', lines) + '\n'), ct).AsTask(),
-            ct
-        );
+        GetWritableStorage()
+            .WriteAsync(
+                $"{Folder}/{type}/{name}",
+                file => file.WriteAsync(Encoding.ASCII.GetBytes(string.Join('\n', lines) + '\n'), ct).AsTask(),
+                ct
+            );
 
     public async Task<string[]> ReadLinesAsync(string type, string name, CancellationToken ct)
     {
@@ -77,5 +78,9 @@ internal sealed record OpenRepository(
     public void Dispose() => (Storage as IDisposable)?.Dispose();
 
     private IBackupStorage GetWritableStorage() =>
-        Record.Original is { } original ? throw new BackupException($"{Record.Location} belongs to cluster {original}. This copy of it only reads its backups.") : Storage;
+        Record.Original is { } original
+            ? throw new BackupException(
+                $"{Record.Location} belongs to cluster {original}. This copy of it only reads its backups."
+            )
+            : Storage;
 }

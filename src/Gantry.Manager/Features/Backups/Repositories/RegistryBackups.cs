@@ -54,7 +54,8 @@ internal sealed class RegistryBackups(
     {
         if ((store.Current.GetBackupSettings().S3 ?? store.Current.Settings.Copy?.S3) is null || FindMissing() is [])
             return;
-        using var repository = await repositories.FindCurrentAsync(BackupRepository.Registry, ct) ?? await repositories.FindOriginalAsync(BackupRepository.Registry, ct);
+        using var repository = await repositories.FindCurrentAsync(BackupRepository.Registry, ct)
+            ?? await repositories.FindOriginalAsync(BackupRepository.Registry, ct);
         if (repository is null)
             return;
         await catalog.SyncAsync(repository, idle: null, ct);

@@ -1,15 +1,15 @@
-using Gantry.Model.Settings;
-using Gantry.Model.Api;
-using System.Text.Json;
 using System.Security.Cryptography;
+using System.Text.Json;
 using Gantry.Backup;
 using Gantry.Backup.Storage;
 using Gantry.Host.Restic;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
+using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Ids;
+using Gantry.Model.Settings;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Backups.Repositories;
@@ -31,15 +31,26 @@ internal sealed class RepositoryProvider(
 
     /// <summary>Returns the record with the name and location that it has in this storage.</summary>
     public static BackupRepository PlaceInS3(BackupRepository repository, S3Address s3, ClusterId cluster) =>
-        repository with { Name = GetName(repository.Stack, s3), Location = $"{s3.Url.TrimEnd('/')}/{GetRoot(cluster)}/{repository.Stack}", S3 = s3 };
+        repository with
+        {
+            Name = GetName(repository.Stack, s3),
+            Location = $"{s3.Url.TrimEnd('/')}/{GetRoot(cluster)}/{repository.Stack}",
+            S3 = s3,
+        };
 
     /// <summary>Returns the record under which a copy reads a repository of the original cluster.</summary>
     public static BackupRepository ToOriginal(BackupRepository repository, ClusterCopy copy) =>
-        PlaceInS3(repository, copy.S3!, copy.Original) with { Name = GetOriginalName(repository.Stack), Original = copy.Original };
+        PlaceInS3(repository, copy.S3!, copy.Original) with
+        {
+            Name = GetOriginalName(repository.Stack),
+            Original = copy.Original,
+        };
 
     /// <returns>Null unless this cluster is a copy, and the original has a repository for the stack.</returns>
     public async Task<OpenRepository?> FindOriginalAsync(string stack, CancellationToken ct) =>
-        store.Current.FindByName<BackupRepository>(GetOriginalName(stack)) is { } record ? await OpenAsync(record, ct) : null;
+        store.Current.FindByName<BackupRepository>(GetOriginalName(stack)) is { } record
+            ? await OpenAsync(record, ct)
+            : null;
 
     /// <summary>Returns the name of the repository that takes the new backups of a stack.</summary>
     public string GetCurrentName(Snapshot state, string stack) =>
@@ -52,17 +63,35 @@ internal sealed class RepositoryProvider(
         var state = store.Current;
         using var s3 = storages.OpenS3(state);
         var known = state.GetBackedUpStacks();
-        return [.. known, .. await FindOtherStacksAsync((IBackupStorage?)s3 ?? storages.Local, state.Settings.ClusterId, known, ct)];
+        return
+        [
+            .. known,
+            .. await FindOtherStacksAsync((IBackupStorage?)s3 ?? storages.Local, state.Settings.ClusterId, known, ct),
+        ];
     }
 
     /// <summary>Stores the access key of a restore, also with the repositories, which keep it when the storage is changed.</summary>
     public void SealCredentials(Transaction tx)
     {
         var settings = tx.State.GetBackupSettings();
-        if (settings is not { S3: not null, SealedCredentials: null } || storages.FindCredentials(tx.State) is not { } credentials)
+        if (
+            settings is not { S3: not null, SealedCredentials: null }
+            || storages.FindCredentials(tx.State) is not { } credentials
+        )
             return;
-        tx.Put(settings with { SealedCredentials = cipher.Seal(JsonSerializer.SerializeToUtf8Bytes(credentials, ApiJsonContext.Default.S3Credentials)) });
-        foreach (var repository in tx.State.GetAll<BackupRepository>().Where(repository => repository.S3 == settings.S3 && repository.Original is null))
+        tx.Put(
+            settings with
+            {
+                SealedCredentials = cipher.Seal(
+                    JsonSerializer.SerializeToUtf8Bytes(credentials, ApiJsonContext.Default.S3Credentials)
+                ),
+            }
+        );
+        foreach (
+            var repository in tx
+                .State.GetAll<BackupRepository>()
+                .Where(repository => repository.S3 == settings.S3 && repository.Original is null)
+        )
             tx.Put(Seal(repository, GetAccess(repository)));
     }
 
@@ -158,9 +187,14 @@ internal sealed class RepositoryProvider(
 
     private static string GetName(string stack, S3Address s3) => GetName(stack, $"{s3.Endpoint} {s3.Url}");
 
-    private static string GetName(string stack, string storage) => $"{stack}.{StableHash.ComputeSha256Hex(storage)[..8]}";
+    private static string GetName(string stack, string storage) =>
+        $"{stack}.{StableHash.ComputeSha256Hex(storage)[..8]}";
 
-    private static RepositoryAccess GetS3Access(BackupRepository repository, RepositoryAccess key, S3Credentials? credentials) =>
+    private static RepositoryAccess GetS3Access(
+        BackupRepository repository,
+        RepositoryAccess key,
+        S3Credentials? credentials
+    ) =>
         key with
         {
             Url = $"s3:{repository.S3!.Endpoint.TrimEnd('/')}/{repository.Location[S3Address.Scheme.Length..]}",
@@ -169,7 +203,12 @@ internal sealed class RepositoryProvider(
         };
 
     // A repository without backups was forgotten on purpose, and would get another key each time that it is found.
-    private static async Task<List<string>> FindOtherStacksAsync(IBackupStorage storage, ClusterId cluster, List<string> known, CancellationToken ct)
+    private static async Task<List<string>> FindOtherStacksAsync(
+        IBackupStorage storage,
+        ClusterId cluster,
+        List<string> known,
+        CancellationToken ct
+    )
     {
         var stacks = new List<string>();
         foreach (var stack in (await storage.ListFoldersAsync(GetRoot(cluster), ct)).Except(known))
@@ -195,12 +234,19 @@ internal sealed class RepositoryProvider(
     private async Task AddOriginalsAsync(CancellationToken ct)
     {
         // The key is read last, and deleted first: while it exists, so does the access key.
-        if (store.Current.Settings.Copy is not { } copy || (storages.FindCredentials(store.Current), recoveryKey.FindOriginal()) is not (var credentials, { } key))
+        if (
+            store.Current.Settings.Copy is not { } copy
+            || (storages.FindCredentials(store.Current), recoveryKey.FindOriginal()) is not (var credentials, { } key)
+        )
             return;
         if (copy.S3 is not null && credentials is not null)
         {
             using var storage = new S3BackupStorage(copy.S3, credentials);
-            var stacks = store.Current.GetAll<BackupRepository>().Where(r => r.Original is not null).Select(r => r.Stack).ToList();
+            var stacks = store
+                .Current.GetAll<BackupRepository>()
+                .Where(r => r.Original is not null)
+                .Select(r => r.Stack)
+                .ToList();
             foreach (var stack in stacks.Concat(await FindOtherStacksAsync(storage, copy.Original, stacks, ct)))
             {
                 // The copy may add no key to a repository that is newer than its store.
@@ -281,7 +327,10 @@ internal sealed class RepositoryProvider(
     }
 
     private BackupRepository Seal(BackupRepository record, RepositoryAccess access) =>
-        record with { SealedAccess = cipher.Seal(JsonWithoutDefaults.WriteBytes(access)) };
+        record with
+        {
+            SealedAccess = cipher.Seal(JsonWithoutDefaults.WriteBytes(access)),
+        };
 
     private string GetLocalPath(string stack) => Path.GetFullPath(storages.Local.GetLocation(GetFolder(stack)));
 

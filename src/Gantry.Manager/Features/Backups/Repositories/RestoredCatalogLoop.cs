@@ -1,9 +1,9 @@
-using Gantry.Model.Settings;
 using Gantry.Backup;
 using Gantry.Manager.BlobStorage;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.State;
+using Gantry.Model.Settings;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Backups.Repositories;
@@ -43,7 +43,12 @@ internal sealed partial class RestoredCatalogLoop(
     private static void Record(Transaction tx, string? problem)
     {
         if (tx.State.Settings is { Restore: { IsReadingStorage: true } restore } settings)
-            tx.Put(settings with { Restore = restore with { IsReadingStorage = problem is not null, StorageProblem = problem } });
+            tx.Put(
+                settings with
+                {
+                    Restore = restore with { IsReadingStorage = problem is not null, StorageProblem = problem },
+                }
+            );
     }
 
     /// <returns>Why the work failed; null if it did not.</returns>

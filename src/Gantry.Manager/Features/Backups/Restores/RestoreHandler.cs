@@ -132,6 +132,10 @@ internal sealed class RestoreHandler(RepositoryGateway gateway, VolumeCopyInspec
             await attempt.LogAsync(note, ct);
 
         NodeOperation? FindObstacle(Snapshot state) =>
-            state.FindRepositoryUsers(backup.Stack).FirstOrDefault(user => user.Subject == $"backup/{backup.Service}" || user.Type == NodeOperationType.SnapshotStack);
+            state
+                .FindRepositoryUsers(backup.Stack)
+                .FirstOrDefault(user =>
+                    user.Subject == $"backup/{backup.Service}" || user.Type == NodeOperationType.SnapshotStack
+                );
     }
 }

@@ -1,4 +1,3 @@
-using Gantry.Model.Backups;
 using System.Text.RegularExpressions;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Backups.Repositories;
@@ -9,6 +8,7 @@ using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Backups;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
 using Gantry.Model.Volumes;
@@ -134,7 +134,8 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
         return selection
             .Targets.Select(name =>
                 request.As is null
-                    ? CopyRules.FindRestoreProblem(state, name) ?? FindReplacementProblem(state, name, node, request.Path, isAlone)
+                    ? CopyRules.FindRestoreProblem(state, name)
+                        ?? FindReplacementProblem(state, name, node, request.Path, isAlone)
                     : FindNameProblem(state, name)
             )
             .FirstOrDefault(problem => problem is not null);
@@ -178,16 +179,24 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
     {
         var earlier = state
             .GetAll<VolumeBackup>()
-            .Where(other => other.CreatedAt < backup.CreatedAt && other.CopyName == backup.CopyName && other.Snapshots.Any(s => s.Volume == snapshot.Volume))
+            .Where(other =>
+                other.CreatedAt < backup.CreatedAt
+                && other.CopyName == backup.CopyName
+                && other.Snapshots.Any(s => s.Volume == snapshot.Volume)
+            )
             .OrderByDescending(other => other.CreatedAt)
             .ToList();
         if (state.IsOtherLineage(backup, snapshot))
             yield return $"Backup {backup.Id} is of another lineage than the current data, which was restored, reset or created again since.";
         else if (earlier.Find(other => other.HasOtherLineage(backup)) is { } last)
             yield return $"There are earlier backups of another lineage, which may have data that this one lacks. The last has {ByteSizeFormatter.Format(last.Snapshots.Sum(s => s.Bytes))}, from {last.CreatedAt:u}: gantry backup restore {last.Id}";
-        if (earlier.Find(other => other.PrecedesShrink) is { } larger && BackupRetention.DescribeShrink(larger, backup) is { } shrink)
+        if (
+            earlier.Find(other => other.PrecedesShrink) is { } larger
+            && BackupRetention.DescribeShrink(larger, backup) is { } shrink
+        )
             yield return $"{shrink} To use the larger one: gantry backup restore {larger.Id}";
     }
+
     private static string DescribeRestart(string path) =>
         $"If /{path} exists, the tasks that use the volume are stopped while it is replaced. Otherwise they keep running: restart a program that still has the deleted file open.";
 

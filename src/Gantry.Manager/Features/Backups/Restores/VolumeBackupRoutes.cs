@@ -64,8 +64,18 @@ internal sealed class VolumeBackupRoutes(
         );
         routes.MapMutation(
             BackupApi.AcceptShrink,
-            new RouteMetadata(AccessLevel.Operate, "Accepts that the data has shrunk after this backup, and lets it expire."),
-            request => SetHoldAsync(request, BackupHold.Shrink, holds: false, BackupEventType.ShrinkAccepted, "accepted the fall in size after")
+            new RouteMetadata(
+                AccessLevel.Operate,
+                "Accepts that the data has shrunk after this backup, and lets it expire."
+            ),
+            request =>
+                SetHoldAsync(
+                    request,
+                    BackupHold.Shrink,
+                    holds: false,
+                    BackupEventType.ShrinkAccepted,
+                    "accepted the fall in size after"
+                )
         );
     }
 
@@ -122,11 +132,19 @@ internal sealed class VolumeBackupRoutes(
         request.RejectPrecondition("A backup");
         var id = request.Http.GetRouteText("backup");
         return state.FindBackup(id)
-            ?? throw ApiProblemFactory.CreateNotFound($"No backup with the ID '{id}' found. List them with 'gantry backup ls'.");
+            ?? throw ApiProblemFactory.CreateNotFound(
+                $"No backup with the ID '{id}' found. List them with 'gantry backup ls'."
+            );
     }
 
     /// <param name="action">What the user did, for the event.</param>
-    private async Task<BackupFileItem> SetHoldAsync(MutatingApiRequest request, BackupHold hold, bool holds, string eventType, string action)
+    private async Task<BackupFileItem> SetHoldAsync(
+        MutatingApiRequest request,
+        BackupHold hold,
+        bool holds,
+        string eventType,
+        string action
+    )
     {
         var (state, ct) = (store.Current, request.Aborted);
         var backup = GetBackup(state, request);
@@ -134,7 +152,14 @@ internal sealed class VolumeBackupRoutes(
         {
             using var repository = await repositories.OpenAsync(state.GetRepository(backup), ct);
             var message = $"{request.Actor} {action} backup {backup.Id} of {backup.Service}.";
-            await catalog.SetHoldAsync(repository, backup, hold, holds, request.Actor.CreateEvent(time.GetUtcNow(), eventType, message), ct);
+            await catalog.SetHoldAsync(
+                repository,
+                backup,
+                hold,
+                holds,
+                request.Actor.CreateEvent(time.GetUtcNow(), eventType, message),
+                ct
+            );
         }
 
         return BackupItemMapper.ToItem(state, hold.Set(backup, holds));
@@ -145,7 +170,9 @@ internal sealed class VolumeBackupRoutes(
         var (state, ct) = (store.Current, request.Aborted);
         var backup = GetBackup(state, request);
         if (state.GetRepository(backup).Original is { } original)
-            throw ApiProblemFactory.CreateRefused($"Backup {backup.Id} belongs to cluster {original}, and this copy only reads it. Remove it there.");
+            throw ApiProblemFactory.CreateRefused(
+                $"Backup {backup.Id} belongs to cluster {original}, and this copy only reads it. Remove it there."
+            );
         if (request.IsDryRun)
             return BackupItemMapper.ToItem(state, backup);
 
@@ -184,6 +211,9 @@ internal sealed class VolumeBackupRoutes(
             return;
         var owner = store.Current.FindVolume(name)?.Stack;
         var stacks = await repositories.ListStacksAsync(ct);
-        await catalog.SyncAsync(stacks.Where(stack => $"{name}_".StartsWith($"{stack}_", StringComparison.Ordinal) || stack == owner), ct);
+        await catalog.SyncAsync(
+            stacks.Where(stack => $"{name}_".StartsWith($"{stack}_", StringComparison.Ordinal) || stack == owner),
+            ct
+        );
     }
 }

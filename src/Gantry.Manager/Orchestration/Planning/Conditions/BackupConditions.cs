@@ -31,12 +31,21 @@ internal static class BackupConditions
             FindUnreadStorage(state),
             .. state.GetAll<BackupRepository>().Select(repository => FindDamage(state, repository)),
         ];
-        var held = state.GetAll<VolumeBackup>().Where(backup => backup.PrecedesShrink).ToLookup(backup => backup.Service);
+        var held = state
+            .GetAll<VolumeBackup>()
+            .Where(backup => backup.PrecedesShrink)
+            .ToLookup(backup => backup.Service);
         foreach (var service in state.Services.Where(service => !service.IsRemoved))
         {
             conditions.Add(FindFailedBackup(state, service));
             conditions.Add(FindFailedDrill(state, service) ?? FindOverdueDrill(state, service, now));
-            conditions.Add(FindShrink(state, service, held[service.FullName].Concat(held[service.FullName + BackupStatus.FilesSuffix])));
+            conditions.Add(
+                FindShrink(
+                    state,
+                    service,
+                    held[service.FullName].Concat(held[service.FullName + BackupStatus.FilesSuffix])
+                )
+            );
             conditions.Add(FindOldStandby(state, service, now) ?? FindEmptyStandby(state, service, now));
         }
 
@@ -61,7 +70,9 @@ internal static class BackupConditions
 
     // A restore begins another lineage, and so ends the condition.
     private static Condition? FindShrink(Snapshot state, Service service, IEnumerable<VolumeBackup> held) =>
-        held.Where(backup => !backup.Snapshots.Any(snapshot => state.IsOtherLineage(backup, snapshot))).MinBy(backup => backup.CreatedAt) is { } last
+        held.Where(backup => !backup.Snapshots.Any(snapshot => state.IsOtherLineage(backup, snapshot)))
+            .MinBy(backup => backup.CreatedAt)
+            is { } last
             ? Create(
                 service,
                 ConditionType.BackupShrunk,
@@ -89,7 +100,17 @@ internal static class BackupConditions
 
     private static Condition? FindUnreadStorage(Snapshot state) =>
         state.Settings.Restore is { StorageProblem: { } problem } restore
-            ? new Condition(Condition.OfCluster, "restore", ConditionType.BackupFailed, ConditionReason.Unreachable, $"Not all images and backups could be read since the restore. {problem}", "If the storage or its access key has changed, run: gantry backup configure --s3 URL") { Since = restore.StartedAt }
+            ? new Condition(
+                Condition.OfCluster,
+                "restore",
+                ConditionType.BackupFailed,
+                ConditionReason.Unreachable,
+                $"Not all images and backups could be read since the restore. {problem}",
+                "If the storage or its access key has changed, run: gantry backup configure --s3 URL"
+            )
+            {
+                Since = restore.StartedAt,
+            }
             : null;
 
     private static Condition? FindDamage(Snapshot state, BackupRepository repository)
@@ -163,8 +184,17 @@ internal static class BackupConditions
 
     // A deploy refuses this, but earlier versions did not, and only nodes know whether an external volume is local.
     private static Condition? FindEmptyStandby(Snapshot state, Service service, DateTimeOffset now) =>
-        service is { FileSpec.Standby: not null, OneOffOf: null, WantedReplicas: > 0 } && service.UpdatedAt + MaxSyncDuration < now && !state.GetUses(service).Any()
-            ? Create(service, ConditionType.StandbyBehind, ConditionReason.Failed, "It has no standby copy, because it has no local volume.", "Keep its data in a volume, or remove x-gantry.standby.", service.UpdatedAt)
+        service is { FileSpec.Standby: not null, OneOffOf: null, WantedReplicas: > 0 }
+        && service.UpdatedAt + MaxSyncDuration < now
+        && !state.GetUses(service).Any()
+            ? Create(
+                service,
+                ConditionType.StandbyBehind,
+                ConditionReason.Failed,
+                "It has no standby copy, because it has no local volume.",
+                "Keep its data in a volume, or remove x-gantry.standby.",
+                service.UpdatedAt
+            )
             : null;
 
     private static BackupStatus? FindFailureOfEitherPolicy(Snapshot state, string name) =>

@@ -1,7 +1,7 @@
-using Gantry.Manager.Orchestration.Volumes;
-using Gantry.Model.Api;
 using Gantry.Manager.Orchestration.Reconcile;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
+using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Nodes;
 using Gantry.Model.Tasks;
@@ -157,8 +157,12 @@ internal static class NodeConditions
             let bytes = node.FindMarker(name)?.Kept?.Bytes
             orderby bytes descending
             select bytes is null ? name : $"{name} ({ByteSizeFormatter.Format(bytes.Value)})"
-        ).Take(3).ToList();
-        return largest is [] ? "" : $" Its largest kept copies of volumes, which 'gantry volume rm NAME --node {node.Name}' removes: {string.Join(", ", largest)}.";
+        )
+            .Take(3)
+            .ToList();
+        return largest is []
+            ? ""
+            : $" Its largest kept copies of volumes, which 'gantry volume rm NAME --node {node.Name}' removes: {string.Join(", ", largest)}.";
     }
 
     private static Condition? FindFullDisk(Snapshot state, Node node) =>

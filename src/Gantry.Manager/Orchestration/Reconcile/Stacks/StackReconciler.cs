@@ -1,5 +1,5 @@
-using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.Orchestration.Reconcile.Releases;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
@@ -385,7 +385,9 @@ internal static class StackReconciler
         foreach (var volume in copies.Concat(volumes).TakeWhile(_ => !tx.IsFull))
         {
             // A node that has left the cluster never reports the removal.
-            var next = volume.Nodes.Where(node => tx.State.Find(node) is null).Aggregate(volume, (v, node) => v.RemoveNode(node));
+            var next = volume
+                .Nodes.Where(node => tx.State.Find(node) is null)
+                .Aggregate(volume, (v, node) => v.RemoveNode(node));
             if (next.Nodes.Count == 0)
                 tx.Remove(volume);
             else if (next != volume || !volume.IsRemoved)

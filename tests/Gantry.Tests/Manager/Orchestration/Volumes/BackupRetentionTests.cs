@@ -102,15 +102,7 @@ public sealed class BackupRetentionTests
         };
         var backups = drills.Split(' ').Select((drill, i) => Create(2 - i) with { Drill = results[drill] }).ToList();
 
-        var expired = FindExpired(
-            backups,
-            backups[^1],
-            KeepOne with
-            {
-                Keep = keep,
-            },
-            lastRestore: null
-        );
+        var expired = FindExpired(backups, backups[^1], KeepOne with { Keep = keep }, lastRestore: null);
 
         Assert.Equal(expected.Split(' '), backups.Select(backup => expired.Contains(backup) ? "expired" : "kept"));
     }
@@ -139,8 +131,21 @@ public sealed class BackupRetentionTests
         static VolumeBackup WithSize(long bytes) => Create(0) with { Snapshots = [new("shop_data", "a", 1, bytes, 1)] };
     }
 
-    private static List<VolumeBackup> FindExpired(List<VolumeBackup> backups, VolumeBackup added, VolumeBackupPolicy policy, ClusterRestore? lastRestore) =>
-        BackupRetention.FindExpired(backups, added with { Term = RetentionTerm.Continue(previous: null, policy, Now) }, isApproved: true, lastRestore);
+    private static List<VolumeBackup> FindExpired(
+        List<VolumeBackup> backups,
+        VolumeBackup added,
+        VolumeBackupPolicy policy,
+        ClusterRestore? lastRestore
+    ) =>
+        BackupRetention.FindExpired(
+            backups,
+            added with
+            {
+                Term = RetentionTerm.Continue(previous: null, policy, Now),
+            },
+            isApproved: true,
+            lastRestore
+        );
 
     private static VolumeBackup Create(double hoursAgo) =>
         new(
@@ -151,5 +156,8 @@ public sealed class BackupRetentionTests
             Now.AddHours(-hoursAgo),
             "one",
             [new("shop_data", "a", 1, 1, 1)]
-        ) { Lineages = SnapshotTag.ParseLineages("shop_data:a") };
+        )
+        {
+            Lineages = SnapshotTag.ParseLineages("shop_data:a"),
+        };
 }
