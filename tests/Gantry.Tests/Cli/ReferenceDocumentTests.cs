@@ -101,7 +101,7 @@ public sealed class ReferenceDocumentTests
             text.Append($"\n## {command.GetFullName()}\n\n| Flag | Variable | Description |\n|---|---|---|\n");
             foreach (
                 var option in command.Options.Where(option =>
-                    option.Name is not ("--config" or "--restore" or "--recovery-key-file")
+                    option.Name is not ("--config" or "--restore" or "--recovery-key-file" or "--as-copy")
                 )
             )
                 text.Append(
