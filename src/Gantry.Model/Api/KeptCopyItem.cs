@@ -1,5 +1,3 @@
-using Gantry.Model.Nodes;
-
 namespace Gantry.Model.Api;
 
 /// <summary>A copy of a volume that no task uses: it is stale, or was set aside under another name.</summary>

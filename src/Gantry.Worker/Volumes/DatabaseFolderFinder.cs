@@ -33,7 +33,7 @@ internal static class DatabaseFolderFinder
         return [.. Find(root, "/", MaxDepth)];
     }
 
-    private static IEnumerable<string> Find(FolderHandle folder, string path, int depth)
+    private static List<string> Find(FolderHandle folder, string path, int depth)
     {
         if (KnownNames.Any(name => folder.FindStatus(name) is not null))
             return [Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(path))];

@@ -1,7 +1,6 @@
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Model.Nodes;
-using Gantry.Tests.Cluster.Backups;
 using Gantry.Tests.Cluster.Simulation;
 using Gantry.Tests.Worker.Docker.Simulated;
 

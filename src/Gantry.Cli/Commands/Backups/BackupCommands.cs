@@ -256,9 +256,7 @@ internal static class BackupCommands
                 new("NAME", (file, _) => file.Name),
                 new("CREATED", (file, cell) => AgeFormatter.FormatAgo(cell.Now, file.CreatedAt)),
                 new("VOLUMES", (file, _) => string.Join(", ", GetVolumes(file).DefaultIfEmpty("-"))),
-                new("MOMENT", (file, _) => file.Backup is null ? "-"
-                    : file.Backup.IsOfStackMoment ? "stack"
-                    : "separate"),
+                new("MOMENT", (file, _) => FormatMoment(file.Backup)),
                 new("SIZE", (file, _) => ByteSizeFormatter.Format(file.Bytes)),
                 new("ADDED", (file, _) =>
                     ByteSizeFormatter.Format(file.Backup?.Snapshots.Sum(s => s.AddedBytes) ?? file.Bytes)
@@ -276,6 +274,11 @@ internal static class BackupCommands
 
     private static IEnumerable<string> GetVolumes(BackupFileItem file) =>
         file.Backup?.Snapshots.Select(snapshot => snapshot.Volume) ?? [];
+
+    private static string FormatMoment(VolumeBackup? backup) =>
+        backup is null ? "-"
+        : backup.IsOfStackMoment ? "stack"
+        : "separate";
 
     private static string FormatDrill(DrillResult? drill, DateTimeOffset now) =>
         drill switch

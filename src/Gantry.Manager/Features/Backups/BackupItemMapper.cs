@@ -12,8 +12,7 @@ internal static class BackupItemMapper
 {
     public static BackupItem ToItem(Snapshot state, BackupPlan plan, DateTimeOffset now)
     {
-        var (status, drill) = (plan.Status, state.GetBackupStatus(BackupStatus.DrillPrefix + plan.Name));
-        var isDrilling = drill.IsRunning || drill.Requests > drill.StartedRequests;
+        var status = plan.Status;
         return new BackupItem(
             plan.Name,
             plan.Schedule,
@@ -33,10 +32,7 @@ internal static class BackupItemMapper
             IsOnSameMachine = status.Locations.Any(id =>
                 state.FindBackup(id) is { } backup && IsOnSameMachine(state, backup)
             ),
-            Drill =
-                isDrilling || drill.LastAttemptAt is not null || plan.Policy?.Verify is not null
-                    ? new DrillItem(isDrilling, drill.LastSuccessAt, drill.Duration, drill.Problem)
-                    : null,
+            Drill = FindDrill(state, plan),
         };
     }
 
@@ -47,6 +43,15 @@ internal static class BackupItemMapper
             IsOtherLineage = backup.Snapshots.Any(snapshot => state.IsOtherLineage(backup, snapshot)),
             IsOnSameMachine = IsOnSameMachine(state, backup),
         };
+
+    private static DrillItem? FindDrill(Snapshot state, BackupPlan plan)
+    {
+        var drill = state.GetBackupStatus(BackupStatus.DrillPrefix + plan.Name);
+        var isDrilling = drill.IsRunning || drill.Requests > drill.StartedRequests;
+        return isDrilling || drill.LastAttemptAt is not null || plan.Policy?.Verify is not null
+            ? new DrillItem(isDrilling, drill.LastSuccessAt, drill.Duration, drill.Problem)
+            : null;
+    }
 
     private static bool IsOnSameMachine(Snapshot state, VolumeBackup backup)
     {

@@ -49,13 +49,15 @@ internal sealed partial class BackupLoop(
                 await Store.UpdateAsync(tx => TryEnqueue(tx, handler, plan, now), ct);
         }
 
-        // Their backups are kept.
-        if (
-            state.GetAll<BackupStatus>().ExceptBy(plans.Select(pair => pair.plan.Name), s => s.Name).FirstOrDefault() is
-            { } obsolete
-        )
-            await Store.UpdateAsync(tx => tx.Remove(obsolete), ct);
+        await ForgetObsoleteAsync(state, plans.Select(pair => pair.plan.Name), ct);
         return wait > MinInterval ? wait - MinInterval : TimeSpan.Zero;
+    }
+
+    // Their backups are kept.
+    private async Task ForgetObsoleteAsync(Snapshot state, IEnumerable<string> plans, CancellationToken ct)
+    {
+        if (state.GetAll<BackupStatus>().ExceptBy(plans, status => status.Name).FirstOrDefault() is { } obsolete)
+            await Store.UpdateAsync(tx => tx.Remove(obsolete), ct);
     }
 
     // Maintenance locks its repository. The two backups of a service would end each other's pause.

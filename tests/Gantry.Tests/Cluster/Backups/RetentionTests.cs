@@ -54,6 +54,7 @@ public sealed class RetentionTests
         var last = await shop.BackUpAsync();
         Assert.Equal([$"{empty} pinned", last], await ListAsync(shop));
         Assert.Empty(await shop.Cluster.ListConditionsAsync());
+        Assert.Matches($"local accepted .*{good}[^$]*local unpinned backup {byHand}", await shop.RunAsync("events"));
     }
 
     [Theory]

@@ -1,5 +1,4 @@
 using System.Globalization;
-using Gantry.Model.Nodes;
 using Gantry.Tests.Cluster.Backups;
 using Gantry.Tests.Cluster.Simulation;
 

@@ -1,6 +1,5 @@
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
-using Gantry.Model.Nodes;
 using Gantry.Tests.Cluster.Backups;
 using Gantry.Tests.Cluster.Simulation;
 using Gantry.Tests.Testing;
@@ -121,17 +120,15 @@ internal sealed class OperatorRun(Shop shop)
         ).FirstOrDefault();
     }
 
-    private Task ChangeAsync(OperatorStep step) =>
-        step switch
-        {
-            OperatorStep.BackUp => TryRunAsync("backup run shop_db --no-pin"),
-            OperatorStep.Move => TryRunAsync(
-                $"volume move shop_data --to {_nodes.LastOrDefault(node => node.IsRunning && node != Home) ?? Home} --detach"
-            ),
-            OperatorStep.Restore => TryRunAsync("backup restore shop_db --yes --detach"),
-            < OperatorStep.KeepOne => RedeployAsync(step),
-            _ => DeployAsync(Policies[step]),
-        };
+    private Task ChangeAsync(OperatorStep step)
+    {
+        var other = _nodes.LastOrDefault(node => node.IsRunning && node != Home) ?? Home;
+        return step == OperatorStep.BackUp ? TryRunAsync("backup run shop_db --no-pin")
+            : step == OperatorStep.Move ? TryRunAsync($"volume move shop_data --to {other} --detach")
+            : step == OperatorStep.Restore ? TryRunAsync("backup restore shop_db --yes --detach")
+            : Policies.TryGetValue(step, out var policy) ? DeployAsync(policy)
+            : RedeployAsync(step);
+    }
 
     private async Task DisturbAsync(OperatorStep step)
     {
