@@ -52,7 +52,7 @@ internal sealed partial class IngressCertificateRenewalLoop(
                     var due = RequiredIngressCertificateFinder.FindDue(state, Time.GetUtcNow());
                     foreach (var required in due.Where(c => c.Source == IngressCertificateSource.Internal))
                         await SignAsync(required, leadership);
-                    if (acmeOrder.IsCompleted)
+                    if (acmeOrder.IsCompleted && !state.Settings.IsPausedCopy)
                     {
                         await acmeOrder;
                         acmeOrder = due.FirstOrDefault(c => c.Source == IngressCertificateSource.Acme) is { } next

@@ -13,7 +13,6 @@ internal static class RequiredIngressCertificateFinder
     public static IReadOnlyList<RequiredIngressCertificate> FindDue(Snapshot state, DateTimeOffset now) =>
         [
             .. FindAll(state)
-                .Where(n => n.Source != IngressCertificateSource.Acme || !state.Settings.IsPausedCopy)
                 .Where(n =>
                     state.FindCertificate(n.Name) is not { } existing
                     || ((existing.Version == 0 || existing.RenewAt <= now) && !(existing.RetryAt > now))
