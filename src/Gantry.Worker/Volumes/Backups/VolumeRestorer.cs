@@ -1,4 +1,3 @@
-using System.Text;
 using Gantry.Host.Files;
 using Gantry.Host.Processes;
 using Gantry.Host.Restic;
@@ -149,16 +148,16 @@ internal sealed class VolumeRestorer(
     // Containers may go on using the volume, so no path in it can be trusted.
     private async Task InstallEntryAsync(VolumeSpec spec, string restored, string path, CancellationToken ct)
     {
-        // An attempt that was killed while the tasks stopped has left its mark.
+        // An attempt that was killed while the tasks stopped has left its mark. A copy loses its lineage before its files change.
         if (
             await _volumes.FindAsync(spec.Name, ct) is { } found
-            && VolumeFolder.Find(found)?.ReadMarker() is { State: VolumeCopyState.Incomplete } marker
+            && VolumeFolder.Find(found)?.ReadMarker() is { State: VolumeCopyState.Incomplete, Lineage: not null } marker
             && marker.Generation == spec.Home?.Generation
         )
             _volumes.Markers.Write(found, _ => marker with { State = VolumeCopyState.Current });
 
         var details = await _volumes.GetCurrentAsync(spec.Name, ct);
-        var names = Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(path)).Split('/');
+        var names = FileEntry.ToRawName(path).Split('/');
         using var from = FolderHandle.Open(restored);
         using var to = VolumeFolder.GetPlain(details).OpenData();
 
