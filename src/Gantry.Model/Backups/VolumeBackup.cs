@@ -62,7 +62,7 @@ public sealed record VolumeBackup(
         );
 
     /// <summary>Whether the own or the default policy of the service with this full name has made it.</summary>
-    public bool IsOf(string service) => Service == service || Service == service + BackupStatus.FilesSuffix;
+    public bool BelongsTo(string service) => Service == service || Service == service + BackupStatus.FilesSuffix;
 
     /// <summary>Whether the other one is an earlier or later backup of the same volumes, of whichever lineage.</summary>
     public bool HasSameVolumes(VolumeBackup other) =>

@@ -25,7 +25,7 @@ internal sealed record BackupSelection(VolumeBackup Backup, List<BackupSnapshot>
         {
             snapshots.FindAll(pair => pair.Backup.Id == name),
             snapshots.FindAll(pair => pair.Snapshot.Volume == name),
-            snapshots.FindAll(pair => pair.Backup.IsOf(name)),
+            snapshots.FindAll(pair => pair.Backup.BelongsTo(name)),
             snapshots.FindAll(pair => pair.Backup.Stack == name),
         }.FirstOrDefault(found => found.Count > 0)
             ?? throw ApiProblemFactory.CreateNotFound(

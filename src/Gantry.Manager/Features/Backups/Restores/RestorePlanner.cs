@@ -203,7 +203,7 @@ internal sealed partial class RestorePlanner(RepositoryGateway gateway, Monotoni
     private static IEnumerable<string> FindReplacementWarnings(Snapshot state, BackupSelection selection)
     {
         var backup = selection.Backup;
-        var service = state.Services.FirstOrDefault(candidate => backup.IsOf(candidate.FullName));
+        var service = state.Services.FirstOrDefault(candidate => backup.BelongsTo(candidate.FullName));
         var homes = selection.Targets.SelectMany(name => state.FindVolume(name)?.Homes ?? []);
         if (homes.Any(home => state.Find(home.Node) is not { State: NodeState.Ready }))
             yield return OldHomeWarning.Text;
