@@ -37,6 +37,7 @@ internal sealed class HttpsManagerClient(
     private TaskCompletionSource _behind = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile string _address = credentials.Managers[0];
     private volatile bool _hasMetFollower;
+    private volatile bool _hasUnsavedChanges;
     private long _epoch = folder.ReadEpoch();
 
     /// <summary>
@@ -109,8 +110,8 @@ internal sealed class HttpsManagerClient(
             {
                 if (message.Assignments is { } assignments && assignments.Term > _epoch)
                 {
-                    folder.SaveEpoch(assignments.Term);
                     _epoch = assignments.Term;
+                    SaveOrDefer(() => folder.SaveEpoch(assignments.Term));
                 }
 
                 yield return message;
@@ -142,6 +143,8 @@ internal sealed class HttpsManagerClient(
     {
         var heartbeats = await GetHeartbeatStreamAsync(node, ct);
         await heartbeats.SendHeartbeatAsync(heartbeat, ct);
+        if (_hasUnsavedChanges)
+            SaveOrDefer(SaveDeferred);
         var known = Credentials;
         if (heartbeats.Said.Authorities is { } announced && (announced != known.Fingerprints || !known.IsOfNewest))
             Volatile.Read(ref _behind).TrySetResult();
@@ -352,9 +355,39 @@ internal sealed class HttpsManagerClient(
                 !helloResponse.Managers.SequenceEqual(known.Managers)
                 || helloResponse.NodeName != known.Name
                 || RemoveLineEndings(response.Authorities) != RemoveLineEndings(held);
-            if (helloResponse.Managers.Count > 0 && isNews)
-                Volatile.Write(ref _credentials, folder.Save(response));
+            if (helloResponse.Managers.Count == 0 || !isNews)
+                return;
+            // A new CA counts only once it is stored, because a rotation relies on that.
+            Volatile.Write(ref _credentials, known with { Name = response.NodeName, Managers = response.Managers });
+            SaveOrDefer(() => Volatile.Write(ref _credentials, folder.Save(response)));
         }
+    }
+
+    // A node with a full disk must keep its session, or its running tasks would count as lost. Each heartbeat tries again.
+    private void SaveOrDefer(Action save)
+    {
+        lock (_lock)
+        {
+            try
+            {
+                save();
+            }
+            catch (IOException)
+            {
+                _hasUnsavedChanges = true;
+            }
+        }
+    }
+
+    private void SaveDeferred()
+    {
+        var known = Credentials;
+        folder.SaveEpoch(_epoch);
+        Volatile.Write(
+            ref _credentials,
+            folder.Save(ToJoinResponse(known, known.Name, known.Authorities.ExportCertificatePems(), known.Managers))
+        );
+        _hasUnsavedChanges = false;
     }
 
     private static JoinResponse ToJoinResponse(

@@ -32,6 +32,7 @@ public sealed class SimulationTests
     [InlineData(1, "LoseRegistry 0 1 0, BootAlone 0 0 0")]
     [InlineData(1, "CrashOnFullDisk 3 4 0")]
     [InlineData(1, "FillDisk 1 0 0, Deploy 0 2 30, Heal 1 0 30, BootAlone 0 0 0")]
+    [InlineData(1, "FillDisk 1 0 1, Promote 2 0 2")]
     [InlineData(1, "PowerOff 1 0 0")]
     [InlineData(1, "Unplug 4 0 0")]
     [InlineData(3, "Scale 0 0 30, BackUp 0 0 30, FailOver 0 0 10")]
