@@ -1,6 +1,8 @@
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Backups;
+using Gantry.Model.Services;
 
 namespace Gantry.Manager.Features.Backups;
 
@@ -17,6 +19,8 @@ internal static class BackupRequests
             .Prepend(BackupPlan.CreateForCluster(tx.State))
             .ToList();
         var named = all.FindAll(plan => HasName(plan, name, used));
+        if (tx.State.Services.FirstOrDefault(service => service.FullName == name) is { FileSpec.Backup: null } writer)
+            named = [.. named.UnionBy(FindSaving(all, writer), plan => plan.Name)];
         var plans = named is [] ? all.FindAll(plan => plan.Service?.Stack == name) : named;
         if (plans is [])
             throw CreateNotFound(name);
@@ -45,6 +49,13 @@ internal static class BackupRequests
         tx.RequestRun(BackupStatus.DrillPrefix + name);
         return [name];
     }
+
+    // A volume with several writers is saved with only one of them.
+    private static IEnumerable<BackupPlan> FindSaving(List<BackupPlan> plans, Service writer) =>
+        plans.Where(plan =>
+            plan.Service is { } service
+            && MountCoverage.GetSaved(service, plan.Policy!).Intersect(MountCoverage.GetWritten(writer)).Any()
+        );
 
     private static bool HasName(BackupPlan plan, string name, HashSet<string> used) =>
         plan.Name == name || (plan.Service?.FullName == name && (used.Contains(plan.Name) || ReplacesDump(plan)));

@@ -10,6 +10,7 @@ namespace Gantry.Manager.Features.Backups;
 /// <list type="number">
 /// <item>It takes each volume once whose files no service saves on a schedule. A dump saves no files.</item>
 /// <item>A volume is left out if all services that write to it have <c>schedule: "off"</c>.</item>
+/// <item>A volume goes with its main writer, so that the volumes of a database stay in one backup of their stack.</item>
 /// <item>The S3 storage is not saved into itself.</item>
 /// </list>
 /// </remarks>
@@ -27,16 +28,26 @@ internal static class DefaultBackupPolicy
             byOff[true].SelectMany(MountCoverage.GetWritten).Except(byOff[false].SelectMany(MountCoverage.GetWritten))
         );
         taken.UnionWith(storage is null ? [] : GetVolumes(state, storage));
-        var candidates = byOff[false]
-            .OrderBy(VolumeBackupSource.IsIdle)
-            .ThenBy(service => service.FileSpec.Mode.IsJob)
-            .ThenBy(service => service.FileSpec.Backup is not null);
-        foreach (var service in candidates)
-        {
-            if (GetVolumes(state, service).Where(taken.Add).ToList() is [_, ..] volumes)
-                yield return (service, Create(service.FileSpec.Backup, volumes));
-        }
+        var candidates =
+            from service in byOff[false]
+            let written = MountCoverage.GetWritten(service).ToList()
+            from volume in GetVolumes(state, service).Except(taken)
+            orderby !written.Contains(volume), MayExit(state, service), state.FindVolume(volume)?.Stack
+                != service.Stack, VolumeBackupSource.IsIdle(service), service.FileSpec.Backup
+                is not null, written.Count descending
+            select (Service: service, Volume: volume);
+        return candidates
+            .DistinctBy(pair => pair.Volume)
+            .GroupBy(pair => pair.Service.Id, (_, pairs) => pairs.ToList())
+            .Select(pairs =>
+                (pairs[0].Service, Create(pairs[0].Service.FileSpec.Backup, pairs.ConvertAll(pair => pair.Volume)))
+            );
     }
+
+    private static bool MayExit(Snapshot state, Service service) =>
+        service.FileSpec.Mode.IsJob
+        || service.FileSpec.Restart.Condition == RestartCondition.None
+        || state.IsAwaited(service);
 
     // What a service says about pausing it for some of its files holds for the others too.
     private static VolumeBackupPolicy Create(VolumeBackupPolicy? own, List<string> volumes) =>

@@ -6,7 +6,6 @@ using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
-using Gantry.Model.Volumes;
 using Gantry.Wire;
 using Microsoft.Extensions.Logging;
 

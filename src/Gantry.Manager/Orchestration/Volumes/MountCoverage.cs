@@ -20,7 +20,13 @@ internal static class MountCoverage
 
     /// <summary>Returns the volumes whose files the services' own policies save on a schedule.</summary>
     public static HashSet<string> GetScheduled(IEnumerable<Service> services) =>
-        [.. services.Where(HasSchedule).SelectMany(service => GetSaved(service, service.FileSpec.Backup!))];
+        [
+            .. from service in services.Where(HasSchedule)
+            from volume in GetSaved(service, service.FileSpec.Backup!)
+            // Only a writer knows that its files need no pause.
+            where service.FileSpec.Backup!.NeedsPause() || GetWritten(service).Contains(volume)
+            select volume,
+        ];
 
     /// <summary>Returns each writable host folder, with its service.</summary>
     public static IEnumerable<string> ListHostFolders(Snapshot state) =>

@@ -1,6 +1,7 @@
 using Gantry.Cli.Output;
 using Gantry.Model.Api;
 using Gantry.Tests.Cluster.Simulation;
+using Gantry.Tests.Testing;
 
 namespace Gantry.Tests.Cluster.Backups;
 
@@ -59,6 +60,30 @@ public sealed class BackupCoverageTests
 
         var backups = (await cluster.GetAsync<ClusterStatus>("cluster status")).Backups;
         Assert.Equal(planned.Split(' '), backups.Where(b => b.NextAt is not null).Select(b => b.Name));
+    }
+
+    [Fact]
+    public async Task The_volumes_of_a_database_stay_in_one_backup_although_others_mount_one_of_them()
+    {
+        await Restic.SkipIfMissingAsync();
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync(
+            "s",
+            """
+            services:
+              admin: {image: 'sim:runs', volumes: ['data:/d:ro']}
+              archiver: {image: 'sim:runs', volumes: ['wal:/w']}
+              db: {image: 'sim:runs', volumes: ['data:/d', 'wal:/w']}
+            volumes: {data: {}, wal: {}}
+            """
+        );
+
+        await cluster.RunAsync("backup run s_archiver");
+
+        var backup = Assert.Single(await cluster.ListAsync<BackupFileItem>("backup ls"), item =>
+            item.Backup is not null
+        );
+        Assert.Equal(["s_data", "s_wal"], backup.Backup!.Snapshots.Select(snapshot => snapshot.Volume));
     }
 
     [Theory]
