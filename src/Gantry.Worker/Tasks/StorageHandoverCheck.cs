@@ -1,4 +1,5 @@
 using Gantry.Model.Ids;
+using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Wire;
 using Gantry.Worker.Docker;
@@ -54,8 +55,12 @@ internal sealed class StorageHandoverCheck(IEngine engine, string clusterId)
             )
             : null;
 
-    // Other services may share a volume on purpose, so these count only while they stop. Their folders, such as the
-    // engine's socket, never do.
+    private static bool HasSameFolder(ContainerSummary other, MountPoint mount) =>
+        !HostPaths.IsSystem(new(MountType.Bind, mount.Source, Target: ""))
+        && other.Mounts.Any(o => (o.Source, o.Destination) == (mount.Source, mount.Destination));
+
+    // Other services may share a volume on purpose, so these count only while they stop. So do their folders with
+    // data at the same path, as after a service was renamed.
     private MountPoint? FindSharedMount(ContainerSummary own, ContainerSummary other)
     {
         var isSameSlot = (
@@ -66,7 +71,9 @@ internal sealed class StorageHandoverCheck(IEngine engine, string clusterId)
         if (!isSameSlot && task is { } id && FindDesired(id) <= DesiredTaskState.Running)
             return null;
         return own
-            .Mounts.Where(m => m.Writable && (m.Type == "volume" || (isSameSlot && m.Type == "bind")))
+            .Mounts.Where(m =>
+                m.Writable && (m.Type == "volume" || (m.Type == "bind" && (isSameSlot || HasSameFolder(other, m))))
+            )
             .FirstOrDefault(m => other.Mounts.Any(o => o.Writable && (o.Name ?? o.Source) == (m.Name ?? m.Source)));
     }
 }
