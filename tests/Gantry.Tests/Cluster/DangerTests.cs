@@ -12,6 +12,7 @@ public sealed class DangerTests
 {
     private const string Data = "volumes: ['data:/var/lib/postgresql/data']";
     private const string Postgres = $"image: postgres, {Data}";
+    private const string OnHost = "image: postgres, volumes: ['/srv/db:/var/lib/postgresql/data']";
     private const string Nfs = "driver_opts: {type: nfs, o: addr=192.0.2.1, device: ':/x'}";
 
     [Fact]
@@ -30,6 +31,16 @@ public sealed class DangerTests
             ("a: {image: own, scale: 2, volumes: ['/srv/db:/var/lib/mysql']}", "", true),
             ("a: {image: own, scale: 2, volumes: ['data:/var/lib/mysql:ro']}", "", false),
             ("a: {image: own, scale: 2, volumes: ['data:/d'], environment: {PGDATA: /d/pg}}", "", true),
+            (
+                $"a: {{{Postgres}}}, b: {{{Postgres}, command: sh -c 'id; exec docker-entrypoint.sh postgres'}}",
+                "",
+                true
+            ),
+            ($"a: {{{Postgres}}}, b: {{{Postgres}, command: sh -c 'pg_dump -U postgres'}}", "", false),
+            ($"a: {{{Postgres}}}, b: {{{OnHost}}}", "driver_opts: {type: none, o: bind, device: /srv/db}", true),
+            ($"a: {{{OnHost}}}, b: {{{OnHost}, deploy: {{placement: {{constraints: [node.name==one]}}}}}}", "", true),
+            ($"a: {{{OnHost}}}, b: {{{OnHost}, deploy: {{placement: {{constraints: [node.name==two]}}}}}}", "", false),
+            ("a: {image: postgres, scale: 2, volumes: ['data:/var/lib/postgresql/archive']}", "", false),
             ("a: {image: redis, scale: 2, volumes: ['data:/data']}", "", true),
             ("a: {image: web, scale: 2, volumes: ['data:/data']}", "", false),
         ];
@@ -134,6 +145,48 @@ public sealed class DangerTests
         );
 
         Assert.Contains($"gantry volume backup {copy} ", refusal.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Another_PGDATA_is_refused_until_the_files_are_there()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose($"db: {{image: 'sim:runs', {Data}}}"));
+        var root = cluster["one"].GetVolumePath("shop_data", "");
+        await File.WriteAllTextAsync($"{root}/PG_VERSION", "15", TestContext.Current.CancellationToken);
+        var moved = Compose($"db: {{image: 'sim:runs', {Data}, environment: {{PGDATA: /var/lib/postgresql/data/pg}}}}");
+
+        await cluster.DeployAsync("shop", moved, exitCode: ExitCode.Error);
+
+        File.Move($"{root}/PG_VERSION", $"{Directory.CreateDirectory($"{root}/pg")}/PG_VERSION");
+        await cluster.DeployAsync("shop", moved);
+    }
+
+    [Fact]
+    public async Task The_advice_for_an_empty_start_leaves_the_remaining_volumes_alone()
+    {
+        await using var shop = await Shop.StartAsync("{backup: {schedule: 'off'}}", nodes: 1);
+        await shop.BackUpAsync();
+        shop.Write("second");
+        await shop.RunAsync("stack rm shop --yes");
+        await shop.RunAsync("volume rm shop_log --yes");
+
+        var refusal = await shop.RunAsync("deploy shop --yes", ExitCode.Error);
+        await shop.RunAsync($"{refusal.Split('\'')[1]["gantry ".Length..]} --yes");
+
+        Assert.Equal(["second", "first"], Shop.Read(shop.Home));
+    }
+
+    [Fact]
+    public async Task A_renamed_service_waits_for_the_old_one_to_leave_its_host_folder()
+    {
+        const string Database = "{image: 'sim:stops-after-5s', volumes: ['/srv/db:/d']}";
+        await using var cluster = await TestCluster.StartAsync();
+        await cluster.DeployAsync("shop", Compose($"old: {Database}"));
+
+        await cluster.DeployAsync("shop", Compose($"new: {Database}"));
+
+        Assert.Equal([true, false, true], cluster.History.Select(container => container.IsRunning));
     }
 
     private static string Compose(string services, string volume = "") =>

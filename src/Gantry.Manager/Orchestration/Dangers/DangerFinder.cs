@@ -15,6 +15,7 @@ internal static class DangerFinder
         [
             .. SecondWriterFinder.FindDangers(before, after),
             .. EmptyStartFinder.Find(before, after),
+            .. EmptyStartFinder.FindMovedDataFolders(before, after),
             .. from change in switches
             where change.StartsEmpty
             from volume in change.Volumes

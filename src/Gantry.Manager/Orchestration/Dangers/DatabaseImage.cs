@@ -37,7 +37,8 @@ internal sealed record DatabaseImage(string[] Names, string[] Folders)
             ? All[0]
             : Array.Find(All, database =>
                 database.Folders.Any(folder =>
-                    IsWithin(target, folder) && (folder != CommonFolder || database.Names.Contains(GetName(container)))
+                    IsDataFolder(target, folder)
+                    && (folder != CommonFolder || database.Names.Contains(GetName(container)))
                 )
             );
 
@@ -46,10 +47,29 @@ internal sealed record DatabaseImage(string[] Names, string[] Folders)
         ImageReferenceParser.GetRepository(container.Image).Split('/')[^1];
 
     /// <summary>Whether the container runs the server, rather than a tool that comes with it.</summary>
-    public bool IsServer(ContainerSpec container) =>
-        (container.Entrypoint ?? []).Concat(container.Command ?? []).FirstOrDefault() is [not '-', ..] program
-            ? Names.Contains(program.Split('/')[^1])
+    public bool IsServer(ContainerSpec container)
+    {
+        var script = string.Join(' ', (container.Entrypoint ?? []).Concat(container.Command ?? []));
+        return script is [not '-', ..]
+            ? script.Split(';', '&', '\n').Any(command => Names.Contains(GetProgram(command)))
             : Names.Contains(GetName(container));
+    }
+
+    private static string GetProgram(string command) =>
+        command
+            .Split(' ', StringSplitOptions.RemoveEmptyEntries)
+            .Select(word => word.Split('/')[^1])
+            .FirstOrDefault(word => !IsWrapper(word), "");
+
+    private static bool IsWrapper(string word) =>
+        word is "sh" or "bash" or "exec" or ['-', ..] || word.Contains("entrypoint", StringComparison.Ordinal);
+
+    // Below its home, PostgreSQL has `data` or `18/docker`. Users keep WAL archives and certificates there too, and share those.
+    private static bool IsDataFolder(string target, string folder) =>
+        IsWithin(target, folder)
+        && target[folder.Length..]
+            .Split('/', StringSplitOptions.RemoveEmptyEntries)
+            .All(part => part is "data" or "pgdata" or "docker" or "main" || char.IsAsciiDigit(part[0]));
 
     private static bool IsWithin(string path, string folder) =>
         $"{path}/".StartsWith($"{folder.TrimEnd('/')}/", StringComparison.Ordinal);

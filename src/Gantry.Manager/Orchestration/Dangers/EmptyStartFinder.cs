@@ -13,7 +13,7 @@ internal static class EmptyStartFinder
     // A volume that was in use before is not new. If it has no data, a user has reset it.
     public static IEnumerable<SuspectedDanger> Find(DeclaredStack before, DeclaredStack after) =>
         from copies in FindOnNodes(after.State)
-            .Concat(FindBackups(after.State))
+            .Concat(FindBackups(after))
             .Concat(FindDumps(after))
             .GroupBy(copy => copy.Volume)
         where !before.Services.Any(service => Uses(service, copies.Key))
@@ -27,6 +27,27 @@ internal static class EmptyStartFinder
         {
             CopyId = string.Join(' ', copies.Select(copy => copy.Id)),
         };
+
+    /// <summary>Finds the PostgreSQL services that would look for their data in another folder of the same volume.</summary>
+    public static IEnumerable<SuspectedDanger> FindMovedDataFolders(DeclaredStack before, DeclaredStack after) =>
+        from service in after.Services
+        let path = GetPostgresFolder(service)
+        where before.Find(service.Name) is { } old && GetPostgresFolder(old) != path
+        from mount in DeclaredStack.GetVolumeMounts(service)
+        let target = mount.Target.TrimEnd('/')
+        where $"{path}/".StartsWith($"{target}/", StringComparison.Ordinal)
+        select new SuspectedDanger(
+            Danger.EmptyStart,
+            mount.Source!,
+            $"{service.FullName} would create an empty database in {path}, beside the one in volume {mount.Source}. Keep PGDATA as it was, or stop the service and move its files first."
+        )
+        {
+            NeedsDatabaseIn = "/",
+            NeedsNoDatabaseAt = $"{mount.Subpath}{path[target.Length..]}".Trim('/'),
+        };
+
+    private static string GetPostgresFolder(Service service) =>
+        service.Spec.Container.Environment.GetValueOrDefault("PGDATA", "/var/lib/postgresql/data").TrimEnd('/');
 
     private static bool Uses(Service service, string volume)
     {
@@ -62,16 +83,20 @@ internal static class EmptyStartFinder
             $"To use the {copies.Key.Kind} copy on node {newest.node.Name}, run 'gantry volume backup {newest.name} FILE --node {newest.node.Name}' and 'gantry volume restore {copies.Key.Volume} FILE --node {newest.node.Name}'."
         );
 
-    private static IEnumerable<DataCopy> FindBackups(Snapshot state) =>
-        from backup in state.GetAll<VolumeBackup>()
+    private static IEnumerable<DataCopy> FindBackups(DeclaredStack stack) =>
+        from backup in stack.State.GetAll<VolumeBackup>()
         from snapshot in backup.Snapshots
         where snapshot is { IsDump: false, Files: > 0 }
         group backup by snapshot.Volume into backups
         let newest = backups.MaxBy(backup => backup.CreatedAt)
+        // The whole backup would also replace the volumes that still exist.
+        let target = newest.Snapshots.All(part => stack.FindExisting(part.Volume) is [])
+            ? newest.Id
+            : $"{backups.Key} --at {newest.CreatedAt.AddSeconds(1).UtcDateTime:s}Z"
         select new DataCopy(
             backups.Key,
             newest.Id,
-            $"To use the backup of {newest.CreatedAt:u}, run 'gantry backup restore {newest.Id}'."
+            $"To use the backup of {newest.CreatedAt:u}, run 'gantry backup restore {target}'."
         );
 
     // A dump does not say from which volume it is, so it counts only if the service has none of them left.

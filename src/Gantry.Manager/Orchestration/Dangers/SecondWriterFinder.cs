@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
@@ -77,7 +78,7 @@ internal static class SecondWriterFinder
             let container = service.Spec.Container
             from mount in DeclaredStack.GetVolumeMounts(service).Concat(container.Mounts.Where(IsFixedFolder))
             where !mount.ReadOnly
-            let writer = new Writer(service, mount, DatabaseImage.Find(container, mount.Target))
+            let writer = new Writer(stack, service, mount, DatabaseImage.Find(container, mount.Target))
             where
                 writer.IsServer
                 || !(service.FileSpec.Mode.IsJob || stack.State.FindStack(stack.Name)?.Origin == StackOrigin.Task)
@@ -100,7 +101,7 @@ internal static class SecondWriterFinder
             && (isOnAllNodes || !isOnePerNode);
     }
 
-    private sealed record Writer(Service Service, Mount Mount, DatabaseImage? Database)
+    private sealed record Writer(DeclaredStack Stack, Service Service, Mount Mount, DatabaseImage? Database)
     {
         public string Source => Mount.Source!;
 
@@ -113,13 +114,49 @@ internal static class SecondWriterFinder
 
         private ContainerSpec Container => Service.Spec.Container;
 
-        // The members of a store often have the same path, each on its own node.
-        public bool SharesFilesWith(Writer other) =>
-            (VolumeNameTemplate.Matches(Source, other.Source) || VolumeNameTemplate.Matches(other.Source, Source))
-            && (
+        /// <summary>The folder of the node behind a bind mount, or behind a volume with the option <c>bind</c>.</summary>
+        private string? HostFolder =>
+            (
+                !IsVolume ? Source
+                : Stack.GetVolumeSpec(Source).IsLocal ? Device
+                : null
+            )?.TrimEnd('/');
+
+        private string? Device =>
+            IsVolume && Stack.GetVolumeSpec(Source) is { IsPersistent: true } volume
+                ? volume.Options.GetValueOrDefault("device")
+                : null;
+
+        private string? Server =>
+            Stack
+                .GetVolumeSpec(Source)
+                .Options.GetValueOrDefault("o", "")
+                .Split(',')
+                .FirstOrDefault(option => option.StartsWith("addr=", StringComparison.Ordinal));
+
+        public bool SharesFilesWith(Writer other)
+        {
+            if (
                 IsVolume
-                || Service.FileSpec.Placement.Constraints.SequenceEqual(other.Service.FileSpec.Placement.Constraints)
-            );
+                && (
+                    VolumeNameTemplate.Matches(Source, other.Source) || VolumeNameTemplate.Matches(other.Source, Source)
+                )
+            )
+                return true;
+            return HostFolder is { } folder
+                ? folder == other.HostFolder && MayShareNodeWith(other)
+                : Device is { } export && (export, Server) == (other.Device, other.Server);
+        }
+
+        // The members of a store often have the same path, each on its own node.
+        private bool MayShareNodeWith(Writer other)
+        {
+            var (own, others) = (Service.FileSpec.Placement, other.Service.FileSpec.Placement);
+            return own.Constraints.SequenceEqual(others.Constraints)
+                || Stack
+                    .State.Nodes.Where(new LoadIndependentNodeRequirements(own).MeetsConstraints)
+                    .Any(new LoadIndependentNodeRequirements(others).MeetsConstraints);
+        }
     }
 
     /// <summary>Two services, or the same one twice for its replicas.</summary>

@@ -17,6 +17,9 @@ internal sealed record SuspectedDanger(string Kind, string Subject, string Messa
     /// <summary>It is a danger only if a node finds a database in this folder of the volume, such as <c>/</c>.</summary>
     public string? NeedsDatabaseIn { get; init; }
 
+    /// <summary>It is no danger if a node finds a database in exactly this folder, such as <c>18/docker</c>.</summary>
+    public string? NeedsNoDatabaseAt { get; init; }
+
     /// <summary>Identifies the copies that the danger is about; null if it is about the current data.</summary>
     public string? CopyId { get; init; }
 
@@ -24,10 +27,10 @@ internal sealed record SuspectedDanger(string Kind, string Subject, string Messa
     public bool IsConfirmed(Snapshot state, IReadOnlyList<VolumeDiskUsage> contents)
     {
         var answers = contents.Where(copy => VolumeNameTemplate.Matches(Subject, copy.Name)).ToList();
+        var databases = answers.SelectMany(copy => copy.DatabaseFolders ?? []).ToList();
         if (NeedsDatabaseIn is { } folder)
-            return answers
-                .SelectMany(copy => copy.DatabaseFolders ?? [])
-                .Any(path => path.StartsWith(folder, StringComparison.Ordinal));
+            return databases.Exists(path => path.StartsWith(folder, StringComparison.Ordinal))
+                && !databases.Exists(path => path.Trim('/') == NeedsNoDatabaseAt);
 
         // A copy that could not be measured may have data.
         var isEmpty =
