@@ -232,9 +232,28 @@ internal sealed class SimulatedContainer(
                     Destination = v.Path,
                     Writable = true,
                 }),
+                .. ListBindMounts(),
             ],
             NetworkSettings = GetAddresses(),
         };
+
+    private IEnumerable<MountPoint> ListBindMounts() =>
+        (HostConfig.Binds ?? [])
+            .Select(bind => bind.Split(':'))
+            .Select(parts => (Source: parts[0], Target: parts[1], IsReadOnly: parts[^1].Split(',').Contains("ro")))
+            .Concat(
+                (HostConfig.Mounts ?? []).Select(mount =>
+                    (Source: mount.Source ?? "", mount.Target, IsReadOnly: mount.ReadOnly is true)
+                )
+            )
+            .Where(mount => mount.Source.StartsWith('/'))
+            .Select(mount => new MountPoint
+            {
+                Type = "bind",
+                Source = mount.Source,
+                Destination = mount.Target,
+                Writable = !mount.IsReadOnly,
+            });
 
     private NetworkSettings GetAddresses() =>
         new()
