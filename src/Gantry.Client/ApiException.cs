@@ -1,5 +1,6 @@
 using System.Net;
 using Gantry.Model.Api;
+using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Client;
 
@@ -24,6 +25,9 @@ public sealed class ApiException(
 
     /// <inheritdoc cref="ApiProblem.Dangers"/>
     public IReadOnlyList<Danger> Dangers { get; init; } = [];
+
+    /// <inheritdoc cref="ApiProblem.FileConflicts"/>
+    public IReadOnlyList<FileConflict> FileConflicts { get; init; } = [];
 
     public bool IsUnanswered => status == 0;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 using Gantry.Model.Api;
+using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Client;
 
@@ -80,6 +81,10 @@ public record ApiRequest<TResponse>(HttpMethod Method, string Path) : ApiRequest
     /// <param name="names">The <see cref="Danger.Name"/> of each.</param>
     public ApiRequest<TResponse> Accept(IReadOnlyList<string> names) =>
         WithQuery(Danger.AcceptParameter, names.Count == 0 ? null : string.Join(',', names));
+
+    /// <summary>Answers the conflicts of a deploy in writable relative mounts.</summary>
+    public ApiRequest<TResponse> Answer(IReadOnlyList<FileAnswer> answers) =>
+        WithQuery(FileAnswer.Parameter, answers.Count == 0 ? null : FileAnswer.FormatList(answers));
 
     /// <summary>Makes a change fail if the object exists already or, for false, if it does not exist yet.</summary>
     public ApiRequest<TResponse> Expect(bool isNew) => WithHeader(isNew ? "If-None-Match" : "If-Match", "*");

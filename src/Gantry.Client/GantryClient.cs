@@ -165,6 +165,7 @@ public class GantryClient(HttpClient http, TimeProvider time)
         {
             Code = problem?.Code,
             Dangers = problem?.Dangers ?? [],
+            FileConflicts = problem?.FileConflicts ?? [],
         };
     }
 }

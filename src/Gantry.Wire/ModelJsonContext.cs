@@ -87,6 +87,7 @@ namespace Gantry.Wire;
 [JsonSerializable(typeof(BackupRepository))]
 [JsonSerializable(typeof(RepositoryAccess))]
 [JsonSerializable(typeof(VolumeBackup))]
+[JsonSerializable(typeof(FileComparison))]
 [JsonSerializable(typeof(IReadOnlyList<VolumeDiskUsage>))]
 [JsonSerializable(typeof(NodeNetworkStatus))]
 [JsonSerializable(typeof(StoredIngressCertificate))]

@@ -4,6 +4,7 @@ using Gantry.Model.Backups;
 using Gantry.Model.Ids;
 using Gantry.Model.Importing;
 using Gantry.Model.Networks;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Provisioning;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
@@ -31,6 +32,7 @@ namespace Gantry.Wire;
 [JsonDerivedType(typeof(ReceiveImage), "receiveImage")]
 [JsonDerivedType(typeof(ListVolumes), "listVolumes")]
 [JsonDerivedType(typeof(InspectVolumes), "inspectVolumes")]
+[JsonDerivedType(typeof(CompareFiles), "compareFiles")]
 [JsonDerivedType(typeof(RemoveVolume), "removeVolume")]
 [JsonDerivedType(typeof(SendVolumes), "sendVolumes")]
 [JsonDerivedType(typeof(ReceiveVolume), "receiveVolume")]
@@ -141,6 +143,18 @@ public abstract record NodeCommand
     /// <param name="Names">Names or name templates.</param>
     public sealed record InspectVolumes(IReadOnlyList<string> Names, bool IsMeasured, bool FindsDatabases = false)
         : NodeCommand<IReadOnlyList<VolumeDiskUsage>>
+    {
+        public override TimeSpan GetTimeout() => DiskTimeout;
+    }
+
+    /// <summary>Tells what a delivery of project files would do, without changing the volume.</summary>
+    /// <param name="Previous">The tree that the delivery names as its previous one.</param>
+    public sealed record CompareFiles(
+        string Volume,
+        ProjectTree Next,
+        FileDelivery Delivery,
+        ProjectTree? Previous = null
+    ) : NodeCommand<FileComparison>
     {
         public override TimeSpan GetTimeout() => DiskTimeout;
     }

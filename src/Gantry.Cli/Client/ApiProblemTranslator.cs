@@ -48,6 +48,7 @@ internal static class ApiProblemTranslator
         {
             Details = [.. (problem.Problems ?? []).SelectMany(p => p.TrimEnd('\n').Split('\n'))],
             Code = problem.Code,
+            FileConflicts = problem.FileConflicts,
         };
 
     private static int GetExitCode(string? code, int status) =>
@@ -77,6 +78,7 @@ internal static class ApiProblemTranslator
             // A message that names a command already contains the fix.
             "precondition_failed" when !problem.Detail.Contains("'gantry ", StringComparison.Ordinal) =>
                 "Someone else has made a change in the meantime. Review the plan, then retry.",
+            "file_conflict" => "The compose file can answer too: x-gantry: {files: {config: [PATH], data: [PATH]}}",
             "engine_unavailable" => "Run gantry doctor to see what is wrong with Docker.",
             _ => null,
         };

@@ -1,48 +1,71 @@
 using System.ComponentModel;
 using System.Diagnostics;
 using System.Text;
+using Gantry.Compose.Projects;
+using Gantry.Host.Files;
 using Gantry.Host.Processes;
 using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Cli.Client;
 
-/// <summary>Asks git which files of a mounted folder it tracks.</summary>
-internal static class GitIndexReader
+/// <summary>Asks git which files it tracks, once for each checkout.</summary>
+internal sealed class GitIndexReader(TimeProvider time, Action<string> warn)
 {
     private static readonly TimeSpan Timeout = TimeSpan.FromSeconds(30);
 
-    /// <summary>Sets <see cref="ProjectFile.IsTracked"/>. Without git or a checkout, no file is tracked.</summary>
-    public static async Task<ProjectSource> MarkTrackedAsync(
-        ProjectSource source,
-        string projectFolder,
-        TimeProvider time,
-        CancellationToken ct
-    )
-    {
-        if (source.Tree is not { Files.Count: > 1 } tree)
-            return source;
+    private readonly Dictionary<string, string[]?> _files = [];
 
-        var files = await ListAsync(Path.GetFullPath(source.Path, projectFolder), time, ct);
-        var tracked = files.SelectMany(ProjectFile.GetSelfAndFolders).ToHashSet();
-        return source with { Tree = tree.MarkTracked(tracked.Contains) };
+    /// <param name="source">An absolute path, which need not exist.</param>
+    /// <returns>Null if it is in no checkout, or git cannot read that.</returns>
+    public async Task<TrackedFiles?> ReadAsync(string source, CancellationToken ct)
+    {
+        source = SymbolicLinkResolver.Resolve(source);
+        if (ProjectBoundary.FindCheckout(source) is not { } checkout)
+            return null;
+        if (!_files.TryGetValue(checkout, out var files))
+            files = _files[checkout] = await ListAsync(checkout, ct);
+
+        var prefix = source[checkout.Length..].Replace(Path.DirectorySeparatorChar, '/').Trim('/');
+        return files is null
+            ? null
+            : new(
+                checkout,
+                [
+                    .. files
+                        .Where(file => ProjectFile.Contains(prefix, file))
+                        .SelectMany(file =>
+                            ProjectFile.GetSelfAndFolders(file[prefix.Length..].TrimStart('/')).Append("")
+                        ),
+                ]
+            );
     }
 
-    private static async Task<string[]> ListAsync(string folder, TimeProvider time, CancellationToken ct)
+    private async Task<string[]?> ListAsync(string checkout, CancellationToken ct)
     {
         // The settings of a checkout can name any program as its monitor.
         var start = new ProcessStartInfo("git", ["-c", "core.fsmonitor=", "ls-files", "-z", "--recurse-submodules"])
         {
-            WorkingDirectory = folder,
+            WorkingDirectory = checkout,
             StandardOutputEncoding = Encoding.UTF8,
         };
         try
         {
             var result = await ChildProcess.RunAsync(start, Stream.Null, Timeout, time, ct);
-            return result.IsOk ? result.Output.Split('\0', StringSplitOptions.RemoveEmptyEntries) : [];
+            if (result.IsOk)
+                return result.Output.Split('\0', StringSplitOptions.RemoveEmptyEntries);
         }
         catch (Exception ex) when (ex is Win32Exception or TimeoutException)
         {
-            return [];
+            // Reported below.
         }
+
+        warn(
+            $"'git ls-files' fails in {checkout}, so files in writable mounts count as untracked. Run it there to see why."
+        );
+        return null;
     }
 }
+
+/// <param name="Checkout">The root of the checkout.</param>
+/// <param name="Tracked">The tracked files and their folders, relative to the source.</param>
+internal sealed record TrackedFiles(string Checkout, HashSet<string> Tracked);

@@ -7,6 +7,7 @@ using Gantry.Cli.Output;
 using Gantry.Client;
 using Gantry.Compose.Writing;
 using Gantry.Model.Api;
+using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Cli.Commands;
 
@@ -39,6 +40,22 @@ internal sealed class CommandContext(
     public bool IsDryRun => Get(Common.DryRun);
 
     public IReadOnlyList<string> AcceptedDangers => GetAll(Common.Accept);
+
+    /// <summary>Those of the options, and those that the user has given at a prompt since.</summary>
+    public List<FileAnswer> FileAnswers =>
+        field ??= [
+            .. from pair in new (string Kind, Option<string[]> Option)[]
+            {
+                (FileAnswer.Config, Common.ConfigFiles),
+                (FileAnswer.Data, Common.DataFiles),
+                (FileAnswer.Replace, Common.ReplaceFiles),
+            }
+            from path in GetAll(pair.Option)
+            select new FileAnswer(pair.Kind, ProjectPath.Normalize(path)),
+        ];
+
+    /// <summary>Adds the dangers that the user accepts, and the answers about files.</summary>
+    public ApiRequest<T> WithAnswers<T>(ApiRequest<T> change) => change.Accept(AcceptedDangers).Answer(FileAnswers);
 
     /// <summary>Returns a context for the same command that talks to another server.</summary>
     public CommandContext WithTarget(ApiClientConfiguration other) => new(parseResult, shared, other);

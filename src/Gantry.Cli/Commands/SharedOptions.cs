@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Cli.Commands;
 
@@ -85,6 +86,27 @@ internal sealed class SharedOptions(CompletionNameProvider names)
             HelpName = "DANGER",
         };
 
+    public Option<string[]> ConfigFiles =>
+        field ??= CreateFileOption(
+            FileAnswer.Config,
+            "From now on, this path of a writable relative mount follows the project, as if git tracked it"
+        );
+
+    public Option<string[]> DataFiles =>
+        field ??= CreateFileOption(
+            FileAnswer.Data,
+            "From now on, deploys leave this path of a writable relative mount alone"
+        );
+
+    public Option<string[]> ReplaceFiles =>
+        field ??= CreateFileOption(
+            FileAnswer.Replace,
+            "This once, the project wins the conflicts at this path of a relative mount. The replaced content is kept"
+        );
+
+    /// <summary>The options that answer conflicts in writable relative mounts.</summary>
+    public Option[] FileAnswers => [ConfigFiles, DataFiles, ReplaceFiles];
+
     public Option<bool> Verbose =>
         field ??= new("--verbose") { Description = "List all warnings, instead of one of each kind" };
 
@@ -97,4 +119,7 @@ internal sealed class SharedOptions(CompletionNameProvider names)
             HelpName = "FORM",
             CompletionSources = { "auto", "plain", "json", "none" },
         };
+
+    private static Option<string[]> CreateFileOption(string kind, string description) =>
+        new($"--{kind}-files") { Description = $"{description}; can be repeated", HelpName = "PATH" };
 }

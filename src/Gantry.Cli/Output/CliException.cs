@@ -1,4 +1,5 @@
 using Gantry.Compose.Projects;
+using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Cli.Output;
 
@@ -15,6 +16,9 @@ internal sealed class CliException(int exitCode, string message, string? hint = 
 
     /// <summary>The API's stable problem code; null if the error did not come from the API.</summary>
     public string? Code { get; init; }
+
+    /// <summary>The questions for which a deploy was refused; null for any other error.</summary>
+    public IReadOnlyList<FileConflict>? FileConflicts { get; init; }
 
     /// <summary>Returns the same error with the name of the object that it is about.</summary>
     public CliException WithSubject(string name) =>

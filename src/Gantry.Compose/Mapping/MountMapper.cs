@@ -335,6 +335,14 @@ internal static class MountMapper
             );
 
         SwarmTemplateValidator.Check(source, item);
+        source = ClientPathRules.MakeRelative(source, target, scope.Bundle);
+        if (declaration.CreateHostPath)
+            ClientPathRules.WarnIfInProject(
+                item,
+                source,
+                scope.Bundle,
+                "Write a relative path to send it. If the nodes have it, set `bind.create_host_path: false`."
+            );
         var projectPath = FindProjectPath(source, declaration);
         return ResolveHostPath(scope, item, source, projectPath) is { } path
             ? new Mount(MountType.Bind, path, target, declaration.ReadOnly)

@@ -60,6 +60,7 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
             GetUsedVolumes(scope, services, active.Values)
         )
         {
+            FileAnswers = FileAnswerMapper.Read(top.Files, all.Values),
             Secrets = FilterUsed(
                 scope.DeclaredSecrets.Values.Concat(scope.EnvFileSecrets),
                 s => s.Name,

@@ -78,6 +78,8 @@ internal static class SupportedComposeKeys
         VolumeSpecMapper.Table,
         VolumeSpecMapper.ExtensionTable,
         VolumeSpecMapper.SharedTable,
+        TopLevelSectionMapper.ExtensionTable,
+        FileAnswerMapper.Table,
         SecretSpecMapper.Table,
         SecretSpecMapper.ExtensionTable,
         ConfigSpecMapper.Table,

@@ -14,4 +14,6 @@ internal sealed class TopLevelSections
     public YamlValue? Secrets { get; set; }
 
     public YamlValue? Configs { get; set; }
+
+    public YamlValue? Files { get; set; }
 }

@@ -51,6 +51,13 @@ internal static class VolumeSpecMapper
             PathNormalizer.Resolve(device, bundle.ProjectDirectory, bundle.Variables.GetValueOrDefault("HOME")) is
             { } path
         )
+        {
+            ClientPathRules.WarnIfInProject(
+                value,
+                path,
+                bundle,
+                "To send it, mount it in the service with a relative path, instead of this volume."
+            );
             return volume with
             {
                 Options = new SortedDictionary<string, string>(volume.Options.ToDictionary(), StringComparer.Ordinal)
@@ -58,6 +65,7 @@ internal static class VolumeSpecMapper
                     ["device"] = path,
                 },
             };
+        }
         var reason = PathNormalizer.IsWindowsPath(bundle.ProjectDirectory)
             ? "nodes cannot mount a folder on Windows"
             : "the project directory or HOME is unknown";

@@ -111,7 +111,7 @@ public sealed class ComposeBundleGatherer(ProjectEnvironment environment)
                 var (name, value) in await ReadEnvFileAsync(
                     path,
                     environment.GetFullPath(path),
-                    environment.Variable,
+                    environment.FindVariable,
                     ct
                 )
             )
@@ -176,7 +176,7 @@ public sealed class ComposeBundleGatherer(ProjectEnvironment environment)
     private static List<string> Split(string? text, string separator) =>
         [.. (text ?? "").Split(separator, StringSplitOptions.RemoveEmptyEntries)];
 
-    private string? Find(string name) => environment.Variable(name) ?? _dotenv.GetValueOrDefault(name);
+    private string? Find(string name) => environment.FindVariable(name) ?? _dotenv.GetValueOrDefault(name);
 
     private string? NameFromVariables => Find(ProjectNameVariable) is { Length: > 0 } name ? name : null;
 

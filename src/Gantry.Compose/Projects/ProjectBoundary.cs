@@ -19,15 +19,21 @@ public sealed class ProjectBoundary(string folder, string? home)
             && !IsAtOrBelow(Path.Combine(root, GitFolder), path);
     }
 
+    /// <returns>The root of the innermost git checkout around an absolute path; null if there is none.</returns>
+    public static string? FindCheckout(string? path)
+    {
+        while (path is not null && !Path.Exists(Path.Combine(path, GitFolder)))
+            path = Path.GetDirectoryName(path);
+        return path;
+    }
+
     private static bool IsAtOrBelow(string parent, string path) =>
         SymbolicLinkResolver.IsInside(parent, path)
         || SymbolicLinkResolver.Resolve(parent) == SymbolicLinkResolver.Resolve(path);
 
     private string? FindCheckout()
     {
-        var root = folder;
-        while (root is not null && !Path.Exists(Path.Combine(root, GitFolder)))
-            root = Path.GetDirectoryName(root);
+        var root = FindCheckout(folder);
         return root is not null && home is { Length: > 0 } && IsAtOrBelow(root, home) ? null : root;
     }
 }

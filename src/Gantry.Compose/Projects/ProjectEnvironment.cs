@@ -1,3 +1,5 @@
+using Gantry.Compose.Mapping;
+
 namespace Gantry.Compose.Projects;
 
 /// <summary>What a project may read apart from its files.</summary>
@@ -7,6 +9,14 @@ public sealed record ProjectEnvironment(Func<string, string?> Variable, string W
 {
     /// <summary>No file outside this folder is read, even one that the user or a link names. Null: no such limit.</summary>
     public string? Root { get; private init; }
+
+    /// <summary>
+    /// Returns null if the variable is not set. <c>PWD</c> always is: sudo and cron drop it, and a shell's may lead through a link.
+    /// </summary>
+    internal string? FindVariable(string name) =>
+        name != ClientPathRules.WorkingDirectoryVariable ? Variable(name)
+        : Root is null && !OperatingSystem.IsWindows() ? WorkingDirectory
+        : ".";
 
     /// <summary>Creates the environment of an untrusted project, which has nothing but the files in its folder.</summary>
     public static ProjectEnvironment CreateConfined(string root) => new(_ => null, root, Stream.Null) { Root = root };

@@ -27,8 +27,25 @@ public sealed class ProjectSourceScanner(string folder, ProjectBoundary? boundar
                 .Select(mount => mount.ProjectPath)
                 .OfType<string>()
                 .Distinct()
-                .Select(path => Scan(path, ct)),
+                .Select(path => Scan(path, omits: _ => false, ct)),
         ];
+
+    /// <summary>Scans a source that has a problem again, without some of its entries.</summary>
+    /// <param name="omits">Gets the path of an entry in the source.</param>
+    /// <returns>Null if the rest has a problem too.</returns>
+    public PartialProjectTree? ScanPart(string path, Func<string, bool> omits, CancellationToken ct)
+    {
+        List<string> omitted = [];
+        return Scan(path, Omit, ct).Tree is { } tree ? new(tree, omitted) : null;
+
+        bool Omit(string entry)
+        {
+            if (!omits(entry))
+                return false;
+            omitted.Add(entry);
+            return true;
+        }
+    }
 
     /// <summary>Returns a chunk of the scanned files. The server cannot ask for anything else.</summary>
     /// <exception cref="ProjectException">Its file has changed since the scan.</exception>
@@ -87,7 +104,7 @@ public sealed class ProjectSourceScanner(string folder, ProjectBoundary? boundar
         }
     }
 
-    private ProjectSource Scan(string path, CancellationToken ct)
+    private ProjectSource Scan(string path, Func<string, bool> omits, CancellationToken ct)
     {
         try
         {
@@ -96,7 +113,7 @@ public sealed class ProjectSourceScanner(string folder, ProjectBoundary? boundar
             if (Find(real) is not { } top)
                 return new ProjectSource(path);
 
-            var entries = ListWithinLimits(top);
+            var entries = ListWithinLimits(top, omits);
             var files = new ProjectFile[entries.Count];
             Parallel.For(0, entries.Count, new ParallelOptions { CancellationToken = ct }, i =>
                 files[i] = entries[i].File with
@@ -117,10 +134,10 @@ public sealed class ProjectSourceScanner(string folder, ProjectBoundary? boundar
         }
     }
 
-    private List<(ProjectFile File, long Bytes)> ListWithinLimits(FileSystemInfo top)
+    private List<(ProjectFile File, long Bytes)> ListWithinLimits(FileSystemInfo top, Func<string, bool> omits)
     {
         var (entries, bytes) = (new List<(ProjectFile, long)>(), 0L);
-        foreach (var entry in List(top, ""))
+        foreach (var entry in List(top, "", omits))
         {
             entries.Add(entry);
             bytes += entry.Bytes;
@@ -137,15 +154,21 @@ public sealed class ProjectSourceScanner(string folder, ProjectBoundary? boundar
         return entries;
     }
 
-    private IEnumerable<(ProjectFile File, long Bytes)> List(FileSystemInfo entry, string path)
+    private IEnumerable<(ProjectFile File, long Bytes)> List(
+        FileSystemInfo entry,
+        string path,
+        Func<string, bool> omits
+    )
     {
+        if (path.Length > 0 && omits(path))
+            return [];
         var file = Describe(entry, path);
         if (file.IsFolder)
             return ((DirectoryInfo)entry)
                 .EnumerateFileSystemInfos()
                 .Where(child => child.Name != ProjectBoundary.GitFolder)
                 .OrderBy(child => child.Name, StringComparer.Ordinal)
-                .SelectMany(child => List(child, $"{path}/{child.Name}".TrimStart('/')))
+                .SelectMany(child => List(child, $"{path}/{child.Name}".TrimStart('/'), omits))
                 .Prepend((file, 0));
         if (file.LinkTarget is not null)
         {

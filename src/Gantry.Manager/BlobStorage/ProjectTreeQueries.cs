@@ -1,5 +1,6 @@
 using Gantry.Manager.State;
 using Gantry.Model.ProjectFiles;
+using Gantry.Model.Services;
 
 namespace Gantry.Manager.BlobStorage;
 
@@ -15,6 +16,23 @@ internal static class ProjectTreeQueries
     /// <returns>Null if the blob is missing or damaged on this manager.</returns>
     public static async Task<ProjectTree?> ReadTreeAsync(this BlobStore blobs, string digest, CancellationToken ct) =>
         await blobs.VerifyAsync(digest, ct) ? ProjectTree.FromBytes(await blobs.ReadAllAsync(digest, ct)) : null;
+
+    /// <summary>Returns the mounts in all stored revisions of a stack and of its services.</summary>
+    public static IEnumerable<Mount> GetStoredMounts(this Snapshot state, string stack) =>
+        state
+            .GetRevisions(stack)
+            .SelectMany(revision => revision.Services)
+            .Select(service => service.Container)
+            .Concat(
+                state
+                    .GetServices(stack)
+                    .SelectMany(service => state.GetRevisions(service.Id))
+                    .Select(revision => revision.Container)
+            )
+            .SelectMany(container => container.Mounts);
+
+    /// <summary>Returns the digests of the trees that a node needs to deliver the files of a mount.</summary>
+    public static IEnumerable<string?> GetTrees(this Mount mount) => [mount.Tree, mount.Delivery?.PreviousTree];
 
     /// <summary>Whether the newest revision of its stack or of one of the stack's services mounts the tree.</summary>
     public static bool IsCurrent(this Snapshot state, StoredProjectTree tree) =>

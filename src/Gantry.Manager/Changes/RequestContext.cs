@@ -1,4 +1,5 @@
 using Gantry.Model.Events;
+using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Manager.Changes;
 
@@ -18,6 +19,9 @@ internal sealed record RequestContext(Caller Caller, bool IsDryRun = false)
 
     /// <summary>The kinds of dangers that the caller accepts for any volume.</summary>
     public IReadOnlyList<string> AcceptedKinds { get; init; } = [];
+
+    /// <summary>The caller's answers to conflicts in writable relative mounts.</summary>
+    public IReadOnlyList<FileAnswer> FileAnswers { get; init; } = [];
 
     /// <summary>Who the events name. It stays when <see cref="Caller"/> is replaced, to act with fewer rights.</summary>
     public Actor Actor { get; } = Caller.Actor;

@@ -1,6 +1,7 @@
 using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
+using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Manager.Changes;
 
@@ -64,6 +65,17 @@ internal abstract record StackChangeOutcome
         /// <param name="problems">All reasons against it, one sentence each.</param>
         public static Rejected FromProblems(IReadOnlyList<string> problems) =>
             new(string.Join(" ", problems)) { Problems = problems };
+
+        public static Rejected FromConflicts(IReadOnlyList<FileConflict> conflicts)
+        {
+            // The others are named when these are answered.
+            const int MaxShown = 20;
+            var shown = conflicts.Take(MaxShown).ToList();
+            return FromProblems(shown.ConvertAll(conflict => conflict.Describe())) with { FileConflicts = shown };
+        }
+
+        /// <summary>The questions that a user must answer, if they are the reason.</summary>
+        public IReadOnlyList<FileConflict> FileConflicts { get; private init; } = [];
 
         /// <summary>The individual reasons, if there are several.</summary>
         public IReadOnlyList<string> Problems { get; private init; } = [];

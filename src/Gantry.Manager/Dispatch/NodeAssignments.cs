@@ -84,7 +84,7 @@ internal sealed record NodeAssignments(
         var assigned = ApplyPreStartDecision(ToAssignment(task, revision, service), task);
         return AddRestartRules(assigned, state, task, service) with
         {
-            Container = ProjectVolumeRules.WithNewestTrees(
+            Container = ProjectVolumeRules.WithCurrentFiles(
                 state,
                 task.Stack,
                 ExpandVolumeNames(assigned.Container, task)
@@ -378,7 +378,9 @@ internal sealed record NodeAssignments(
 
     private static bool IsNews(AssignedTask task, AssignedTask reported) =>
         reported.Desired != task.Desired
-        || !reported.Container.Mounts.Select(m => m.Tree).SequenceEqual(task.Container.Mounts.Select(m => m.Tree))
+        || !reported
+            .Container.Mounts.Select(m => (m.Tree, m.Delivery?.Number))
+            .SequenceEqual(task.Container.Mounts.Select(m => (m.Tree, m.Delivery?.Number)))
         || reported.Image != task.Image
         || reported.StopAfter != task.StopAfter
         || reported.StartTimeout != task.StartTimeout

@@ -11,13 +11,7 @@ internal sealed class ProjectTreeSender(Snapshot state, BlobStore blobs, Stream 
 {
     public async Task SendAsync(NodeId node, string stack, string digest, CancellationToken ct)
     {
-        var isNeeded = state
-            .GetTasksOnNode(node)
-            .Where(task => task.HoldsResources && task.Stack == stack)
-            .Any(task =>
-                NodeAssignments.CreateTask(state, task)?.Container.Mounts.Any(mount => mount.Tree == digest) == true
-            );
-        if (!isNeeded)
+        if (!IsNeeded(node, stack, digest))
         {
             await receiver.WriteMessageAsync(ImageOffer.FromProblem("No task of this node mounts them."), ct);
             return;
@@ -39,11 +33,29 @@ internal sealed class ProjectTreeSender(Snapshot state, BlobStore blobs, Stream 
         }
 
         await receiver.WriteMessageAsync(new ImageOffer(digest, Bytes: 0, []), ct);
-        await receiver.WriteFrameAsync(tree.ToBytes(), ct);
+        await receiver.WriteFrameAsync(
+            (state.FindTree(stack, digest)?.MarkTracked(tree) ?? tree).ToBytesWithTracking(),
+            ct
+        );
 
         // The packs also have the files of other services.
         var wanted = Encoding.ASCII.GetString(await receiver.ReadFrameAsync(ct)).Split('\n');
         foreach (var chunk in wanted.Intersect(tree.GetChunks()))
             await receiver.WriteFrameAsync(await packs.ReadAsync(chunk, ct), ct);
+    }
+
+    // To merge into a volume, a node also needs the tree that it delivered before.
+    private bool IsNeeded(NodeId node, string stack, string digest)
+    {
+        var volumes = state
+            .GetStoredMounts(stack)
+            .Where(mount => mount.IsProjectVolume() && mount.GetTrees().Contains(digest))
+            .Select(mount => mount.Source)
+            .ToHashSet();
+        return state
+            .GetTasksOnNode(node)
+            .Where(task => task.HoldsResources && task.Stack == stack)
+            .SelectMany(task => NodeAssignments.CreateTask(state, task)?.Container.Mounts ?? [])
+            .Any(mount => mount.Tree == digest || volumes.Contains(mount.Source));
     }
 }

@@ -1,6 +1,7 @@
 using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Manager.Transport;
 
@@ -114,6 +115,20 @@ internal static class ApiProblemFactory
         );
 
     public static ApiProblemException CreateDangerous(IReadOnlyList<Danger> dangers) => new(Danger.ToProblem(dangers));
+
+    public static ApiProblemException CreateFileConflict(IReadOnlyList<FileConflict> conflicts) =>
+        new(
+            new ApiProblem(
+                "File conflict",
+                422,
+                "Files of the project conflict with those in a volume. Nothing was changed.",
+                "file_conflict",
+                [.. conflicts.Select(conflict => conflict.Describe())]
+            )
+            {
+                FileConflicts = conflicts,
+            }
+        );
 
     public static ApiProblemException CreateInvalidCompose(IReadOnlyList<string> problems) =>
         new(

@@ -7,6 +7,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport.OpenApi;
 using Gantry.Model.Api;
+using Gantry.Model.ProjectFiles;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Routing;
@@ -53,6 +54,11 @@ internal sealed class ApiRouteTable(
     public static readonly (string, string) AcceptQuery = (
         Danger.AcceptParameter,
         "The names of the dangers to accept, separated by commas. A refusal with the code 'dangerous' lists them."
+    );
+
+    public static readonly (string, string) FilesQuery = (
+        FileAnswer.Parameter,
+        "Answers to conflicts in writable relative mounts, separated by commas: config:PATH, data:PATH or replace:PATH. A refusal with the code 'file_conflict' offers them."
     );
 
     private static readonly (string, string)[] ChangeQuery =
@@ -203,8 +209,9 @@ internal sealed class ApiRouteTable(
         ApiRoute<TBody, StackChangeResponse> route,
         string summary,
         Func<MutatingApiRequest<TBody>, ValueTask<StackChangeReport>> change,
-        IReadOnlyList<(string, string)>? headers = null
-    ) => MapStackChange(route, summary, request => change(new(request.Http, request.Body)), headers ?? [], query: []);
+        IReadOnlyList<(string, string)>? headers = null,
+        params (string, string)[] query
+    ) => MapStackChange(route, summary, request => change(new(request.Http, request.Body)), headers ?? [], query);
 
     /// <summary>
     /// Maps any other change. Like all changes, it must respect <see cref="MutatingApiRequest.IsDryRun"/> and

@@ -29,6 +29,9 @@ internal static class ChangeResponseMapper
             StackChangeOutcome.NotFound(var reason) => ApiProblemFactory.CreateNotFound(reason),
             StackChangeOutcome.Conflict(var reason) => ApiProblemFactory.CreateConflict(reason),
             StackChangeOutcome.PreconditionFailed(var reason) => ApiProblemFactory.CreatePreconditionFailed(reason),
+            StackChangeOutcome.Rejected { FileConflicts: [_, ..] conflicts } => ApiProblemFactory.CreateFileConflict(
+                conflicts
+            ),
             StackChangeOutcome.Rejected { Problems: { Count: > 1 } problems } => ApiProblemFactory.CreateRefused(
                 problems
             ),

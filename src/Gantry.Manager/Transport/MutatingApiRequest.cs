@@ -4,6 +4,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Users;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
@@ -36,7 +37,14 @@ internal record MutatingApiRequest(HttpContext Http, ReadOnlyMemory<byte> Body)
     public Actor Actor => Caller.Actor;
 
     public RequestContext Context =>
-        new(Caller, IsDryRun) { AcceptedDangers = Http.GetQueryText(Danger.AcceptParameter)?.Split(',') ?? [] };
+        new(Caller, IsDryRun)
+        {
+            AcceptedDangers = Http.GetQueryText(Danger.AcceptParameter)?.Split(',') ?? [],
+            FileAnswers = FileAnswer.ParseList(Http.GetQueryText(FileAnswer.Parameter) ?? "")
+                ?? throw ApiProblemFactory.CreateInvalidRequest(
+                    "Each entry of 'files' must be config:PATH, data:PATH or replace:PATH."
+                ),
+        };
 
     /// <exception cref="InvalidOperationException">
     /// The route is public, so there is no caller. Changes are never public.

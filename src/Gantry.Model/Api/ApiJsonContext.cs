@@ -178,6 +178,7 @@ namespace Gantry.Model.Api;
 [JsonSerializable(typeof(ListResponse<StackRevisionItem>))]
 [JsonSerializable(typeof(WatchEvent<StackRevisionItem>))]
 [JsonSerializable(typeof(StartUpgradeRequest))]
+[JsonSerializable(typeof(StoredFileAnswers))]
 [JsonSerializable(typeof(StoredProjectTree))]
 [JsonSerializable(typeof(StoredRegistryLogin))]
 [JsonSerializable(typeof(SwarmDeployRequest))]

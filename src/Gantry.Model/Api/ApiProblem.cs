@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Model.Api;
 
@@ -19,4 +20,8 @@ public sealed record ApiProblem(
     /// <summary>For the code <c>dangerous</c>: what must be accepted.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Danger>? Dangers { get; init; }
+
+    /// <summary>For the code <c>file_conflict</c>: what must be answered.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<FileConflict>? FileConflicts { get; init; }
 }

@@ -38,7 +38,7 @@ public sealed record DeployRequest(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<ProjectSource>? Sources { get; init; }
 
-    /// <summary>Relative sources that start over with the project's files. The volume or folder that has their data is kept.</summary>
+    /// <summary>Paths with the answer <c>replace</c>, in addition to those of the query parameter <c>files</c>.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<string>? ReplaceFiles { get; init; }
 

@@ -83,6 +83,7 @@ public static class EventType
     public const string ServiceUpdated = "service.updated";
     public const string StackDangerAccepted = "stack.danger_accepted";
     public const string StackDeployed = "stack.deployed";
+    public const string StackFilesDeclared = "stack.files_declared";
     public const string StackReconcileFailed = "stack.reconcile_failed";
     public const string StackRecovered = "stack.recovered";
     public const string StackRemoved = "stack.removed";

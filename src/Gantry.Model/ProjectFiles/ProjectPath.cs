@@ -17,6 +17,17 @@ public static class ProjectPath
     public static bool Contains(string folder, string path) =>
         CountLevelsUp(folder) == CountLevelsUp(path) && $"{path}/".StartsWith($"{folder}/", StringComparison.Ordinal);
 
+    /// <summary>Returns the path of an entry in the tree of this folder.</summary>
+    public static string Join(string folder, string entry) => entry.Length == 0 ? folder : $"{folder}/{entry}";
+
+    /// <summary>The reverse of <see cref="Join"/>.</summary>
+    public static string GetEntry(string folder, string path) => path[folder.Length..].TrimStart('/');
+
+    /// <summary>Names the first few paths, and counts the others.</summary>
+    public static string FormatList(IReadOnlyCollection<string> paths, int maxShown = 3) =>
+        string.Join(", ", paths.Take(maxShown))
+        + (paths.Count > maxShown ? $", and {paths.Count - maxShown} more" : "");
+
     public static int CountLevelsUp(string path) => path.Split('/').Count(name => name == "..");
 
     /// <summary>Returns the path, and then each folder that contains it.</summary>

@@ -20,8 +20,10 @@ public sealed record ProjectTree(IReadOnlyList<ProjectFile> Files)
         return tree.Validate() is { } problem ? throw new InvalidDataException(problem) : tree;
     }
 
-    public byte[] ToBytes() =>
-        JsonSerializer.SerializeToUtf8Bytes(MarkTracked(_ => false), ProjectTreeJsonContext.Default.ProjectTree);
+    public byte[] ToBytes() => MarkTracked(_ => false).ToBytesWithTracking();
+
+    public byte[] ToBytesWithTracking() =>
+        JsonSerializer.SerializeToUtf8Bytes(this, ProjectTreeJsonContext.Default.ProjectTree);
 
     public string ComputeDigest() => ProjectFile.ComputeDigest(ToBytes());
 
@@ -55,26 +57,20 @@ public sealed record ProjectTree(IReadOnlyList<ProjectFile> Files)
         return null;
     }
 
-    /// <returns>The paths that differ, each after <c>+</c>, <c>~</c> or <c>-</c>.</returns>
-    /// <param name="source">What to call the mounted file or folder.</param>
-    public IEnumerable<string> Diff(ProjectTree previous, string source)
+    /// <returns>The paths that differ, each with <c>+</c>, <c>~</c> or <c>-</c>.</returns>
+    public IEnumerable<(char Sign, string Path)> Diff(ProjectTree previous)
     {
         var before = previous.Files.ToDictionary(file => file.Path);
         foreach (var file in Files)
         {
             if (!before.Remove(file.Path, out var old))
-                yield return Format('+', file.Path);
-            else if (
-                !old.Chunks.SequenceEqual(file.Chunks)
-                || old with { Chunks = file.Chunks, IsTracked = file.IsTracked } != file
-            )
-                yield return Format('~', file.Path);
+                yield return ('+', file.Path);
+            else if (!file.HasSameContent(old) || !file.HasSameAccess(old))
+                yield return ('~', file.Path);
         }
 
         foreach (var path in before.Keys)
-            yield return Format('-', path);
-
-        string Format(char sign, string path) => $"{sign}{source}/{path}".TrimEnd('/');
+            yield return ('-', path);
     }
 
     private static bool IsInKnownFolder(string path, Dictionary<string, bool> isFolder) =>

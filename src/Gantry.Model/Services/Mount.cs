@@ -1,5 +1,6 @@
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
+using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Model.Services;
 
@@ -56,9 +57,16 @@ public sealed record Mount(MountType Type, string? Source, string Target, bool R
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? ProjectPath { get; init; }
 
-    /// <summary>The digest of the project's files that it shows, or that its volume gets until a container changes it.</summary>
+    /// <summary>The digest of the project's files that it shows, or that were last sent for its part of the volume.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Tree { get; init; }
+
+    /// <summary>How its volume gets those files. Null for other mounts, and after a deploy by an earlier version.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public FileDelivery? Delivery { get; init; }
+
+    /// <summary>Returns the path of the project that <see cref="Tree"/> describes. Only for a relative mount.</summary>
+    public string GetProjectRoot() => ProjectPath![..^(Subpath?.Length + 1 ?? 0)];
 
     /// <summary>Whether it mounts the volume of a writable relative source.</summary>
     public bool IsProjectVolume() => this is { Type: MountType.Volume, ProjectPath: not null };

@@ -1,5 +1,7 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Configs;
 using Gantry.Model.Networks;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
@@ -22,6 +24,10 @@ public sealed record StackSpec(
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>The paths under <c>x-gantry.files</c>; null if there are none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<FileAnswer>? FileAnswers { get; init; }
 
     public IReadOnlyList<ConfigSpec> Configs
     {

@@ -153,7 +153,8 @@ internal sealed class WorkerComponents : IDisposable
                     Path.GetFullPath(Path.Combine(settings.DataDirectory, "project-files")),
                     ct => managerClient.OpenImageStreamAsync(Identity.Id, ct),
                     time
-                )
+                ),
+                time
             ),
             VolumeContents = new VolumeArchiver(
                 engine,

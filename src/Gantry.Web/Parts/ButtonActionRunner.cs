@@ -1,6 +1,7 @@
 using Gantry.Client;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
+using Gantry.Model.ProjectFiles;
 using Gantry.Web.Client;
 using MudBlazor;
 
@@ -37,9 +38,36 @@ public sealed class ButtonActionRunner(ISnackbar toasts, IDialogService dialogs,
     public async Task<bool> ConfirmAsync(ConfirmationDialogContent confirmation, string done, Func<Task> change) =>
         await AskAsync(confirmation) && await RunAsync(done, confirmation.Command, change);
 
-    /// <summary>Sends a change of a stack or a service. The user accepts each of its dangers by typing the name of the volume.</summary>
+    /// <summary>Sends a change of a stack or a service. The user answers its file conflicts, and accepts each danger by name.</summary>
     /// <exception cref="ApiException">The change was refused.</exception>
     public async Task<StackChangeResponse> ChangeAsync(ApiRequest<StackChangeResponse> change, string command)
+    {
+        List<FileAnswer> answers = [];
+        while (true)
+        {
+            try
+            {
+                return await AcceptDangersAsync(change.Answer(answers), command);
+            }
+            catch (ApiException ex) when (ex.FileConflicts is [var conflict, ..])
+            {
+                var dialog = await dialogs.ShowAsync<FileConflictDialog>(
+                    "File conflict",
+                    new DialogParameters<FileConflictDialog>
+                    {
+                        { d => d.Conflict, conflict },
+                        { d => d.Command, command },
+                    },
+                    new DialogOptions { CloseOnEscapeKey = true }
+                );
+                if (await dialog.Result is not { Data: FileAnswer answer })
+                    throw;
+                answers.Add(answer);
+            }
+        }
+    }
+
+    private async Task<StackChangeResponse> AcceptDangersAsync(ApiRequest<StackChangeResponse> change, string command)
     {
         try
         {

@@ -13,8 +13,13 @@ using Mount = Gantry.Model.Services.Mount;
 
 namespace Gantry.Worker.ProjectFiles;
 
-/// <summary>Gives the tasks of this node the files of their Compose project (decision 0054). Thread-safe.</summary>
-internal sealed class ProjectMountProvisioner(IEngine engine, NodeVolumeProvisioner volumes, ProjectTreeCache cache)
+/// <summary>Gives the tasks of this node the files of their Compose project (decisions 0054 and 0074). Thread-safe.</summary>
+internal sealed class ProjectMountProvisioner(
+    IEngine engine,
+    NodeVolumeProvisioner volumes,
+    ProjectTreeCache cache,
+    TimeProvider time
+)
 {
     /// <summary>How long a task that must wait does so before it asks again.</summary>
     public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(500);
@@ -69,26 +74,32 @@ internal sealed class ProjectMountProvisioner(IEngine engine, NodeVolumeProvisio
         {
             if (Open(await engine.Volumes.InspectAsync(mount.Source!, ct), mount) is not { } volume)
                 continue;
-            if (
-                !isRestart
-                && await NeedsFilesAsync(volume, mount, ct)
-                && await TryFillAsync(task.Stack, volume, mount, ct) is { } wait
-            )
-                return wait;
-
-            if (mount.Tree is not null && mount.Tree != volume.FindTree())
-                warnings.Add(
-                    $"{mount.ProjectPath} does not get the files of this revision, because a container has changed volume {mount.Source}."
-                );
+            if (!isRestart && await UpdateAsync(task.Stack, volume, mount, warnings, ct) is { } blocker)
+                return blocker with { Warnings = warnings };
             if (mount.Subpath is { } subpath)
                 volume.CreateFolder(subpath);
             else if (container.Mounts.Any(other => other.Destination == $"{HiddenFolder}/{mount.Source}"))
                 volume.LinkFile();
-            await RecordMountPointsAsync(volume, mount, task.Container, container, ct);
         }
 
         _starting[task.Id] = task.Container;
         return new() { Warnings = warnings };
+    }
+
+    /// <exception cref="InvalidDataException">The files of the volume are out of reach.</exception>
+    public async Task<FileComparison> CompareAsync(NodeCommand.CompareFiles command, CancellationToken ct)
+    {
+        var volume = new ProjectVolume(VolumeFolder.GetPlain(await engine.Volumes.InspectAsync(command.Volume, ct)));
+        // This copy has had another delivery than the manager assumes. It is compared when a task starts.
+        if (command.Previous is not null && volume.ReadRecord().Tree != command.Delivery.PreviousTree)
+            return new([], [], []);
+        using var files = new VolumeFiles(volume, !command.Next.Files[0].IsFolder);
+        var merge = await BlockingStream.RunAsync(
+            Stream.Null,
+            _ => new TreeMerge(command.Previous, command.Next, files, command.Delivery, MergeMode.Deploy),
+            ct
+        );
+        return new(merge.Steps.ConvertAll(step => step.File.Path), merge.Replaced, merge.Conflicts);
     }
 
     public void EndStart(TaskId task) => _starting.TryRemove(task, out _);
@@ -109,32 +120,6 @@ internal sealed class ProjectMountProvisioner(IEngine engine, NodeVolumeProvisio
             $"Gantry cannot write the files of {mount.ProjectPath} into it, because Docker uses userns-remap or its data directory is not visible. Use `configs` or an absolute path"
         );
 
-    private static async Task<bool> NeedsFilesAsync(ProjectVolume volume, Mount mount, CancellationToken ct) =>
-        mount.Tree is not null
-        && mount.Tree != volume.FindTree()
-        && !(await BlockingStream.RunAsync(Stream.Null, _ => volume.GetStatus(ct), ct)).HasData;
-
-    private static async Task RecordMountPointsAsync(
-        ProjectVolume volume,
-        Mount mount,
-        ContainerSpec spec,
-        ContainerDetails container,
-        CancellationToken ct
-    )
-    {
-        // Only the engine lists the mounts of secrets and configs.
-        var targets = spec
-            .Mounts.Select(other => other.Target)
-            .Union(container.Mounts.Select(other => other.Destination).OfType<string>());
-        var paths = targets
-            .Select(target => Path.GetRelativePath(mount.Target, target))
-            .Where(path => path.Split('/')[0] is not ("." or ".."))
-            .Select(path => Path.Join(mount.Subpath, path))
-            .ToList();
-        if (paths.Count > 0)
-            await BlockingStream.RunAsync(Stream.Null, _ => volume.RecordMountPoints(paths, ct), ct);
-    }
-
     private ConcurrencyGate GetGate(string stack) => _changes.GetOrAdd(stack, _ => new ConcurrencyGate(1));
 
     private async Task<List<Mount>> PrepareVolumeAsync(string stack, Mount mount, CancellationToken ct)
@@ -144,14 +129,16 @@ internal sealed class ProjectMountProvisioner(IEngine engine, NodeVolumeProvisio
             return [mount];
 
         // Under the lock, because a volume that another task fills meanwhile would look changed.
-        bool needsFiles;
+        bool needsFiles,
+            hasSingleFile;
         using (await GetGate(stack).AcquireAsync(ct))
         {
-            needsFiles = await NeedsFilesAsync(volume, mount, ct);
+            needsFiles = mount.Tree is not null && ProjectVolumeUpdater.IsNeeded(volume, mount);
+            hasSingleFile = volume.HasSingleFile();
             volume.ReserveLink();
         }
 
-        var isFile = needsFiles ? File.Exists(await cache.EnsureAsync(stack, mount, ct)) : volume.HasSingleFile();
+        var isFile = needsFiles ? File.Exists(await cache.EnsureAsync(stack, mount, ct)) : hasSingleFile;
         var link = Path.Combine(Path.GetDirectoryName(details.Mountpoint)!, ProjectVolume.FileName);
         return isFile && mount.Subpath is null
             ?
@@ -166,40 +153,48 @@ internal sealed class ProjectMountProvisioner(IEngine engine, NodeVolumeProvisio
             : [mount];
     }
 
-    /// <returns>Null if the task need not wait.</returns>
-    private async Task<StartCheck?> TryFillAsync(string stack, ProjectVolume volume, Mount mount, CancellationToken ct)
+    /// <returns>Null if the task may start.</returns>
+    private async Task<StartCheck?> UpdateAsync(
+        string stack,
+        ProjectVolume volume,
+        Mount mount,
+        List<string> warnings,
+        CancellationToken ct
+    )
     {
-        var isFile = File.Exists(await cache.EnsureAsync(stack, mount, ct));
+        using (var files = new VolumeFiles(volume, isSingleFile: false))
+            files.RemoveDraft();
+        if (!ProjectVolumeUpdater.IsNeeded(volume, mount))
+            return null;
         if (_starting.Values.Any(other => other.MountsVolume(mount.Source!)))
             return new($"Waiting for another task that mounts {mount.ProjectPath} to start.");
-        if (await volumes.ListRunningUsersAsync(mount.Source!, ct) is [_, ..] users)
-            return new(
-                $"Waiting for {string.Join(", ", users.Select(user => user.Name))} to stop: {mount.ProjectPath} gets new files."
-            )
-            {
-                AwaitedTasks = [.. users.Select(user => GantryObjectLabels.FindTaskId(user.Labels)).OfType<TaskId>()],
-            };
-        return
-            await volumes.Transfers.TryRunAsync(mount.Source!, () =>
-                volume.FillAsync(
-                    mount.Tree!,
-                    isFile,
-                    (parent, name) => cache.CopyAsync(mount.Tree!, parent, name, ct),
-                    ct
-                )
-            )
-                is { } problem
-            ? new($"{mount.ProjectPath} cannot get its files yet. {problem}")
-            : null;
+
+        var updater = new ProjectVolumeUpdater(volume, stack, mount, cache, volumes, time);
+        var blocker = await updater.RunAsync(await ListUsersAsync(mount.Source!, ct), ct);
+        warnings.AddRange(updater.Warnings);
+        return blocker;
     }
 
-    /// <summary>Whether a task may start.</summary>
-    /// <param name="WaitReason">For display; null if it may.</param>
-    public sealed record StartCheck(string? WaitReason = null)
+    private async Task<List<VolumeUser>> ListUsersAsync(string volume, CancellationToken ct)
     {
-        /// <inheritdoc cref="ObservedTaskStatus.AwaitedTasks"/>
-        public IReadOnlyList<TaskId>? AwaitedTasks { get; init; }
+        List<VolumeUser> users = [];
+        foreach (var container in await volumes.ListRunningUsersAsync(volume, ct))
+        {
+            var mounts = (await engine.Containers.InspectAsync(container.Id, ct)).HostConfig.Mounts ?? [];
+            // A volume that is mounted in the short form is not in this list, and has no subpath.
+            var subpaths = mounts
+                .Where(mount => mount.Source == volume)
+                .Select(mount => mount.VolumeOptions?.Subpath)
+                .DefaultIfEmpty();
+            users.AddRange(
+                subpaths.Select(subpath => new VolumeUser(
+                    container.Name,
+                    GantryObjectLabels.FindTaskId(container.Labels),
+                    subpath
+                ))
+            );
+        }
 
-        public IReadOnlyList<string> Warnings { get; init; } = [];
+        return users;
     }
 }

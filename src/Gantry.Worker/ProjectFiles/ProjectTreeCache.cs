@@ -35,8 +35,7 @@ internal sealed class ProjectTreeCache(string folder, Func<CancellationToken, Ta
         if (!Directory.Exists(target))
         {
             await using var manager = await connect(ct);
-            await manager.WriteMessageAsync(new ImageTransferRequest(mount.Tree!) { FilesOfStack = stack }, ct);
-            if (await manager.ReadMessageAsync<ImageOffer>(ct) is { Problem: { } problem })
+            if (await RequestAsync(manager, stack, mount.Tree!, ct) is { } problem)
                 throw new IOException($"Cannot get the files of {mount.ProjectPath}. {problem}");
             Directory.Move(await DownloadAsync(manager, ct), target);
         }
@@ -44,17 +43,16 @@ internal sealed class ProjectTreeCache(string folder, Func<CancellationToken, Ta
         return Path.Combine(target, ContentName);
     }
 
-    /// <summary>Writes a tree that the node has into another folder, as its entry of this name.</summary>
-    public Task CopyAsync(string digest, string parent, string name, CancellationToken ct)
+    /// <summary>Asks the manager for the entries of a tree. Which of them are tracked changes without the digest.</summary>
+    /// <returns>Null if it does not have the tree.</returns>
+    public async Task<ProjectTree?> FetchListAsync(string stack, string digest, CancellationToken ct)
     {
-        var local = ListChunks([GetFolder(digest)]);
-        return WriteAsync(
-            ReadTree(GetFolder(digest)),
-            parent,
-            name,
-            (chunk, _) => ReadChunkAsync(local[chunk], ct),
-            ct
-        );
+        await using var manager = await connect(ct);
+        if (await RequestAsync(manager, stack, digest, ct) is not null)
+            return null;
+        var tree = ProjectTree.FromBytes(await manager.ReadFrameAsync(ct));
+        await manager.WriteFrameAsync(Array.Empty<byte>(), ct);
+        return tree;
     }
 
     /// <summary>Removes all trees but these.</summary>
@@ -67,6 +65,13 @@ internal sealed class ProjectTreeCache(string folder, Func<CancellationToken, Ta
             Directory.Move(unused, Path.Combine(trash.FullName, Path.GetRandomFileName()));
             trash.Delete(recursive: true);
         }
+    }
+
+    /// <returns>Why the manager does not send the tree; null if it does.</returns>
+    private static async Task<string?> RequestAsync(Stream manager, string stack, string digest, CancellationToken ct)
+    {
+        await manager.WriteMessageAsync(new ImageTransferRequest(digest) { FilesOfStack = stack }, ct);
+        return (await manager.ReadMessageAsync<ImageOffer>(ct)).Problem;
     }
 
     private static ProjectTree ReadTree(string folder) =>
@@ -172,17 +177,8 @@ internal sealed class ProjectTreeCache(string folder, Func<CancellationToken, Ta
 
     // With a fixed time, a web server would give a changed file of the same size its old ETag.
     private FileEntry ToEntry(ProjectFile file, string name) =>
-        new(
-            FileEntry.ToRawName(Path.Combine(name, file.Path)),
-            file.IsFolder ? FileEntryType.Directory
-                : file.LinkTarget is null ? FileEntryType.File
-                : FileEntryType.SymbolicLink
-        )
+        FileEntry.FromProjectFile(file, Path.Combine(name, file.Path)) with
         {
-            Mode = file.Mode,
-            User = file.User,
-            Group = file.Group,
-            LinkTarget = FileEntry.ToRawName(file.LinkTarget ?? ""),
             ModifiedAt = new FileTime(time.GetUtcNow().ToUnixTimeSeconds(), 0),
         };
 

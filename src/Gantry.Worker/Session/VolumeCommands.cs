@@ -1,5 +1,6 @@
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Volumes;
+using Gantry.Wire;
 using Gantry.Worker.Commands;
 using Gantry.Worker.Tasks;
 using Gantry.Worker.Volumes;
@@ -25,6 +26,9 @@ internal sealed class VolumeCommands(TaskRunnerContext context, RepositoryConnec
                 volumes.RequestReport();
                 return VolumeInspector.InspectAsync(engine, inspect, call.Aborted);
             }
+        );
+        table.Add<CompareFiles, FileComparison>(
+            (compare, call) => context.ProjectMounts.CompareAsync(compare, call.Aborted)
         );
         table.Add<RemoveVolume>(
             async (remove, call) =>

@@ -548,6 +548,12 @@ internal sealed partial class TaskRunner(
             AwaitedTasks = check.AwaitedTasks,
             EngineWarnings = [.. _observed.EngineWarnings.Union(check.Warnings)],
         };
+        if (check.Failure is { } failure)
+        {
+            End(TaskState.Failed, failure);
+            return;
+        }
+
         if (check.WaitReason is { } reason)
         {
             if (reason != _observed.Message)

@@ -36,7 +36,7 @@ internal static class DatabaseFolderFinder
     private static List<string> Find(FolderHandle folder, string path, int depth)
     {
         if (KnownNames.Any(name => folder.FindStatus(name) is not null))
-            return [Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(path))];
+            return [FileEntry.FromRawName(path)];
 
         List<string> found = [];
         foreach (var name in depth > 0 ? folder.List().Take(MaxEntriesPerFolder) : [])

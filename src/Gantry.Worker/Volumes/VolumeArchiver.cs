@@ -245,7 +245,7 @@ internal sealed class VolumeArchiver(
         using var root = folder.OpenData();
         new FolderWriter(root).Clear();
         new FolderTarReader(archive).Extract(root, ct);
-        new ProjectVolume(folder).ForgetDelivery();
+        new ProjectVolume(folder).MarkRestored();
     }
 
     private async Task WriteByEngineAsync(string helper, string volume, Stream archive, CancellationToken ct)

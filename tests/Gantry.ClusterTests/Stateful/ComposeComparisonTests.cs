@@ -93,6 +93,7 @@ public sealed class ComposeComparisonTests : IAsyncDisposable
             );
         }
 
+        await HostTool.RunAsync(Ct, "sh", "-ec", $"cd {folder}; git init -q; [ {version} != v1 ] || git add projects");
         return $"{folder}/projects";
     }
 

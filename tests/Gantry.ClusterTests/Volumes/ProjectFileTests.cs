@@ -51,7 +51,7 @@ public sealed class ProjectFileTests(SharedCluster shared) : IAsyncDisposable
         await EditAsync("echo v2 | tee conf/key app.db");
         await RunAsync("bundle", "create", $"{Folder}/bundle", "-f", $"{Folder}/compose.yaml");
         await EditAsync("rm -r conf start.sh");
-        await RunAsync("bundle", "load", $"{Folder}/bundle", "--yes");
+        await RunAsync("bundle", "load", $"{Folder}/bundle", "--yes", "--config-files=conf", "--data-files=app.db");
 
         Assert.Equal("v2 v1 row", await ExecAsync("echo $(cat /conf/key /app.db)"));
     }

@@ -60,7 +60,8 @@ internal sealed class RealWorker : IAsyncDisposable
                     $"/run/gantry/trees/{_cluster}",
                     _ => Task.FromResult(Stream.Null),
                     TimeProvider.System
-                )
+                ),
+                TimeProvider.System
             ),
             Contact = new ManagerContactTracker(TimeProvider.System),
             SavedTasks = new SavedTaskStore($"/run/gantry/tasks/{_cluster}", TimeProvider.System, NullLogger.Instance),

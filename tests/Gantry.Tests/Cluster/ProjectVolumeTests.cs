@@ -5,33 +5,35 @@ using Gantry.Worker.Volumes;
 
 namespace Gantry.Tests.Cluster;
 
-/// <summary>Writable relative mounts, which follow the project's files until they are data.</summary>
+/// <summary>Writable relative mounts of a project without git.</summary>
 [Collection(nameof(InProcess))]
 [Trait(Needs.Name, Needs.Root)]
 public sealed class ProjectVolumeTests
 {
     private const string Folder = "./data:/data";
     private const string SingleFile = "./data/rows:/data/rows";
+    private const string AsConfig = "--config-files data/rows";
     private const string Rows = "/data/rows";
 
     [Theory]
     [InlineData(Folder)]
     [InlineData(SingleFile)]
-    public async Task It_follows_the_project_until_a_container_changes_it_also_after_a_move(string mount)
+    public async Task An_edit_arrives_once_its_path_is_declared_configuration_also_after_a_move(string mount)
     {
         await using var cluster = await StartAsync(Compose(mount), nodes: 2);
         await MoveAsync(cluster);
         cluster.WriteFile("data/rows", "v2");
-        await cluster.DeployAsync("shop", Compose(mount));
+        await cluster.DeployAsync("shop", Compose(mount), exitCode: ExitCode.Error);
+        await cluster.DeployAsync("shop", Compose(mount), AsConfig);
         Assert.Equal("v2", GetDatabase(cluster).ReadFile(Rows));
 
         GetDatabase(cluster).WriteFile(Rows, "db");
         await MoveAsync(cluster);
         cluster.WriteFile("data/rows", "v3");
-        var plan = await cluster.RunAsync("plan shop --detailed-exitcode");
-        await cluster.DeployAsync("shop", Compose(mount, "sim:v2"));
+        var plan = await cluster.RunAsync("plan shop", ExitCode.Error);
+        await cluster.DeployAsync("shop", Compose(mount, "sim:v2"), "--data-files data/rows");
 
-        Assert.Contains("--replace-files ./data", plan.Out, StringComparison.Ordinal);
+        Assert.Contains("--replace-files ./data/rows", plan.Error, StringComparison.Ordinal);
         Assert.Equal("db", GetDatabase(cluster).ReadFile(Rows));
     }
 
@@ -41,8 +43,7 @@ public sealed class ProjectVolumeTests
     public async Task Data_survives_a_rollback_an_added_ro_a_missing_source_and_the_removal_of_the_stack(string mount)
     {
         await using var cluster = await StartAsync(Compose(mount));
-        cluster.WriteFile("data/rows", "v2");
-        await cluster.DeployAsync("shop", Compose(mount));
+        await cluster.DeployAsync("shop", Compose(mount, "sim:v2"));
         GetDatabase(cluster).WriteFile(Rows, "orders");
         cluster.Stepped += () =>
             Assert.All(cluster.RunningContainers(), db => Assert.Equal("orders", db.ReadFile(Rows)));
@@ -55,23 +56,6 @@ public sealed class ProjectVolumeTests
         await cluster.DeployAsync("shop", Compose(mount));
 
         Assert.Single(cluster.RunningContainers());
-    }
-
-    [Fact]
-    public async Task What_a_container_writes_while_it_stops_is_data()
-    {
-        await using var cluster = await StartAsync(Compose(Folder));
-        cluster.StartedOrEnded += container =>
-        {
-            if (!container.IsRunning)
-                container.WriteFile("/data/dump", "");
-        };
-        cluster.WriteFile("data/rows", "v2");
-
-        var deploy = await cluster.DeployAsync("shop", Compose(Folder));
-
-        Assert.Equal(("v1", ""), (GetDatabase(cluster).ReadFile(Rows), GetDatabase(cluster).ReadFile("/data/dump")));
-        Assert.Contains("does not get the files of this revision", deploy.Error, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -98,13 +82,14 @@ public sealed class ProjectVolumeTests
     }
 
     [Fact]
-    public async Task Restored_files_are_data_even_if_no_container_had_changed_them()
+    public async Task Restored_data_stays_even_if_no_container_had_changed_it()
     {
         await using var cluster = await StartAsync(Compose(Folder));
         var arguments = $"shop_project-files.data {cluster.GetClientPath("backup.tar")}";
         await cluster.RunAsync($"volume backup {arguments} --pause");
         cluster.WriteFile("data/rows", "v2");
-        await cluster.DeployAsync("shop", Compose(Folder));
+        await cluster.DeployAsync("shop", Compose(Folder), AsConfig);
+        await cluster.DeployAsync("shop", Compose(Folder), "--data-files data/rows");
 
         await cluster.RunAsync("stack stop shop");
         await cluster.RunAsync($"volume restore {arguments} --yes");
@@ -192,7 +177,7 @@ public sealed class ProjectVolumeTests
         };
         cluster.WriteFile("data/rows", "v2");
 
-        await cluster.DeployAsync("shop", Compose(Folder, more: more) + Reader, exitCode: exitCode);
+        await cluster.DeployAsync("shop", Compose(Folder, more: more) + Reader, AsConfig, exitCode);
         await cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
 
         Assert.Equal(
@@ -295,7 +280,7 @@ public sealed class ProjectVolumeTests
         );
         cluster.WriteFile("data/rows", "v2");
 
-        var refused = await cluster.DeployAsync("shop", Members, exitCode: ExitCode.Error);
+        var refused = await cluster.DeployAsync("shop", Members, AsConfig, ExitCode.Error);
 
         Assert.Contains("gantry stack stop shop", refused.Error, StringComparison.Ordinal);
     }
@@ -326,10 +311,9 @@ public sealed class ProjectVolumeTests
     }
 
     [Theory]
-    [InlineData(false, false)]
-    [InlineData(true, false)]
-    [InlineData(false, true)]
-    public async Task The_mount_point_of_a_file_in_the_folder_is_no_change(bool hasPlaceholder, bool isOfEarlierVersion)
+    [InlineData(false)]
+    [InlineData(true)]
+    public async Task The_mount_point_of_a_file_in_the_folder_is_no_change(bool hasPlaceholder)
     {
         await using var cluster = await TestCluster.StartAsync();
         cluster.WriteFile("data/rows", "v1");
@@ -339,15 +323,13 @@ public sealed class ProjectVolumeTests
             cluster.WriteFile("data/c.json", "");
         var nested = Compose($"{Folder}', './c.json:/data/c.json:ro");
 
-        // An earlier version has recorded no mount point, and neither does a task without the inner mount.
-        await cluster.DeployAsync("shop", isOfEarlierVersion ? Compose(Folder) : nested);
+        await cluster.DeployAsync("shop", nested);
 
         // As runc 1.3 creates it: empty, with mode 0644.
         await File.Create(GetDatabase(cluster).GetPath("c.json")).DisposeAsync();
-        if (isOfEarlierVersion)
-            await cluster.DeployAsync("shop", nested);
+
         cluster.WriteFile("data/rows", "v2");
-        await cluster.DeployAsync("shop", nested);
+        await cluster.DeployAsync("shop", nested, AsConfig);
 
         Assert.Equal("v2", GetDatabase(cluster).ReadFile(Rows));
     }

@@ -63,7 +63,8 @@ internal sealed class WorkerNode : IAsyncDisposable
             ProjectMounts = new ProjectMountProvisioner(
                 Engine,
                 volumes,
-                new ProjectTreeCache($"{_files}-trees", _ => Task.FromResult(Stream.Null), TimeProvider.System)
+                new ProjectTreeCache($"{_files}-trees", _ => Task.FromResult(Stream.Null), TimeProvider.System),
+                TimeProvider.System
             ),
             Contact = new ManagerContactTracker(Time),
             SavedTasks = new SavedTaskStore(Path.Combine(_pauses.Path, "tasks"), Time, NullLogger.Instance),

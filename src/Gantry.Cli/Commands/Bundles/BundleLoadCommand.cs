@@ -17,9 +17,9 @@ internal sealed class BundleLoadCommand(CommandContext context, BundleFileReader
     {
         var file = new Argument<string>("FILE") { Description = "A file of 'gantry bundle create'" };
         var allowEmpty = AllowEmptyVolumesOption.Create();
-        var replace = new StackFileOptions().ReplaceFiles;
         return new Command("load", "Verify a bundle, store its images in the cluster's registry, and deploy its stack")
-            .With(file, allowEmpty, replace, shared.Common.Yes)
+            .With(file, allowEmpty, shared.Common.Yes)
+            .With(shared.Common.FileAnswers)
             .With(shared.Common.Accept)
             .WithChangeOptions(shared)
             .WithAction(shared, async (context, ct) =>
@@ -27,11 +27,7 @@ internal sealed class BundleLoadCommand(CommandContext context, BundleFileReader
                 new ChangeSubmitter(context).CheckOptions();
                 await using var content = Open(context, context.Get(file));
                 var bundle = new BundleFileReader(content, context.Get(file));
-                return await new BundleLoadCommand(context, bundle).RunAsync(
-                    context.Get(allowEmpty),
-                    context.GetAll(replace),
-                    ct
-                );
+                return await new BundleLoadCommand(context, bundle).RunAsync(context.Get(allowEmpty), ct);
             });
     }
 
@@ -51,7 +47,7 @@ internal sealed class BundleLoadCommand(CommandContext context, BundleFileReader
         }
     }
 
-    private async Task<int> RunAsync(bool allowsEmptyVolumes, IReadOnlyList<string> replaced, CancellationToken ct)
+    private async Task<int> RunAsync(bool allowsEmptyVolumes, CancellationToken ct)
     {
         var index = await bundle.VerifyAsync(ct);
         if (context.IsDryRun)
@@ -81,7 +77,6 @@ internal sealed class BundleLoadCommand(CommandContext context, BundleFileReader
         {
             AllowEmptyVolumes = allowsEmptyVolumes,
             Sources = index.Sources,
-            ReplaceFiles = replaced.Count == 0 ? null : replaced,
         };
         return await DeployCommand.SubmitAsync(context, index.Stack, request, bundle.ReadChunk, ct);
     }

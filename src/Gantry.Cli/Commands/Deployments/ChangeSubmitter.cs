@@ -27,7 +27,7 @@ internal sealed class ChangeSubmitter(CommandContext context)
             return await FollowAsync(await SendAsync(change, ct), isDeploy: false, ct);
         StackChangePlanFormatter.PrintAs(
             context,
-            await context.Api.CallAsync(change.Accept(context.AcceptedDangers).AsDryRun(), ct)
+            await context.Api.CallAsync(context.WithAnswers(change).AsDryRun(), ct)
         );
         return ExitCode.Ok;
     }
@@ -46,10 +46,9 @@ internal sealed class ChangeSubmitter(CommandContext context)
 
     // The response's plan is only printed with -o. Otherwise the server need not simulate the change once more.
     private Task<StackChangeResponse> SendAsync(ApiRequest<StackChangeResponse> change, CancellationToken ct) =>
-        context.Api.CallAsync(
-            (context.IsGiven(context.Common.Output) ? change : change.WithHeader("Prefer", "return=minimal")).Accept(
-                context.AcceptedDangers
-            ),
+        FileConflictPrompt.CallAsync(
+            context,
+            context.IsGiven(context.Common.Output) ? change : change.WithHeader("Prefer", "return=minimal"),
             Fetches ? FetchTimeout : ApiClient.CallTimeout,
             ct
         );

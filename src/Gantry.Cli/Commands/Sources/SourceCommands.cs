@@ -46,6 +46,7 @@ internal static class SourceCommands
         return new Command("sync", "Deploy the newest commit now, even if it was refused or rolled back before")
             .With(stack)
             .With(shared.Common.Accept)
+            .With(shared.Common.FileAnswers)
             .WithChangeOptions(shared)
             .WithAction(shared, (context, ct) =>
                 new ChangeSubmitter(context) { Fetches = true }.RunAsync(SourceApi.Sync.Bind(context.Get(stack)), ct)

@@ -54,6 +54,7 @@ internal static class DeployCommand
         var command = new Command(name, "Deploy a stack from compose files and wait until it is running");
         files
             .AddToDeploy(command)
+            .With(shared.Common.FileAnswers)
             .With(
                 stack,
                 prune,
@@ -137,11 +138,9 @@ internal static class DeployCommand
     {
         if (isPlan || !context.Get(context.Common.Yes))
         {
-            var preview = await context.Api.CallAsync(
-                deploy.Accept(context.AcceptedDangers).AsDryRun(),
-                ChangeSubmitter.FetchTimeout,
-                ct
-            );
+            var preview = isPlan
+                ? await context.Api.CallAsync(context.WithAnswers(deploy).AsDryRun(), ChangeSubmitter.FetchTimeout, ct)
+                : await FileConflictPrompt.CallAsync(context, deploy.AsDryRun(), ChangeSubmitter.FetchTimeout, ct);
             if (isPlan)
             {
                 StackChangePlanFormatter.PrintAs(context, preview);
@@ -208,7 +207,12 @@ internal static class DeployCommand
         return await new ChangeSubmitter(context).DeployAsync(deploy, ct);
 
         Task<StackChangeResponse> PreviewAsync() =>
-            context.Api.CallAsync(StackApi.Deploy.Bind(stack, request).Accept(context.AcceptedDangers).AsDryRun(), ct);
+            FileConflictPrompt.CallAsync(
+                context,
+                StackApi.Deploy.Bind(stack, request).AsDryRun(),
+                ApiClient.CallTimeout,
+                ct
+            );
     }
 
     private static async Task<bool> ConfirmAsync(

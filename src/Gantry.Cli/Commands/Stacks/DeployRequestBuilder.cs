@@ -72,7 +72,6 @@ internal sealed class DeployRequestBuilder(
                 Labels = Labels,
                 AllowEmptyVolumes = AllowsEmptyVolumes,
                 Sources = await ScanSourcesAsync(gathered, ct),
-                ReplaceFiles = context.GetAll(options.ReplaceFiles) is [_, ..] replaced ? replaced : null,
                 InPlace = context.Get(options.InPlace),
             }
         );
@@ -98,18 +97,13 @@ internal sealed class DeployRequestBuilder(
                 )
             : ProjectSourceScanner.DefaultMaxBytes;
         _scanner = new ProjectSourceScanner(folder, Source.AllowsOutside ? null : boundary, maxBytes);
-        var sources = _scanner.Scan(read, ct);
-        var mounts = read.Services.SelectMany(service => service.Container.Mounts);
-        if (mounts.Any(mount => mount is { ProjectPath: not null, ReadOnly: false }))
-            return
-            [
-                .. await Task.WhenAll(
-                    sources.Select(source =>
-                        GitIndexReader.MarkTrackedAsync(source, folder, context.Environment.Time, ct)
-                    )
-                ),
-            ];
-        return sources.Count > 0 ? sources : null;
+        var reader = new LocalSourceReader(
+            context,
+            _scanner,
+            folder,
+            [.. read.FileAnswers ?? [], .. context.FileAnswers]
+        );
+        return await reader.ReadAsync(read, ct) is [_, ..] sources ? sources : null;
     }
 
     /// <inheritdoc cref="ProjectSourceScanner.ReadChunk"/>

@@ -40,6 +40,7 @@ internal static class PlanCommand
         );
         files
             .AddToDeploy(command)
+            .With(shared.Common.FileAnswers)
             .With(
                 stack,
                 prune,
@@ -100,9 +101,6 @@ internal static class PlanCommand
     )
     {
         var (stack, request) = await requestBuilder.GatherAsync(isDryRun: true, ct);
-        return await context.Api.CallAsync(
-            StackApi.Deploy.Bind(stack, request).Accept(context.AcceptedDangers).AsDryRun(),
-            ct
-        );
+        return await context.Api.CallAsync(context.WithAnswers(StackApi.Deploy.Bind(stack, request)).AsDryRun(), ct);
     }
 }

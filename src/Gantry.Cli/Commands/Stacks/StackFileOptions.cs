@@ -55,14 +55,6 @@ internal sealed class StackFileOptions
             HelpName = "SIZE",
         };
 
-    public Option<string[]> ReplaceFiles { get; } =
-        new("--replace-files")
-        {
-            Description =
-                "Start over with the project's files for this relative mount. The volume or folder that has its data is kept; can be repeated",
-            HelpName = "PATH",
-        };
-
     public Option<string?> InPlace { get; } =
         new("--in-place")
         {
@@ -72,11 +64,10 @@ internal sealed class StackFileOptions
         };
 
     /// <summary>The options that make no sense for the files of a git repository.</summary>
-    public Option[] LocalOnly => [AllowOutside, ProjectRoot, MaxMountSize, ReplaceFiles, InPlace];
+    public Option[] LocalOnly => [AllowOutside, ProjectRoot, MaxMountSize, InPlace];
 
     /// <summary>Also adds the options for relative mounts.</summary>
-    public Command AddToDeploy(Command command) =>
-        AddTo(command).With(ProjectRoot, MaxMountSize, ReplaceFiles, InPlace);
+    public Command AddToDeploy(Command command) => AddTo(command).With(ProjectRoot, MaxMountSize, InPlace);
 
     public Command AddTo(Command command) =>
         command.With(Files, EnvFiles, Profiles, ProjectName, ProjectDirectory, AllowOutside);

@@ -45,21 +45,22 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
         }
     }
 
-    /// <summary>Reads the trees that a deploy may replace in these volumes, by digest. It omits those that are lost.</summary>
-    public async Task<Dictionary<string, ProjectTree>> ReadDeliveredAsync(
+    /// <summary>Reads trees of a stack, by digest. It omits those that are lost.</summary>
+    public async Task<Dictionary<string, ProjectTree>> ReadAsync(
         string stack,
-        IEnumerable<ProjectVolumeStatus?> volumes,
+        IEnumerable<string?> digests,
         CancellationToken ct
     )
     {
-        var state = store.Current;
-        var digests = volumes.Where(status => status is not { HasData: true }).Select(status => status?.Tree).ToList();
         Dictionary<string, ProjectTree> trees = [];
-        foreach (var stored in state.GetAll<StoredProjectTree>().Where(tree => tree.Stack == stack))
+        foreach (var digest in digests.OfType<string>().Distinct())
         {
-            var mayBeDelivered = digests.Contains(stored.Digest) || (digests.Contains(null) && state.IsCurrent(stored));
-            if (mayBeDelivered && await blobs.ReadTreeAsync(stored.Digest, ct) is { } tree)
-                trees[stored.Digest] = stored.MarkTracked(tree);
+            if (
+                store.Current.FindTree(stack, digest) is { } stored
+                && stored.Packs.All(pack => blobs.FindSize(pack) is not null)
+                && await blobs.ReadTreeAsync(digest, ct) is { } tree
+            )
+                trees[digest] = stored.MarkTracked(tree);
         }
 
         return trees;
@@ -145,17 +146,12 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
         foreach (var service in plan.Services)
         {
             var changes = await DiffAsync(project, service.Service, ct);
-            var more = changes.Count > MaxNamesShown ? $", and {changes.Count - MaxNamesShown} more" : "";
             services.Add(
                 changes.Count == 0
                     ? service
                     : service with
                     {
-                        Reasons =
-                        [
-                            .. service.Reasons,
-                            $"files: {string.Join(", ", changes.Take(MaxNamesShown))}{more}",
-                        ],
+                        Reasons = [.. service.Reasons, $"files: {ProjectPath.FormatList(changes, MaxNamesShown)}"],
                     }
             );
         }
@@ -221,17 +217,20 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
                 .Stack.Services.Where(spec => spec.Name == service)
                 .SelectMany(spec => spec.Container.Mounts)
             join old in store.Current.FindService(project.Stack.Name, service)?.Container.Mounts ?? []
-                on mount.Source equals old.Source
+                on (mount.Source, mount.Subpath) equals (old.Source, old.Subpath)
             where old.Tree is not null && old.Tree != mount.Tree && project.Trees.ContainsKey(mount.Tree ?? "")
-            let source = mount.ProjectPath![..^(mount.Subpath?.Length + 1 ?? 0)]
-            select (source, old.Tree, project.Trees[mount.Tree!]);
+            select (mount, old.Tree, project.Trees[mount.Tree!]);
         List<string> paths = [];
-        foreach (var (source, digest, tree) in changed.Distinct())
+        foreach (var (mount, digest, tree) in changed)
         {
             if (await blobs.ReadTreeAsync(digest, ct) is { } previous)
-                paths.AddRange(tree.Diff(previous, source));
+                paths.AddRange(
+                    from change in tree.Diff(previous)
+                    where ProjectFile.IsVisible(mount.Subpath, change.Path)
+                    select $"{change.Sign}{ProjectPath.Join(mount.GetProjectRoot(), change.Path)}"
+                );
         }
 
-        return paths;
+        return [.. paths.Distinct()];
     }
 }

@@ -20,7 +20,7 @@ internal sealed class ProjectTreeExpiryLoop(
 
     protected override async Task<TimeSpan?> ReconcileAsync(Snapshot state, CancellationToken ct)
     {
-        if (FindUnused(state).Count > 0)
+        if (FindUnused(state).Count + FindUnusedAnswers(state).Count > 0)
             leases.Collect(await Store.UpdateAsync(RemoveUnused, ct));
         return null;
     }
@@ -28,6 +28,9 @@ internal sealed class ProjectTreeExpiryLoop(
     /// <returns>The blobs of the removed trees.</returns>
     private static List<string> RemoveUnused(Transaction tx)
     {
+        foreach (var answers in FindUnusedAnswers(tx.State).TakeWhile(_ => !tx.IsFull))
+            tx.Remove(answers);
+
         List<string> blobs = [];
         foreach (var tree in FindUnused(tx.State).TakeWhile(_ => !tx.IsFull))
         {
@@ -44,7 +47,11 @@ internal sealed class ProjectTreeExpiryLoop(
                 .GetAll<StoredProjectTree>()
                 .GroupBy(tree => tree.Stack)
                 .Where(trees => !HasLeftVolumes(state, trees.Key))
-                .SelectMany(trees => trees.ExceptBy(GetMountedTrees(state, trees.Key), tree => tree.Digest)),
+                .SelectMany(trees =>
+                    trees.ExceptBy(state.GetStoredMounts(trees.Key).SelectMany(mount => mount.GetTrees()), tree =>
+                        tree.Digest
+                    )
+                ),
         ];
 
     // The next deploy of a removed stack must know which files its volumes have.
@@ -54,17 +61,10 @@ internal sealed class ProjectTreeExpiryLoop(
             .Nodes.SelectMany(node => node.GetVolumeNames())
             .Any(name => ProjectVolumeName.Parse(name)?.Stack == stack);
 
-    private static IEnumerable<string?> GetMountedTrees(Snapshot state, string stack) =>
-        state
-            .GetRevisions(stack)
-            .SelectMany(revision => revision.Services)
-            .Select(service => service.Container)
-            .Concat(
-                state
-                    .GetServices(stack)
-                    .SelectMany(service => state.GetRevisions(service.Id))
-                    .Select(revision => revision.Container)
-            )
-            .SelectMany(container => container.Mounts)
-            .Select(mount => mount.Tree);
+    private static List<StoredFileAnswers> FindUnusedAnswers(Snapshot state) =>
+        [
+            .. state
+                .GetAll<StoredFileAnswers>()
+                .Where(answers => state.FindStack(answers.Stack) is null && !HasLeftVolumes(state, answers.Stack)),
+        ];
 }

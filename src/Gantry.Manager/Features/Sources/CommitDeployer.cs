@@ -158,6 +158,8 @@ internal sealed class CommitDeployer(
                 found with
                 {
                     Tree = found.Tree?.MarkTracked(_ => true),
+                    Git = GitIgnoreReader.Read(root, Path.GetFullPath(found.Path, folder), found.Tree),
+                    HasNoOwners = true,
                     Problem = found.Problem?.Replace(root, ShownRoot, StringComparison.Ordinal),
                 }
             );

@@ -36,7 +36,8 @@ internal sealed class SourceRoutes(StateStore store, SourceOperations sources, S
                     request.Context,
                     request.Aborted
                 ),
-            ApiRouteTable.CreationHeaders
+            ApiRouteTable.CreationHeaders,
+            ApiRouteTable.FilesQuery
         );
         routes.MapChange(
             SourceApi.Sync,
@@ -48,7 +49,8 @@ internal sealed class SourceRoutes(StateStore store, SourceOperations sources, S
                     request.Context,
                     request.Aborted
                 ),
-            ApiRouteTable.CreationHeaders
+            ApiRouteTable.CreationHeaders,
+            ApiRouteTable.FilesQuery
         );
         Map(
             SourceApi.Poll,

@@ -15,6 +15,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
 using Gantry.Model.Events;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
@@ -79,12 +80,9 @@ internal sealed class DeployStackOperation(
         if (outcome is ComposeReadOutcome.Invalid invalid)
             return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(invalid.Problems), call.IsDryRun);
         var read = (ComposeReadOutcome.ParsedCompose)outcome;
-        var project = await ResolveMountsAsync(addresses.Normalize(read.Stack) with { Name = name }, request, ct);
-        if (project.Problems.Count > 0)
-            return CreateRejectionReport(
-                StackChangeOutcome.Rejected.FromProblems([.. project.Problems]),
-                call.IsDryRun
-            );
+        var project = await ResolveMountsAsync(addresses.Normalize(read.Stack) with { Name = name }, request, call, ct);
+        if (project.FindRefusal() is { } refusal)
+            return CreateRejectionReport(refusal, call.IsDryRun);
         read = read with { Stack = project.Stack };
         await volumes.RefreshHomelessAsync(read.Stack, ct);
         if (CheckAccess(call.Caller, read.Stack) is { } forbidden)
@@ -107,7 +105,8 @@ internal sealed class DeployStackOperation(
         {
             Images = found,
             Warnings = [new("image_lookup", found.Warnings), .. read.Warnings, .. project.Warnings],
-            Notes = read.Notices,
+            Notes = [.. project.Notes, .. read.Notices],
+            FileAnswers = project.Declared,
             Dangers = project.Dangers,
             Secrets = await WithoutReplacedSecretsAsync(retained, values, ct),
             Trees = call.IsDryRun ? [] : await files.StoreAsync(project, ct),
@@ -146,12 +145,27 @@ internal sealed class DeployStackOperation(
     private async Task<ResolvedProjectMounts> ResolveMountsAsync(
         StackSpec stack,
         DeployRequest request,
+        RequestContext call,
         CancellationToken ct
     )
     {
         var existing = await volumes.InspectProjectVolumesAsync(stack.Name, ct);
-        var delivered = await files.ReadDeliveredAsync(stack.Name, existing.Values, ct);
-        return new ProjectMountResolver(executor.State, stack, request, existing, delivered).Resolve();
+        var state = executor.State;
+        var deployed = MountResolution.ListDeployed(state, stack.Name).Select(use => use.Mount.Tree);
+        var trees = await files.ReadAsync(
+            stack.Name,
+            existing.Values.Select(status => status?.Tree).Concat(deployed),
+            ct
+        );
+        var replaced = (request.ReplaceFiles ?? []).Select(path => new FileAnswer(
+            FileAnswer.Replace,
+            ProjectPath.Normalize(path)
+        ));
+        var rules = new FileRules(state, stack, [.. call.FileAnswers, .. replaced]);
+        return await new ProjectMountResolver(
+            new(state, stack, request, rules, existing, trees),
+            volumes.CompareFilesAsync
+        ).ResolveAsync(ct);
     }
 
     // A dry run shows the choice of a volume's copy with its plan, so that a client can ask the user.
@@ -317,6 +331,7 @@ internal sealed class DeployStackOperation(
     private void StoreDependencies(ChangeContext context, StackSpec spec, PreparedStackDeployment request)
     {
         logins.Store(context, spec.Name, request.Logins);
+        FileRules.Store(context, spec.Name, request.FileAnswers);
         foreach (var tree in request.Trees)
         {
             var stored = context.Tx.State.FindTree(tree.Stack, tree.Digest);

@@ -41,6 +41,9 @@ internal sealed record PreparedStackDeployment(
     /// <summary>Reported like warnings, but never a reason to refuse.</summary>
     public IReadOnlyList<WarningGroup> Notes { get; init; } = [];
 
+    /// <summary>The paths that the request declares configuration or data.</summary>
+    public IReadOnlyList<FileAnswer> FileAnswers { get; init; } = [];
+
     /// <summary>The dangers of its relative mounts.</summary>
     public IReadOnlyList<SuspectedDanger> Dangers { get; init; } = [];
 

@@ -57,7 +57,8 @@ internal sealed class StackRoutes(
                     request.Context,
                     request.Aborted
                 ),
-            ApiRouteTable.CreationHeaders
+            ApiRouteTable.CreationHeaders,
+            ApiRouteTable.FilesQuery
         );
         routes.MapChange(
             StackApi.Remove,

@@ -5,6 +5,7 @@ using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Schedule.Filters;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
+using Gantry.Manager.Transport;
 using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Nodes;
@@ -155,15 +156,42 @@ internal sealed class VolumeCopyInspector(StateStore store, NodeClient nodeClien
 
         ProjectVolumeStatus? GetStatus(string name)
         {
-            var nodes = state.FindVolume(name) is { Homes: [_, ..] homes }
-                ? homes.Select(home => state.GetNodeName(home.Node))
-                : state.FindCopies(name).Select(copy => copy.Node.Name);
-            var copies = nodes
+            var copies = GetCurrentNodes(state, name)
+                .Select(node => state.GetNodeName(node))
                 .Select(node => found.Find(copy => (copy.Name, copy.Node) == (name, node))?.Project)
                 .ToList();
             return copies.Find(copy => copy is { HasData: true })
                 ?? (copies.Contains(null) ? null : copies.FirstOrDefault());
         }
+    }
+
+    /// <summary>Asks the ready nodes that have a current copy of a volume what a delivery would do.</summary>
+    /// <exception cref="ApiProblemException">One of them has failed.</exception>
+    public async Task<FileComparison> CompareFilesAsync(NodeCommand.CompareFiles command, CancellationToken ct)
+    {
+        var nodes = nodeClient.ReadyNodes.IntersectBy(GetCurrentNodes(store.Current, command.Volume), node => node.Id);
+        var (answers, failures) = await nodeClient.CallAsync(nodes, command, ct);
+        if (failures is [var (_, failure), ..])
+            throw ApiProblemFactory.CreateRefused(
+                $"Cannot compare the project's files with volume {command.Volume}. {failure.Message}"
+            );
+        var all = answers.ConvertAll(answer => answer.Item2);
+        return new(
+            [.. all.SelectMany(one => one.Changed)],
+            [.. all.SelectMany(one => one.Replaced).Distinct()],
+            [.. all.SelectMany(one => one.Conflicts)]
+        );
+    }
+
+    // The volume of a removed stack has no record.
+    private static IEnumerable<NodeId> GetCurrentNodes(Snapshot state, string volume)
+    {
+        if (state.FindVolume(volume) is { Homes: [_, ..] homes })
+            return homes.Select(home => home.Node);
+        var copies = state.FindCopies(volume);
+        return copies
+            .Where(copy => copy.IsUsable || !copies.Exists(other => other.IsUsable))
+            .Select(copy => copy.Node.Id);
     }
 
     private Task<bool> WaitAsync(Func<Snapshot, bool> condition, CancellationToken ct) =>

@@ -7,20 +7,21 @@ namespace Gantry.Manager.Orchestration.Volumes;
 internal static class ProjectVolumeRules
 {
     /// <summary>
-    /// Gives each such volume the files of the service that was deployed or rolled back last. With those of their own
-    /// revisions, two tasks would stop each other for ever.
+    /// Gives each such volume its current files. With those of their own revisions, two
+    /// tasks would stop each other for ever.
     /// </summary>
-    public static ContainerSpec WithNewestTrees(Snapshot state, string stack, ContainerSpec container) =>
+    public static ContainerSpec WithCurrentFiles(Snapshot state, string stack, ContainerSpec container) =>
         container.Mounts.Any(mount => mount.IsProjectVolume())
             ? container with
             {
                 Mounts =
                 [
                     .. container.Mounts.Select(mount =>
-                        mount.IsProjectVolume()
+                        mount.IsProjectVolume() && FindCurrent(state, stack, mount.Source) is { } current
                             ? mount with
                             {
-                                Tree = FindNewestTree(state, stack, mount.Source),
+                                Tree = current.Tree,
+                                Delivery = current.Delivery,
                             }
                             : mount
                     ),
@@ -62,15 +63,33 @@ internal static class ProjectVolumeRules
         };
     }
 
-    // The job that has failed a release keeps its new spec.
-    private static string? FindNewestTree(Snapshot state, string stack, string? volume) =>
-        (
-            from service in state.GetServices(stack)
-            where service is { IsRemoved: false, OneOffOf: null }
-            orderby service.FileSpec.Mode.IsJob
-                && state.FindStack(stack)?.Release?.Failure is not null, service.UpdatedAt descending
-            from mount in service.FileSpec.Container.Mounts
-            where mount.Source == volume
-            select mount.Tree
-        ).FirstOrDefault();
+    /// <summary>
+    /// Returns the mount with the newest delivery that no service was rolled back from. The others have an older one if
+    /// their part of the volume has not changed since.
+    /// </summary>
+    public static Mount? FindCurrent(Snapshot state, string stack, string? volume)
+    {
+        var services = state
+            .GetServices(stack)
+            .Where(service => service is { IsRemoved: false, OneOffOf: null })
+            .Select(service => service.FileSpec)
+            .ToList();
+        var applied = state.FindStackRevision(stack, state.FindStack(stack)?.AppliedRevision ?? 0)?.Services ?? [];
+        var left = (
+            from service in services
+            join deployed in applied on service.Name equals deployed.Name
+            where GetMounts(service).Max(GetNumber) < GetMounts(deployed).Max(GetNumber)
+            select GetMounts(deployed).Max(GetNumber)
+        ).Min();
+        return services
+            .OrderBy(service => service.Mode.IsJob)
+            .SelectMany(GetMounts)
+            .Where(mount => !(GetNumber(mount) >= left))
+            .MaxBy(GetNumber);
+
+        IEnumerable<Mount> GetMounts(ServiceSpec service) =>
+            service.Container.Mounts.Where(mount => mount.IsProjectVolume() && mount.Source == volume);
+
+        static int? GetNumber(Mount mount) => mount.Delivery?.Number ?? 0;
+    }
 }

@@ -230,6 +230,7 @@ internal static class ObjectTypeRegistry
         DescribeNamed<GitSource>(39, "git source", ApiJsonContext.Default, source => source.Stack),
         DescribeNamed<ImageCheck>(40, "image check", ApiJsonContext.Default, check => check.Service),
         DescribeNamed<DnsProvider>(41, "DNS provider", ApiJsonContext.Default, provider => provider.Domain),
+        DescribeNamed<StoredFileAnswers>(42, "file answers", ApiJsonContext.Default, answers => answers.Stack),
     ];
 
     private static readonly ObjectTypeDescriptor?[] ByKind =

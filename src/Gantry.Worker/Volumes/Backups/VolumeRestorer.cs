@@ -127,7 +127,7 @@ internal sealed class VolumeRestorer(
         if (VolumeFolder.Find(volume) is { HasPlainData: true } plain)
         {
             var note = await _preserver.ReplaceAsync(volume, spec.Stack, folder, ct);
-            new ProjectVolume(plain).ForgetDelivery();
+            new ProjectVolume(plain).MarkRestored();
             return note;
         }
 

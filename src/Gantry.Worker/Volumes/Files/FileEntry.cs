@@ -1,5 +1,6 @@
 using System.Text;
 using Gantry.Host.Files;
+using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Worker.Volumes.Files;
 
@@ -37,6 +38,24 @@ internal sealed record FileEntry(string Path, FileEntryType Type)
 
     /// <summary>Returns the UTF-8 bytes of a text, one in each character.</summary>
     public static string ToRawName(string name) => Encoding.Latin1.GetString(Encoding.UTF8.GetBytes(name));
+
+    /// <summary>The reverse of <see cref="ToRawName"/>.</summary>
+    public static string FromRawName(string name) => Encoding.UTF8.GetString(Encoding.Latin1.GetBytes(name));
+
+    /// <param name="path">Where the file is to be written, as text.</param>
+    public static FileEntry FromProjectFile(ProjectFile file, string path) =>
+        new(
+            ToRawName(path),
+            file.IsFolder ? FileEntryType.Directory
+                : file.LinkTarget is null ? FileEntryType.File
+                : FileEntryType.SymbolicLink
+        )
+        {
+            Mode = file.Mode,
+            User = file.User,
+            Group = file.Group,
+            LinkTarget = ToRawName(file.LinkTarget ?? ""),
+        };
 
     /// <exception cref="EndOfStreamException">The stream ends within the entry.</exception>
     public static FileEntry Read(BinaryReader reader) =>

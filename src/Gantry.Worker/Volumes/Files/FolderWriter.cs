@@ -47,14 +47,9 @@ internal sealed class FolderWriter(FolderHandle root)
         var bytes = LibC.ToBytes(name);
 
         // Set the owner first, because changing it clears setuid bits and capabilities.
-        LibC.Check(
-            LibC.SetOwner(folder.Handle, bytes, entry.User, entry.Group, LibC.AtNoFollow),
-            "set the owner of",
-            entry.Path
-        );
+        SetOwner(folder, name, entry);
         folder.WriteAttributes(name, entry.Attributes);
-        if (entry.Type != FileEntryType.SymbolicLink)
-            LibC.Check(LibC.SetMode(folder.Handle, bytes, entry.Mode, LibC.AtNoFollow), "set the mode of", entry.Path);
+        SetMode(folder, name, entry);
         var (seconds, nanoseconds) = entry.ModifiedAt;
         LibC.Check(
             LibC.SetTimes(folder.Handle, bytes, [seconds, nanoseconds, seconds, nanoseconds], LibC.AtNoFollow),
@@ -72,8 +67,49 @@ internal sealed class FolderWriter(FolderHandle root)
             Remove(folder, name, depth: 0);
     }
 
+    /// <summary>Sets only owner and mode.</summary>
+    public void SetAccess(FileEntry entry)
+    {
+        var (parent, name) = OpenParent(entry.Path);
+        using var folder = parent ?? throw CreateMissingParentException(entry.Path);
+        SetOwner(folder, name, entry);
+        SetMode(folder, name, entry);
+    }
+
+    /// <summary>Renames an entry in one step. It takes the place of a file or a link.</summary>
+    /// <param name="target">On the same file system.</param>
+    public void Move(string path, FolderWriter target, string targetPath)
+    {
+        var (parent, name) = OpenParent(path);
+        using var from = parent ?? throw CreateMissingParentException(path);
+        var (targetParent, targetName) = target.OpenParent(targetPath);
+        using var to = targetParent ?? throw CreateMissingParentException(targetPath);
+        LibC.Check(
+            LibC.RenameAt(from.Handle, LibC.ToBytes(name), to.Handle, LibC.ToBytes(targetName), flags: 0),
+            "move",
+            targetPath
+        );
+    }
+
     /// <summary>Removes everything in the root.</summary>
     public void Clear() => root.List().ForEach(Remove);
+
+    private static void SetOwner(FolderHandle folder, string name, FileEntry entry) =>
+        LibC.Check(
+            LibC.SetOwner(folder.Handle, LibC.ToBytes(name), entry.User, entry.Group, LibC.AtNoFollow),
+            "set the owner of",
+            entry.Path
+        );
+
+    private static void SetMode(FolderHandle folder, string name, FileEntry entry)
+    {
+        if (entry.Type != FileEntryType.SymbolicLink)
+            LibC.Check(
+                LibC.SetMode(folder.Handle, LibC.ToBytes(name), entry.Mode, LibC.AtNoFollow),
+                "set the mode of",
+                entry.Path
+            );
+    }
 
     private static void Remove(FolderHandle folder, string name, int depth)
     {
@@ -115,7 +151,7 @@ internal sealed class FolderWriter(FolderHandle root)
     /// <returns>
     /// The folder, which the caller disposes, or null if it does not exist; and the name of the entry in it.
     /// </returns>
-    private (FolderHandle? Folder, string Name) OpenParent(string path)
+    public (FolderHandle? Folder, string Name) OpenParent(string path)
     {
         if (path.Length == 0)
             return (root.OpenFolder(FolderHandle.Self), FolderHandle.Self);

@@ -29,8 +29,6 @@ internal static partial class LibC
     public const int AtRemoveDirectory = 0x200;
     public const int AtEmptyPath = 0x1000;
 
-    public const int RenameExchange = 0x2;
-
     public const int SeekData = 3;
     public const int SeekHole = 4;
 

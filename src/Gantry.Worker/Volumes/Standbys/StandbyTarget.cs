@@ -167,7 +167,11 @@ internal sealed class StandbyTarget(NodeVolumeProvisioner volumes, TimeProvider 
         var inode = copy.State.InstalledInode ?? FindInode(copy.Folder);
         copy.State = copy.State with { InstalledInode = inode };
         if (FindInode(copy.Folder) == inode)
+        {
+            new ProjectVolume(copy.Folder).MarkRestored();
             return await installer.InstallAsync(spec, copy.Folder, ct);
+        }
+
         if (
             await volumes.FindAsync(spec.Name, ct) is not { } volume
             || FindInode(VolumeFolder.GetPlain(volume)) != inode

@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Model.Nodes;
 using Gantry.Tests.Worker.Docker.Simulated;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;
@@ -33,12 +34,17 @@ internal sealed record TestContainer(TestNode Node, ContainerDetails Details)
     public string Resolve(string path)
     {
         var host = Details.HostConfig;
-        var (source, target) = (host.Mounts ?? [])
-            .Select(mount => (Source: mount.Source!, Target: mount.Target!))
-            .Concat((host.Binds ?? []).Select(text => (Source: text.Split(':')[0], Target: text.Split(':')[1])))
+        var (source, target, subpath) = (host.Mounts ?? [])
+            .Select(mount => (Source: mount.Source!, Target: mount.Target!, mount.VolumeOptions?.Subpath))
+            .Concat(
+                (host.Binds ?? []).Select(text =>
+                    (Source: text.Split(':')[0], Target: text.Split(':')[1], Subpath: (string?)null)
+                )
+            )
             .Where(mount => $"{path}/".StartsWith($"{mount.Target}/", StringComparison.Ordinal))
             .MaxBy(mount => mount.Target.Length);
-        return (source.StartsWith('/') ? source : Node.GetVolumePath(source, "").TrimEnd('/')) + path[target.Length..];
+        return (source.StartsWith('/') ? source : Node.GetVolumePath(source, subpath ?? "").TrimEnd('/'))
+            + path[target.Length..];
     }
 
     public string ReadFile(string path) => File.ReadAllText(Resolve(path));

@@ -11,9 +11,12 @@ internal sealed record FollowedShop(TestCluster Cluster, GitServer Git) : IAsync
     /// <summary>The command that makes the stack <c>shop</c> follow the repository.</summary>
     public string Follow => $"deploy shop --yes --git {Git.GetUrl()}";
 
-    public static async Task<FollowedShop> StartAsync(int managers = 1)
+    public static async Task<FollowedShop> StartAsync(int managers = 1, int workers = 0)
     {
-        var shop = new FollowedShop(await TestCluster.StartAsync(managers, managers), await GitServer.StartAsync());
+        var shop = new FollowedShop(
+            await TestCluster.StartAsync(managers + workers, managers),
+            await GitServer.StartAsync()
+        );
         shop.Cluster.AddImage("app", VersionedApp.SelectBehaviour);
         await shop.PushAsync("v1");
         return shop;

@@ -57,7 +57,7 @@ public sealed class SecondCheckoutTests
     {
         await using var shop = await StartAsync();
         var original = shop.Cluster.RunningContainers().Single().Resolve("/uploads/2026/cat.jpg");
-        await shop.Git.RunAsync($"git clean -qfdx; echo other > uploads/{file}");
+        await shop.Git.RunAsync($"git clean -qfdx; git mv uploads/index uploads/.gitkeep; echo other > uploads/{file}");
 
         Assert.Contains(
             "--replace-files ./uploads",
@@ -66,7 +66,7 @@ public sealed class SecondCheckoutTests
         );
         await DeployAsync(shop, "--replace-files ./uploads");
 
-        Assert.Equal($"{file} index", ListUploads(shop));
+        Assert.Equal($".gitkeep {file}", ListUploads(shop));
         Assert.True(File.Exists(original));
     }
 
@@ -76,8 +76,8 @@ public sealed class SecondCheckoutTests
         await using var shop = await StartAsync();
         await shop.Git.RunAsync("git clean -qfdx; sed -i 's|:/uploads|&:ro|' compose.yaml");
 
-        var refusal = await DeployAsync(shop, exitCode: ExitCode.Error);
-        Assert.Contains("--replace-files ./uploads", refusal, StringComparison.Ordinal);
+        var warning = await DeployAsync(shop);
+        Assert.Contains("--replace-files ./uploads", warning, StringComparison.Ordinal);
         Assert.Equal("2026/cat.jpg dog.jpg index", ListUploads(shop));
 
         await DeployAsync(shop, "--replace-files ./uploads");

@@ -83,6 +83,7 @@ internal static class DrillSpecBuilder
                 {
                     Type = MountType.Project,
                     Source = mount.ProjectPath,
+                    Delivery = null,
                     ReadOnly = true,
                 };
             else if (mount.Type == MountType.Volume)

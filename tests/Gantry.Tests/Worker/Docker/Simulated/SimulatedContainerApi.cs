@@ -5,7 +5,8 @@ using Gantry.Worker.Docker.Wire;
 
 namespace Gantry.Tests.Worker.Docker.Simulated;
 
-internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngineContainerApi
+internal sealed class SimulatedContainerApi(SimulatedEngineState state, Func<EngineApiVersion> getVersion)
+    : IEngineContainerApi
 {
     /// <summary>
     /// The engine's warning on kernels since 5.0, which have no Block I/O weight. The simulated engine acts as if it
@@ -22,10 +23,10 @@ internal sealed class SimulatedContainerApi(SimulatedEngineState state) : IEngin
     )
     {
         var call = new EngineCallDescription("create container", name);
-        body = UnsupportedFieldValidator.RemoveUnsupported(body, SimulatedEngine.Version);
+        body = UnsupportedFieldValidator.RemoveUnsupported(body, getVersion());
         UnsupportedFieldValidator.EnsureSupported(
             call,
-            SimulatedEngine.Version,
+            getVersion(),
             UnsupportedFieldValidator.GetVersionedFields(body)
         );
         await state.Gate.EnterAsync(call, ct);

@@ -12,8 +12,6 @@ namespace Gantry.Tests.Worker.Docker.Simulated;
 /// </summary>
 internal sealed class SimulatedEngine : IEngine
 {
-    public static readonly EngineApiVersion Version = EngineApiVersion.Oldest;
-
     private readonly SimulatedEngineState _state;
     private readonly SimulatedEventStream _events;
 
@@ -37,7 +35,7 @@ internal sealed class SimulatedEngine : IEngine
             CgroupVersion = "2",
             Runtimes = new Dictionary<string, EmptyObject> { ["runc"] = new() },
         };
-        Containers = new SimulatedContainerApi(_state);
+        Containers = new SimulatedContainerApi(_state, () => Version);
         Execs = new SimulatedExecApi(_state);
         Images = new SimulatedImageApi(_state);
         Networks = new SimulatedNetworkApi(_state);
@@ -189,6 +187,9 @@ internal sealed class SimulatedEngine : IEngine
         lock (_state.Lock)
             _state.Containers.Single(container => container.Id == id).Become(isHealthy ? "healthy" : "unhealthy");
     }
+
+    /// <summary>A node reads it when it starts.</summary>
+    public EngineApiVersion Version { get; set; } = EngineApiVersion.Oldest;
 
     public async Task<EngineApiVersion> PingAsync(CancellationToken ct)
     {

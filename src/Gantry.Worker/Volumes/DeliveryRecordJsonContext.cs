@@ -1,0 +1,10 @@
+using System.Text.Json.Serialization;
+
+namespace Gantry.Worker.Volumes;
+
+[JsonSourceGenerationOptions(
+    GenerationMode = JsonSourceGenerationMode.Metadata,
+    DefaultIgnoreCondition = JsonIgnoreCondition.WhenWritingDefault
+)]
+[JsonSerializable(typeof(DeliveryRecord))]
+internal sealed partial class DeliveryRecordJsonContext : JsonSerializerContext;
