@@ -38,6 +38,7 @@ Benchmark[] all =
     DatabaseUpdateSpeed.Benchmark,
     MassFailureLoss.Benchmark,
     ProjectFileSpeed.Benchmark,
+    FileMergeSpeed.Benchmark,
     OutageTable.Benchmark,
     GitSourceCost.Push,
     GitSourceCost.AtRest,

@@ -50,6 +50,11 @@ public sealed class SimulationTests
             );
     }
 
+    [Theory]
+    [MemberData(nameof(GetSeeds), "1 2")]
+    public Task The_project_steps_of_a_seed_break_no_rule(int seed) =>
+        SimulatedProjectSequence.RunAsync(seed, steps: 20);
+
     /// <summary>Leaves out ever smaller parts, as long as the same property fails (source: Zeller, delta debugging).</summary>
     private static async Task<List<T>> ShrinkAsync<T>(List<T> steps, string violation, Func<List<T>, Task<string?>> run)
     {
