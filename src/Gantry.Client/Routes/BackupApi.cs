@@ -6,6 +6,9 @@ namespace Gantry.Client.Routes;
 /// <summary>The routes for backups of the cluster and of volumes.</summary>
 public static class BackupApi
 {
+    /// <summary>On a response of <see cref="ReadFile"/>: the ID of the backup, if the current data is of another lineage.</summary>
+    public const string OtherLineageHeader = "Gantry-Other-Lineage";
+
     public static ApiRoute<ListResponse<BackupFileItem>> List => new(HttpMethod.Get, "/v1/backups");
     public static ApiRoute<Stream> Download => new(HttpMethod.Get, "/v1/backups/archive");
     public static ApiRoute<RecoveryKeyItem> ExportRecoveryKey => new(HttpMethod.Post, "/v1/backups/recovery-key");

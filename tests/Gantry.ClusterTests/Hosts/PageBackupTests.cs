@@ -4,7 +4,7 @@ using Microsoft.Playwright;
 
 namespace Gantry.ClusterTests.Hosts;
 
-/// <summary>Restores and failovers in a real browser.</summary>
+/// <summary>Pins, restores, failovers and dangers in a real browser.</summary>
 [Trait(Area.Name, Area.Clients)]
 public sealed class PageBackupTests
 {
@@ -43,6 +43,8 @@ public sealed class PageBackupTests
         await browser.VisitAsync(server, Ct);
         await browser.CreateUserAsync();
         await browser.OpenAsync("backups");
+        await ClickAsync($"Unpin {id.Trim()}");
+        await ClickAsync($"Pin {id.Trim()}");
         await ClickAsync($"Restore {id.Trim()}");
         Assert.Empty(await browser.InspectAsync("restore"));
         await ClickAsync("Review");
@@ -58,6 +60,13 @@ public sealed class PageBackupTests
         Assert.Empty(await browser.InspectAsync("failover"));
         await ClickAsync("Fail over");
         await WaitForAsync("gantry exec shop_db test -s /data/order");
+
+        await server.RunScriptAsync("gantry exec shop_db touch /data/PG_VERSION", Ct);
+        await browser.OpenAsync("stacks/shop");
+        await ClickAsync("One replica of db more");
+        await browser.Page.GetByLabel("Type shop_data to confirm").FillAsync("shop_data");
+        await ClickAsync("Accept the danger");
+        await WaitForAsync("gantry events | grep danger_accepted");
 
         Task ClickAsync(string button) =>
             browser.Page.GetByRole(AriaRole.Button, new() { Name = button, Exact = true }).ClickAsync();

@@ -113,6 +113,8 @@ internal static class BackupRestoreCommands
                     BackupApi.ReadFile.Bind(context.Get(name)).WithQuery("path", context.Get(path)),
                     ct
                 );
+                if (answer.FindHeader(BackupApi.OtherLineageHeader) is { } backup)
+                    context.Printer.WriteWarning($"Backup {backup} is of another lineage than the current data.");
                 try
                 {
                     await answer.Body.CopyToAsync(context.Environment.OutBytes, ct);

@@ -25,7 +25,7 @@ internal static class VolumeHomeCommands
         );
         return command
             .With(volume, node, from, shared.Common.Yes, shared.Common.DryRun)
-            .WithAction(shared, (context, ct) =>
+            .WithAction(shared, async (context, ct) =>
             {
                 var name = context.Get(volume);
                 var request = new VolumeUseRequest(
@@ -33,7 +33,14 @@ internal static class VolumeHomeCommands
                         ?? throw CliException.CreateUsageError("Specify the node whose copy to use with --node."),
                     context.Get(from)
                 );
-                return ChangeAsync(
+                var copies = (await context.Api.CallAsync(VolumeApi.List, ct))
+                    .Items.Where(item => item.Name == name)
+                    .SelectMany(item => item.KeptCopies ?? []);
+                if (copies.Any(copy => copy.Node == request.Node && copy.IsOtherLineage))
+                    context.Printer.WriteWarning(
+                        $"The copy on {request.Node} is of another lineage than the current data."
+                    );
+                return await ChangeAsync(
                     context,
                     VolumeApi.Use.Bind(name, request),
                     $"Use the copy of volume {name} on {request.Node}? Services will not see changes that only other copies have.",

@@ -25,7 +25,7 @@ internal sealed record DeclaredStack(
         if (revision is null || stack.AppliedRevision == stack.Revision)
             return new(state, name, [.. existing], revision?.Volumes ?? []);
 
-        var deployed = revision.Services.Select(spec => Derive(state, name, spec));
+        var deployed = revision.Services.Select(spec => MountCoverage.ToService(state, name, spec));
         return new(
             state,
             name,
@@ -85,10 +85,4 @@ internal sealed record DeclaredStack(
     /// <summary>Whether a task that mounts this volume would get a new, empty one.</summary>
     public bool WouldCreate(string volume) =>
         GetVolumeSpec(volume) is { IsLocal: true, External: false } && FindExisting(volume).Count == 0;
-
-    private static Service Derive(Snapshot state, string stack, ServiceSpec spec) =>
-        new(default, stack, spec, ServiceOverrides.None, Revision: 0, default, default)
-        {
-            ImageVolumePaths = state.FindService(stack, spec.Name)?.ImageVolumePaths ?? [],
-        };
 }

@@ -45,7 +45,7 @@ internal static class MountCoverage
     public static IEnumerable<string> FindWarnings(Snapshot state, StackSpec stack)
     {
         var hasDefault = state.FindByName<BackupSettings>(BackupSettings.Name)?.VolumeSchedule is not null;
-        var services = stack.Services.Select(spec => ToService(state, stack, spec)).ToList();
+        var services = stack.Services.Select(spec => ToService(state, stack.Name, spec)).ToList();
         var folders = services
             .Where(s => HasSchedule(s) || s.FileSpec.Standby is not null || (hasDefault && s.FileSpec.Backup is null))
             .Select(DescribeHostFolders)
@@ -58,7 +58,7 @@ internal static class MountCoverage
         from spec in stack.Services
         where spec.Standby is not null
         let remote = stack.Volumes.Where(volume => !volume.IsLocal).Select(volume => volume.Name)
-        where !ToService(state, stack, spec).GetVolumes(spec.Container).Except(remote).Any()
+        where !ToService(state, stack.Name, spec).GetVolumes(spec.Container).Except(remote).Any()
         select $"Service '{spec.Name}' has x-gantry.standby, but no local volume to copy. Host folders are not copied. List a volume for its data in `volumes`, also if its image declares one.";
 
     // A dump is taken to stand for the only volume of its service.
@@ -71,9 +71,10 @@ internal static class MountCoverage
 
     private static bool HasSchedule(Service service) => service.FileSpec.Backup is { Schedule: not BackupSettings.Off };
 
-    private static Service ToService(Snapshot state, StackSpec stack, ServiceSpec spec) =>
-        new(default, stack.Name, spec, ServiceOverrides.None, Revision: 0, default, default)
+    /// <summary>Returns the service that a spec would become, as far as its mounts go.</summary>
+    public static Service ToService(Snapshot state, string stack, ServiceSpec spec) =>
+        new(default, stack, spec, ServiceOverrides.None, Revision: 0, default, default)
         {
-            ImageVolumePaths = state.FindService(stack.Name, spec.Name)?.ImageVolumePaths ?? [],
+            ImageVolumePaths = state.FindService(stack, spec.Name)?.ImageVolumePaths ?? [],
         };
 }

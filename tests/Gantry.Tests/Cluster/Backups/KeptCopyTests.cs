@@ -62,6 +62,11 @@ public sealed class KeptCopyTests
 
         Assert.Equal(["newest", "newest"], Shop.Read(shop.Cluster["one"]));
         Assert.Contains("B, other lineage)", await shop.RunAsync("volume ls --no-trunc"), StringComparison.Ordinal);
+        Assert.Contains(
+            "another lineage",
+            (await shop.Cluster.RunAsync("volume use shop_data --node one --dry-run")).Error,
+            StringComparison.Ordinal
+        );
     }
 
     [Fact]

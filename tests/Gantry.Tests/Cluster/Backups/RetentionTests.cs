@@ -21,6 +21,11 @@ public sealed class RetentionTests
 
         var newest = await shop.Cluster.RunAsync("backup restore shop_data --dry-run");
         var chosen = await shop.Cluster.RunAsync($"backup restore {good} --yes");
+        Assert.Contains(
+            "another lineage",
+            (await shop.Cluster.RunAsync("backup cat shop_data order")).Error,
+            StringComparison.Ordinal
+        );
         var restored = await shop.BackUpAsync();
 
         Assert.Equal([$"{good} other lineage", $"{blank} other lineage", restored], await ListAsync(shop));

@@ -2,6 +2,7 @@ using Gantry.Backup;
 using Gantry.Client.Routes;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Backups.Repositories;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -115,6 +116,8 @@ internal sealed class VolumeBackupRoutes(
             tx => tx.AddEvent(http.Caller.Actor.CreateEvent(time.GetUtcNow(), BackupEventType.Downloaded, message)),
             ct
         );
+        if (store.Current.IsOtherLineage(backup, snapshot))
+            http.Response.Headers[BackupApi.OtherLineageHeader] = backup.Id;
         http.Response.ContentType = "application/octet-stream";
         try
         {
