@@ -9,6 +9,8 @@ public static class SourceApi
     public static ApiRoute<SourceItem> Get => new(HttpMethod.Get, "/v1/stacks/{name}/source");
     public static ApiRoute<PutSourceRequest, StackChangeResponse> Put =>
         new(HttpMethod.Put, "/v1/stacks/{name}/source");
+    public static ApiRoute<UpdateSourceRequest, StackChangeResponse> Update =>
+        new(HttpMethod.Post, "/v1/stacks/{name}/source/update");
     public static ApiRoute<StackChangeResponse> Sync => new(HttpMethod.Post, "/v1/stacks/{name}/source/sync");
     public static ApiRoute<SourceItem> Poll => new(HttpMethod.Post, "/v1/stacks/{name}/source/poll");
     public static ApiRoute<SourceItem> Pause => new(HttpMethod.Post, "/v1/stacks/{name}/source/pause");

@@ -140,7 +140,7 @@ internal sealed record Caller(string Name, AccessLevel Access)
     private string FormatRuleHint(List<Privilege> denied)
     {
         var (advice, option) = IsRepository
-            ? ("An operator can allow it by repeating 'gantry deploy --git' with:", "--allow")
+            ? ("An operator can allow it by running 'gantry source update' or 'gantry deploy --git' with:", "--allow")
             : ($"An administrator can allow it with: gantry user update {Name}", "--allow-add");
         return $"{advice} {string.Join(' ', denied.Select(p => $"{option} '{p.Rule.Replace("'", "'\\''", StringComparison.Ordinal)}'").Distinct())}";
     }

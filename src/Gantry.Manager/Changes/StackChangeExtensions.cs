@@ -8,6 +8,38 @@ namespace Gantry.Manager.Changes;
 /// <summary>The changes of a whole stack that several features make.</summary>
 internal static class StackChangeExtensions
 {
+    /// <summary>
+    /// Stores the next revision of a stack, and begins its release. Deploys by hand, commits and followed images all end here.
+    /// </summary>
+    public static Deployment BeginRelease(
+        this ChangeContext context,
+        Stack stack,
+        StackRevision revision,
+        string? message
+    )
+    {
+        context.Tx.Put(revision);
+        context.Tx.Put(
+            stack with
+            {
+                Revision = revision.Number,
+                UpdatedAt = context.Now,
+                UpdatedBy = context.Actor.Name,
+            }
+        );
+        var deployment = context.Begin(DeploymentTrigger.Deploy, stack.Name, null, stack.Revision, revision.Number) with
+        {
+            Message = message,
+        };
+        context.Tx.Put(deployment);
+        context.RecordEvent(
+            EventType.StackDeployed,
+            $"{context.Actor} deployed revision {revision.Number} of stack {stack.Name}{(message is null ? "." : $": {message}")}",
+            stack.Name
+        );
+        return deployment;
+    }
+
     /// <param name="volumes">Whether its volumes are removed too, with their data.</param>
     public static StackChangeOutcome RemoveStack(this ChangeContext context, Stack stack, bool volumes)
     {

@@ -162,6 +162,7 @@ namespace Gantry.Model.Api;
 [JsonSerializable(typeof(GitSource))]
 [JsonSerializable(typeof(GitCredentials))]
 [JsonSerializable(typeof(PutSourceRequest))]
+[JsonSerializable(typeof(UpdateSourceRequest))]
 [JsonSerializable(typeof(SourceItem))]
 [JsonSerializable(typeof(ListResponse<SourceItem>))]
 [JsonSerializable(typeof(WatchEvent<SourceItem>))]

@@ -22,4 +22,8 @@ public sealed record CreateCredentialRequest(
     /// <summary>Null: none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Labels { get; init; }
+
+    /// <summary>Whether the access key can only sign webhooks that start the poll of a git source.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPollOnly { get; init; }
 }

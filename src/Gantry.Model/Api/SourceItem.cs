@@ -6,11 +6,12 @@ namespace Gantry.Model.Api;
 /// <param name="State">
 /// <c>current</c>: the stack runs the last commit. <c>deploying</c>; <c>paused</c>; <c>unreachable</c>: the last poll
 /// failed. <c>refused</c> and <c>failed</c>: the commit was not accepted, or its deployment failed. <c>held</c>: the stack
-/// was rolled back, deployed or stopped by hand since.
+/// was rolled back, deployed or stopped by hand since. <c>waiting</c>: a registry lacks an image of the commit, or is away.
+/// <c>outdated</c>: a build context has changed, and its image has not.
 /// </param>
-/// <param name="Commit">The last commit that was deployed or refused.</param>
+/// <param name="Commit">The last commit that was read.</param>
 /// <param name="FetchedAt">The end of the last poll. Null until the present leader has made one.</param>
-/// <param name="Problem">Why the state is <c>unreachable</c>, <c>refused</c> or <c>failed</c>.</param>
+/// <param name="Problem">Why the state is not <c>current</c>; null if the state says it all.</param>
 /// <param name="Owner">The user whose rights limit its deploys; null for the server's own administrator.</param>
 public sealed record SourceItem(
     string Stack,

@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 using Gantry.Model.Users;
 
@@ -23,4 +24,12 @@ public sealed record UserCredentialItem(
         get;
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>Whether the access key can only sign webhooks that start the poll of a git source.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPollOnly { get; init; }
+
+    /// <summary>In the response to its revocation: the stacks whose git sources it had set up, and which are now paused.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? PausedSources { get; init; }
 }

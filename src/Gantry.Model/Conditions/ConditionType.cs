@@ -5,9 +5,11 @@ public static class ConditionType
 {
     public const string BackupFailed = "backup_failed";
     public const string BackupShrunk = "backup_shrunk";
+    public const string BuildOutdated = "build_outdated";
     public const string CertificateExpiring = "certificate_expiring";
     public const string ClockAhead = "clock_ahead";
     public const string CommitRefused = "commit_refused";
+    public const string CommitWaiting = "commit_waiting";
     public const string CrashLoop = "crash_loop";
     public const string DiskFilling = "disk_filling";
     public const string DrillFailed = "drill_failed";
@@ -30,6 +32,7 @@ public static class ConditionType
     public const string RestorePending = "restore_pending";
     public const string SecretsLocked = "secrets_locked";
     public const string ServiceDegraded = "service_degraded";
+    public const string SourcePaused = "source_paused";
     public const string SourceUnreachable = "source_unreachable";
     public const string StandbyBehind = "standby_behind";
     public const string StoreUnwritable = "store_unwritable";

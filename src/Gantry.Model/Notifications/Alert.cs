@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Conditions;
 
 namespace Gantry.Model.Notifications;
@@ -16,6 +17,10 @@ public sealed record Alert(string Kind, string Subject, string Title, string Rea
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>The commit or the revision that has the problem. Another one is reported although the problem is not over.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Occurrence { get; init; }
 
     /// <summary>Identifies the problem for as long as it lasts.</summary>
     public string GetKey() => $"{Kind} {Subject}";

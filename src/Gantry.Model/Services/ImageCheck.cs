@@ -9,6 +9,9 @@ public sealed record ImageCheck(string Service, DateTimeOffset CheckedAt, string
     /// <summary>The last digest that was deployed. It is not tried again after a rollback.</summary>
     public string? Tried { get; init; }
 
+    /// <summary>The revision of the stack that had <see cref="Tried"/>. Images of one revision are tried again together.</summary>
+    public int? TriedRevision { get; init; }
+
     /// <summary>Why the check failed; null if it did not.</summary>
     public string? Problem { get; init; }
 

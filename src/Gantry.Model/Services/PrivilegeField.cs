@@ -22,6 +22,7 @@ public sealed class PrivilegeField
     public static readonly PrivilegeField ExternalSecrets = new("external.secrets");
     public static readonly PrivilegeField ExternalVolumes = new("external.volumes");
     public static readonly PrivilegeField GitHost = new("git.host");
+    public static readonly PrivilegeField GitRepository = new("git.repository");
     public static readonly PrivilegeField ImageName = new("image.name");
     public static readonly PrivilegeField ImageRegistry = new("image.registry");
     public static readonly PrivilegeField IngressHost = new("ingress.host");

@@ -5,12 +5,16 @@ namespace Gantry.Model.Sources;
 public sealed record GitSettings(string Url)
 {
     public static readonly TimeSpan DefaultInterval = TimeSpan.FromMinutes(1);
+    public static readonly TimeSpan DefaultImageTimeout = TimeSpan.FromMinutes(30);
 
-    /// <summary>A branch or a tag. Null: the default branch.</summary>
+    /// <summary>A branch or a tag, also as <c>refs/heads/NAME</c> or <c>refs/tags/NAME</c>. Null: the default branch.</summary>
     public string? Ref { get; init; }
 
     /// <summary>The time between two polls, 5 s to a day. Null: a minute.</summary>
     public TimeSpan? Interval { get; init; }
+
+    /// <summary>How long a commit waits for its images, up to a day. Zero deploys it without asking for them. Null: 30 minutes.</summary>
+    public TimeSpan? ImageTimeout { get; init; }
 
     /// <summary>The compose files, relative to the root of the repository. Null: those with the default names.</summary>
     public IReadOnlyList<string>? Files { get; init; }

@@ -1,3 +1,4 @@
+using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 
 namespace Gantry.Model.Sources;
@@ -8,6 +9,15 @@ public sealed record GitSource(string Stack, GitSettings Settings, byte[] Sealed
 {
     /// <summary>The user whose rights limit its deploys. Null for the server's own administrator.</summary>
     public string? Owner { get; init; }
+
+    /// <summary>Whether that user was removed. A new user of the same name is not the owner.</summary>
+    public bool IsOwnerRemoved { get; init; }
+
+    /// <summary>The tokens, keys and sessions that have set it up or changed it. Revoking one pauses it.</summary>
+    public IReadOnlyList<CredentialId>? SetBy { get; init; }
+
+    /// <summary>The full name of the ref, so that a branch cannot take the place of a tag. Null until it is resolved.</summary>
+    public string? PinnedRef { get; init; }
 
     /// <summary>The pinned key of an SSH server, as <c>ALGORITHM BASE64</c>.</summary>
     public string? HostKey { get; init; }
@@ -20,20 +30,35 @@ public sealed record GitSource(string Stack, GitSettings Settings, byte[] Sealed
 
     public bool IsPaused { get; init; }
 
-    /// <summary>The last commit that was deployed or refused. Polls do not try it again.</summary>
+    /// <summary>Why Gantry has paused it; null if a user has, or it is not paused.</summary>
+    public SourceProblem? PauseReason { get; init; }
+
+    /// <summary>Whether the settings have changed since <see cref="Commit"/> was read, so that a poll reads it again.</summary>
+    public bool HasNewSettings { get; init; }
+
+    /// <summary>What the last accepted commit has given to the stack. Null if an earlier version of Gantry deployed it.</summary>
+    public SourceInput? Input { get; init; }
+
+    /// <summary>What <see cref="Commit"/> waits for; null if it does not.</summary>
+    public ImageWait? Wait { get; init; }
+
+    /// <summary>The last commit that was read. Polls do not try it again, unless it waits.</summary>
     public GitCommit? Commit { get; init; }
 
-    /// <summary>The revision of the stack after that commit was deployed. Null if it was refused.</summary>
+    /// <summary>The revision of the stack that has the files of the last accepted commit.</summary>
     public int? Revision { get; init; }
 
-    /// <summary>The warnings of that commit's deploy.</summary>
+    /// <summary>The warnings of that revision's deploy.</summary>
     public IReadOnlyList<string>? Warnings { get; init; }
 
-    /// <summary>Why that commit was refused; null if it was not.</summary>
+    /// <summary>Why <see cref="Commit"/> was refused; null if it was not.</summary>
     public SourceProblem? Refusal { get; init; }
 
     /// <summary>Why the last poll failed; null if it did not.</summary>
     public SourceProblem? FetchFailure { get; init; }
+
+    /// <summary>Returns when the waiting commit is refused; null if none waits.</summary>
+    public DateTimeOffset? FindDeadline() => Wait?.Since + (Settings.ImageTimeout ?? GitSettings.DefaultImageTimeout);
 
     byte[] IEncryptedObject.Ciphertext => SealedCredentials;
 
@@ -47,6 +72,10 @@ public sealed record GitSource(string Stack, GitSettings Settings, byte[] Sealed
             SealedCredentials = ciphertext,
         };
 }
+
+/// <summary>The images that a commit needs, and their registries do not have yet.</summary>
+/// <param name="Reason">The answer for the first of them.</param>
+public sealed record ImageWait(IReadOnlyList<string> Images, string Reason, DateTimeOffset Since);
 
 /// <summary>Why a stack does not follow its repository.</summary>
 public sealed record SourceProblem(string Message, DateTimeOffset Since);

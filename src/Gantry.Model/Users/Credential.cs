@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 using Gantry.Model.Secrets;
 
@@ -38,6 +39,10 @@ public sealed record Credential(
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>Whether the access key can only sign webhooks that start the poll of a git source.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPollOnly { get; init; }
 
     /// <summary>Accurate to a few minutes. Null: never used.</summary>
     public DateTimeOffset? LastUsedAt { get; init; }

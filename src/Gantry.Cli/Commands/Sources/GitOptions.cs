@@ -6,17 +6,22 @@ using Gantry.Model.Sources;
 
 namespace Gantry.Cli.Commands.Sources;
 
-/// <summary>The options of <c>gantry deploy</c> for a git repository.</summary>
+/// <summary>The options of <c>gantry deploy</c> and <c>gantry source update</c> for a git repository.</summary>
 internal sealed class GitOptions
 {
     private readonly Option<string?> _ref = TextOption.Create(
         "--ref",
-        "With --git: branch or tag to follow (default: the default branch)",
+        "Branch or tag of the git repository (default: the default branch)",
         "NAME"
     );
     private readonly Option<string?> _interval = TextOption.Create(
         "--interval",
-        "With --git: time between two polls (default 1m)",
+        "Time between two polls of the git repository (default 1m)",
+        "DURATION"
+    );
+    private readonly Option<string?> _imageTimeout = TextOption.Create(
+        "--image-timeout",
+        "How long a new commit waits for its images; 0s deploys it at once (default 30m)",
         "DURATION"
     );
     private readonly Option<string?> _token = TextOption.Create(
@@ -37,7 +42,7 @@ internal sealed class GitOptions
     private readonly Option<string[]> _allow = new("--allow")
     {
         Description =
-            "With --git: allow rule for the repository, which otherwise has the rights of a deployer; can be repeated",
+            "Allow rule for the git repository, which otherwise has the rights of a deployer; can be repeated",
         HelpName = "FIELD=VALUE",
     };
 
@@ -48,7 +53,10 @@ internal sealed class GitOptions
             "URL"
         );
 
-    public Option[] All => [Url, _ref, _interval, _token, _key, _hostKey, _allow];
+    public Option[] All => [Url, .. Settings];
+
+    /// <summary>The options that can be changed for a repository.</summary>
+    public Option[] Settings => [_ref, _interval, _imageTimeout, _token, _key, _hostKey, _allow];
 
     /// <param name="settings">What the options of every deploy have set.</param>
     public async Task<PutSourceRequest> CreateRequestAsync(
@@ -57,19 +65,36 @@ internal sealed class GitOptions
         CancellationToken ct
     )
     {
-        var credentials = new GitCredentials(await ReadAsync(_token), await ReadAsync(_key));
+        var given = await CreateUpdateAsync(context, ct);
         return new PutSourceRequest(
             settings with
             {
-                Ref = context.Get(_ref),
-                Interval = context.Get(_interval) is { } interval
-                    ? TimeOptionParser.Parse(_interval.Name, interval)
-                    : null,
-                AllowRules = context.GetAll(_allow),
+                Ref = given.Ref,
+                Interval = given.Interval,
+                ImageTimeout = given.ImageTimeout,
+                AllowRules = given.AllowAdd,
             },
-            credentials is { Token: null, SshKey: null } ? null : credentials,
-            context.Get(_hostKey)
+            given.Credentials,
+            given.HostKey
         );
+    }
+
+    /// <summary>Returns the <see cref="Settings"/> that were given.</summary>
+    public async Task<UpdateSourceRequest> CreateUpdateAsync(CommandContext context, CancellationToken ct)
+    {
+        var credentials = new GitCredentials(await ReadAsync(_token), await ReadAsync(_key));
+        return new UpdateSourceRequest
+        {
+            Ref = context.Get(_ref),
+            Interval = ParseDuration(_interval),
+            ImageTimeout = ParseDuration(_imageTimeout),
+            AllowAdd = context.GetAll(_allow),
+            Credentials = credentials is { Token: null, SshKey: null } ? null : credentials,
+            HostKey = context.Get(_hostKey),
+        };
+
+        TimeSpan? ParseDuration(Option<string?> option) =>
+            context.Get(option) is { } text ? TimeOptionParser.Parse(option.Name, text) : null;
 
         async Task<string?> ReadAsync(Option<string?> file) =>
             context.Get(file) is { } path

@@ -18,6 +18,7 @@ internal static class SourceCommands
                 .WithAction(shared, (context, ct) => context.ListAsync(SourceApi.List, DefineTable, ct)),
             CreateInspect(shared),
             CreateSync(shared),
+            SourceUpdateCommand.Create(shared, CreateStackArgument(shared)),
             CreateChange(shared, "pause", SourceApi.Pause, "Stop deploying new commits", "pause the deploys of"),
             CreateChange(shared, "resume", SourceApi.Resume, "Deploy new commits again", "resume the deploys of"),
             CreateChange(

@@ -50,7 +50,14 @@ internal static class CredentialCommands
             HelpName = "DURATION",
         };
         var labels = LabelOption.Create();
-        return new Command("create", description)
+        var pollOnly = new Option<bool>("--poll-only")
+        {
+            Description = "Limit the key to webhooks that start the poll of a git source",
+        };
+        var command = new Command("create", description);
+        if (kind == CredentialKind.AccessKey)
+            command.Add(pollOnly);
+        return command
             .With(name, user, roles, ttl, labels, shared.Common.DryRun)
             .WithAction(shared, async (context, ct) =>
             {
@@ -66,6 +73,7 @@ internal static class CredentialCommands
                 )
                 {
                     Labels = LabelOption.Parse(context.GetAll(labels)),
+                    IsPollOnly = kind == CredentialKind.AccessKey && context.Get(pollOnly),
                 };
                 var created = await context.ChangeAsync(UserApi.CreateCredential.Bind(request), ct);
                 context.Printer.WriteLine(
@@ -98,14 +106,19 @@ internal static class CredentialCommands
         ).With(tokens, shared.Common.DryRun);
         command.Aliases.Add("rm");
         return command.WithAction(shared, (context, ct) =>
-            PerObjectCommandRunner.DeleteAsync(
-                context,
-                UserApi.RevokeCredential,
-                context.Get(tokens),
-                token => $"Would revoke {token}.",
-                ct
-            )
+            PerObjectCommandRunner.RunAsync(context, context.Get(tokens), token => RevokeAsync(context, token, ct), ct)
         );
+    }
+
+    private static async Task<int> RevokeAsync(CommandContext context, string token, CancellationToken ct)
+    {
+        var revoked = await context.ChangeAsync(UserApi.RevokeCredential.Bind(token), ct);
+        context.Printer.WriteLine(context.IsDryRun ? $"Would revoke {token}." : token);
+        foreach (var stack in revoked.PausedSources ?? [])
+            context.Printer.WriteWarning(
+                $"Revoking {token} pauses the source of stack {stack}, which it has set up. Check 'gantry source inspect {stack}', and then run: gantry source resume {stack}"
+            );
+        return ExitCode.Ok;
     }
 
     private static TableDefinition<UserCredentialItem> DefineTokenTable() =>
@@ -120,9 +133,9 @@ internal static class CredentialCommands
                 new("KIND", (token, _) =>
                     token.Kind == CredentialKind.AccessKey ? "access key" : $"{token.Kind}".ToLowerInvariant()
                 ),
-                new("ROLES", (token, cell) =>
-                    token.Roles.Count == 0 ? "all roles of the user" : cell.Truncate(string.Join(", ", token.Roles), 40)
-                ),
+                new("ROLES", (token, cell) => token.IsPollOnly ? "only polls"
+                    : token.Roles.Count == 0 ? "all roles of the user"
+                    : cell.Truncate(string.Join(", ", token.Roles), 40)),
                 new("LAST USED", (token, cell) =>
                     token.LastUsedAt is { } used ? AgeFormatter.FormatAgo(cell.Now, used) : "never"
                 ),

@@ -59,7 +59,13 @@ internal sealed class ImageDigestLookup(
                 );
         }
 
-        return new ResolvedImages(digests, warnings);
+        return new ResolvedImages(digests, warnings)
+        {
+            Problems = requested
+                .Zip(results)
+                .Where(pair => pair.Second.Digest is null)
+                .ToDictionary(pair => pair.First, pair => $"{pair.Second.Problem}"),
+        };
 
         async Task<ResolvedImage> ResolveThrottledAsync(string image)
         {
@@ -132,4 +138,7 @@ internal sealed record ResolvedImage(string? Digest, string? Problem = null);
 internal sealed record ResolvedImages(IReadOnlyDictionary<string, string> Digests, IReadOnlyList<string> Warnings)
 {
     public static readonly ResolvedImages None = new(ReadOnlyDictionary<string, string>.Empty, []);
+
+    /// <summary>The answer for each image that could not be resolved.</summary>
+    public IReadOnlyDictionary<string, string> Problems { get; init; } = ReadOnlyDictionary<string, string>.Empty;
 }

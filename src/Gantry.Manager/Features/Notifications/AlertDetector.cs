@@ -8,6 +8,7 @@ using Gantry.Model.Deployments;
 using Gantry.Model.Nodes;
 using Gantry.Model.Notifications;
 using Gantry.Model.Services;
+using Gantry.Model.Sources;
 using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Features.Notifications;
@@ -32,9 +33,11 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
     {
         [ConditionType.BackupFailed] = "The backup of {0} failed",
         [ConditionType.BackupShrunk] = "The backups of {0} have shrunk",
+        [ConditionType.BuildOutdated] = "Stack {0} runs an image of older code",
         [ConditionType.CertificateExpiring] = "Certificate {0} expires",
         [ConditionType.ClockAhead] = "A manager's clock was wrong",
         [ConditionType.CommitRefused] = "A commit for {0} was refused",
+        [ConditionType.CommitWaiting] = "A commit for {0} waits for an image",
         [ConditionType.CrashLoop] = "{0} is in a crash loop",
         [ConditionType.DiskFilling] = "The disk of node {0} is filling up",
         [ConditionType.DrillFailed] = "The backup drill of {0} has failed or is overdue",
@@ -54,6 +57,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.ReconcileFailed] = "Stack {0} cannot be managed",
         [ConditionType.RestorePending] = "A restore waits for its confirmation",
         [ConditionType.SecretsLocked] = "The secrets are locked",
+        [ConditionType.SourcePaused] = "The deploys of {0} from git are paused",
         [ConditionType.SourceUnreachable] = "Stack {0} cannot follow its repository",
         [ConditionType.StandbyBehind] = "The standby copy of {0} is behind",
         [ConditionType.TasksRejected] = "Node {0} could not start a task",
@@ -121,6 +125,13 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         {
             ConditionType.NodeDown => ToNodeAlert(state.FindNode(condition.Subject)!, alert),
 
+            ConditionType.CommitRefused => new(
+                alert with
+                {
+                    Occurrence = state.FindByName<GitSource>(condition.Subject)?.Commit?.Id,
+                },
+                TimeSpan.Zero
+            ),
             // It cannot be queued, so the node sends it directly.
             ConditionType.StoreUnwritable => null,
 
@@ -156,7 +167,10 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         condition switch
         {
             { Reason: ConditionReason.NodeUnreachable or ConditionReason.NodeIsolated } => null,
-            { Reason: ConditionReason.Paused } or { Type: ConditionType.SourceUnreachable } => LongGrace,
+            { Reason: ConditionReason.Paused }
+            or {
+                Type: ConditionType.SourceUnreachable or ConditionType.CommitWaiting or ConditionType.BuildOutdated
+            } => LongGrace,
             { Kind: Condition.OfManager }
                 when state.FindNode(condition.Subject)
                     is { State: NodeState.Suspected or NodeState.Down, Availability: not NodeAvailability.Drain } =>
@@ -166,7 +180,6 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
                     or ConditionType.BackupFailed
                     or ConditionType.DrillFailed
                     or ConditionType.CertificateExpiring
-                    or ConditionType.CommitRefused
                     or ConditionType.NodeCloned
             } => TimeSpan.Zero,
             _ => Grace,
@@ -212,6 +225,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
                     Subject = service.Stack,
                     Title = $"The release of {service.Stack} {(service.IsHalted ? "was stopped" : "was rolled back")}",
                     Reason = $"{service.FullName}: {alert.Reason}",
+                    Occurrence = FindFailedRevision(service.Stack),
                 },
                 TimeSpan.Zero
             );
@@ -239,6 +253,15 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
             ),
             grace
         );
+    }
+
+    // A revision that follows without clearing the failure is no new one.
+    private string FindFailedRevision(string stack)
+    {
+        var failedAt = state
+            .GetServices(stack)
+            .Max(service => service.IsHalted ? service.UpdatedAt : service.Rollback?.At);
+        return $"{state.GetRevisions(stack).LastOrDefault(revision => revision.CreatedAt <= failedAt)?.Number}";
     }
 
     private Alert Explain(Alert alert, Service service)

@@ -25,7 +25,9 @@ internal static class NotificationPlanner
             var ended = channel.Open.Where(alert => over.Contains(alert.GetKey())).ToList();
             var begun = audible
                 .Where(alert => Wants(channel, alert))
-                .ExceptBy(channel.Open.Select(alert => alert.GetKey()), alert => alert.GetKey())
+                .ExceptBy(channel.Open.Select(alert => (alert.GetKey(), alert.Occurrence)), alert =>
+                    (alert.GetKey(), alert.Occurrence)
+                )
                 .Take(MaxOpen - channel.Open.Count)
                 .ToList();
             if (ended.Count + begun.Count > 0)
@@ -33,7 +35,13 @@ internal static class NotificationPlanner
                     Enqueue(
                         channel with
                         {
-                            Open = [.. channel.Open.Except(ended), .. begun],
+                            Open =
+                            [
+                                .. channel.Open.ExceptBy(ended.Concat(begun).Select(alert => alert.GetKey()), alert =>
+                                    alert.GetKey()
+                                ),
+                                .. begun,
+                            ],
                         },
                         [
                             .. begun.Select(alert => Create(tx.State, alert, isResolved: false, ids, now)),

@@ -55,12 +55,16 @@ internal sealed class RollBackServiceOperation(ControlOperationExecutor executor
                 context.Now,
                 isRequested: true
             );
+            var pause = context.PauseSource(service.Stack, $"rolled {service.FullName} back");
             return context.RecordChange(
                 service,
                 DeploymentTrigger.Rollback,
                 EventType.ServiceRolledBack,
                 $"rolled {service.FullName} back to its version {earlier.Number}"
-            );
+            ) with
+            {
+                Warnings = pause,
+            };
         });
 
     private static ServiceRevision? FindTarget(Transaction tx, Service service) =>

@@ -3,6 +3,7 @@ using Gantry.Compose;
 using Gantry.Compose.Projects;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
+using Gantry.Manager.Features.Images;
 using Gantry.Manager.Features.ProjectFiles;
 using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.State;
@@ -20,6 +21,9 @@ internal sealed class CommitDeployer(
     DataKeyCipher cipher,
     DeployStackOperation deploy,
     ProjectFileStore files,
+    ControlOperationExecutor executor,
+    ImageDigestLookup images,
+    RegistryAddresses addresses,
     TimeProvider time
 )
 {
@@ -29,7 +33,11 @@ internal sealed class CommitDeployer(
     public GitCredentials OpenCredentials(GitSource source) =>
         JsonSerializer.Deserialize(cipher.Open(source.SealedCredentials), ApiJsonContext.Default.GitCredentials)!;
 
-    public GitClient Connect(GitSource source) => new(ParseUrl(source), OpenCredentials(source), source.HostKey, time);
+    public GitClient Connect(GitSource source) =>
+        new(ParseUrl(source), OpenCredentials(source), source.HostKey, time)
+        {
+            AllowRules = SourceAccess.FindCaller(store.Current, source)?.AllowRules ?? [],
+        };
 
     /// <exception cref="GitException">The commit cannot be fetched, or the owner has lost the right to deploy.</exception>
     public async Task<(GitCommit Commit, string Root)> CheckOutAsync(
@@ -54,11 +62,15 @@ internal sealed class CommitDeployer(
         return (await checkout.WriteAsync(url, reference, ct), checkout.Root);
     }
 
-    /// <summary>Deploys a checkout, and stores the source with its commit in the same transaction.</summary>
+    /// <summary>
+    /// Deploys a checkout, and stores the source with its commit in the same transaction. If no person attends, a commit
+    /// with unchanged input is only stored.
+    /// </summary>
     /// <param name="prepare">
     /// Runs first in that transaction, and returns the source to store. Null refuses the deploy as a conflict.
     /// </param>
     /// <exception cref="ApiProblemException">The files of the commit are refused.</exception>
+    /// <exception cref="ImageMissingException">No person attends, and the commit must wait.</exception>
     public async Task<StackChangeReport> DeployAsync(
         GitSource source,
         (GitCommit Commit, string Root) checkout,
@@ -68,7 +80,15 @@ internal sealed class CommitDeployer(
         CancellationToken ct
     )
     {
-        var (request, notes) = await ReadAsync(source, checkout.Root, call.IsDryRun, ct);
+        var gathered = await GatherAsync(source, checkout.Root, checkout.Commit, ct);
+        var (request, notes) = await ReadAsync(source, gathered, checkout.Root, call.IsDryRun, ct);
+
+        // The deploy refuses invalid files.
+        var stack = gathered.Reading is ComposeReadResult.ValidStack valid ? valid.Stack : null;
+        var input = CreateInput(stack ?? new StackSpec(source.Stack, [], [], []));
+        if (call.IsUnattended && stack is not null && await input.IsSameAsAsync(source.Input, ct))
+            return await executor.RunAsync(context => Store(context, apply: null), call, ct);
+
         var report = await deploy.RunAsync(
             source.Stack,
             request with
@@ -77,16 +97,43 @@ internal sealed class CommitDeployer(
             },
             condition,
             call,
-            (context, apply) =>
-                prepare(context) is { } stored
-                    ? Record(context, stored, checkout.Commit, apply())
-                    : new StackChangeOutcome.Conflict(
-                        $"Stack {source.Stack} or its source has changed meanwhile. Try again."
-                    ),
-            ct
+            Store,
+            ct,
+            () => input.ResolveImagesAsync(ct)
         );
         return report with { Warnings = [.. notes, .. report.Warnings] };
+
+        CommitInput CreateInput(StackSpec spec) =>
+            new(
+                store,
+                images,
+                addresses.Normalize(spec),
+                new CommitInputHasher(checkout.Root, gathered.Bundle, spec).Compute(request, ct),
+                waits: call.IsUnattended && source.Settings.ImageTimeout != TimeSpan.Zero
+            );
+
+        StackChangeOutcome Store(ChangeContext context, Func<StackChangeOutcome>? apply)
+        {
+            if (prepare(context) is not { } stored)
+                return CreateConflict(source.Stack);
+            stored = stored with
+            {
+                Commit = checkout.Commit,
+                Input = input.ToRecord(context, stored.Input, checkout.Commit),
+                HasNewSettings = false,
+                Wait = null,
+                Refusal = null,
+                FetchFailure = null,
+            };
+            if (apply is not null)
+                return Record(context, stored, checkout.Commit, apply());
+            context.Tx.Put(stored);
+            return new StackChangeOutcome.Unchanged(source.Stack);
+        }
     }
+
+    public static StackChangeOutcome.Conflict CreateConflict(string stack) =>
+        new($"Stack {stack} or its source has changed meanwhile. Try again.");
 
     private static GitUrl ParseUrl(GitSource source) => GitUrl.TryParse(source.Settings.Url)!;
 
@@ -102,28 +149,19 @@ internal sealed class CommitDeployer(
         var tx = context.Tx;
         if (outcome is StackChangeOutcome.DeploymentStarted started)
             tx.Put(tx.State.Find(started.DeploymentId)! with { Commit = commit.Id, Message = commit.Subject });
-        tx.Put(
-            source with
-            {
-                Commit = commit,
-                Revision = tx.State.FindStack(source.Stack)?.Revision,
-                Warnings = null,
-                Refusal = null,
-                FetchFailure = null,
-            }
-        );
+        tx.Put(source with { Revision = tx.State.FindStack(source.Stack)?.Revision, Warnings = null });
         return outcome;
     }
 
     private async Task<(DeployRequest Request, List<string> Notes)> ReadAsync(
         GitSource source,
+        GatheredComposeBundle gathered,
         string root,
         bool isDryRun,
         CancellationToken ct
     )
     {
         var settings = source.Settings;
-        var gathered = await GatherAsync(source, root, ct);
         var folder = gathered.Bundle.ProjectDirectory!;
         var bundle = gathered.Bundle with
         {
@@ -176,7 +214,12 @@ internal sealed class CommitDeployer(
         return (request with { Sources = sources }, notes);
     }
 
-    private static async Task<GatheredComposeBundle> GatherAsync(GitSource source, string root, CancellationToken ct)
+    private static async Task<GatheredComposeBundle> GatherAsync(
+        GitSource source,
+        string root,
+        GitCommit commit,
+        CancellationToken ct
+    )
     {
         var settings = source.Settings;
         var options = new ComposeFileOptions(
@@ -189,10 +232,12 @@ internal sealed class CommitDeployer(
         );
         try
         {
-            return await new ComposeBundleGatherer(ProjectEnvironment.CreateConfined(root)).GatherWholeAsync(
-                options,
-                ct
-            );
+            var confined = ProjectEnvironment.CreateConfined(root);
+            var environment = confined with
+            {
+                Variable = name => name == CommitInputHasher.CommitVariable ? commit.Id : confined.Variable(name),
+            };
+            return await new ComposeBundleGatherer(environment).GatherWholeAsync(options, ct);
         }
         catch (Exception ex) when (ex is ProjectException or ArgumentException or IOException)
         {
@@ -206,7 +251,7 @@ internal sealed class CommitDeployer(
     {
         if (stack.Services.FirstOrDefault(service => service.Build is { IsOnlySource: true }) is { } built)
             throw ApiProblemFactory.CreateRefused(
-                $"Service '{built.Name}' has 'build' and no image, but the cluster does not build. Build and push the image in CI, and name it under 'image'."
+                $"Service '{built.Name}' has 'build' and no image, but the cluster does not build. Build and push the image in CI, and name it under 'image' with the tag ${{GANTRY_COMMIT}}."
             );
     }
 

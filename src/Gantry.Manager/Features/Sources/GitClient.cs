@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using Gantry.Host.Files;
 using Gantry.Host.Processes;
+using Gantry.Model.Services;
 using Gantry.Model.Sources;
 
 namespace Gantry.Manager.Features.Sources;
@@ -27,6 +28,9 @@ internal sealed class GitClient(GitUrl origin, GitCredentials credentials, strin
     /// <summary>The home folder of git, and the place for its repositories.</summary>
     public WorkFolder Folder { get; } = new("git");
 
+    /// <summary>The allow rules of the source. They name the other repositories that may be read with its credentials.</summary>
+    public IReadOnlyList<string> AllowRules { get; init; } = [];
+
     /// <summary>Returns the keys of an SSH server, each as <c>ALGORITHM BASE64</c>.</summary>
     public static async Task<IReadOnlyList<string>> ScanHostKeysAsync(
         GitUrl url,
@@ -42,13 +46,17 @@ internal sealed class GitClient(GitUrl origin, GitCredentials credentials, strin
     }
 
     /// <summary>Asks the server where a branch or a tag points, without downloading anything.</summary>
-    /// <param name="name">Null for the default branch.</param>
+    /// <param name="name">A short or a full name; null for the default branch.</param>
     /// <returns>The full name of the ref, and the hash of its commit.</returns>
     public async Task<(string Ref, string Commit)> ResolveAsync(string? name, CancellationToken ct)
     {
-        string[] wanted = name is null
-            ? ["HEAD"]
-            : [$"refs/heads/{name}", $"refs/tags/{name}^{{}}", $"refs/tags/{name}"];
+        string[] refs =
+            name is null ? ["HEAD"]
+            : name.StartsWith("refs/", StringComparison.Ordinal) ? [name]
+            : [$"refs/heads/{name}", $"refs/tags/{name}"];
+
+        // An annotated tag lists its commit under a second name.
+        var wanted = refs.Concat(refs.Select(reference => reference + "^{}"));
         var listed = await RunAsync(
             repository: null,
             origin,
@@ -59,13 +67,17 @@ internal sealed class GitClient(GitUrl origin, GitCredentials credentials, strin
             .Split('\n')
             .Select(line => line.Split('\t'))
             .ToLookup(words => words[^1], words => words[0]);
-        return wanted.FirstOrDefault(commits.Contains) is { } found
-            ? (found.Replace("^{}", "", StringComparison.Ordinal), commits[found].First())
-            : throw new GitException(
-                name is null
-                    ? $"{origin} has no default branch. Push a commit, or name a branch with --ref."
-                    : $"{origin} has no branch or tag '{name}'."
-            );
+        return Array.FindAll(refs, commits.Contains) switch
+        {
+            [var found] => (found, commits[found + "^{}"].Concat(commits[found]).First()),
+            [] when name is null => throw new GitException(
+                $"{origin} has no default branch. Push a commit, or name a branch with --ref."
+            ),
+            [] => throw new GitException($"{origin} has no branch or tag '{name}'."),
+            _ => throw new GitException(
+                $"{origin} has both a branch and a tag '{name}'. Choose with --ref {refs[0]} or --ref {refs[1]}."
+            ),
+        };
     }
 
     /// <summary>Downloads one commit, without its history, into a new repository. It is then <c>FETCH_HEAD</c>.</summary>
@@ -143,18 +155,41 @@ internal sealed class GitClient(GitUrl origin, GitCredentials credentials, strin
             ("pack.threads", "1"),
             ("tar.umask", "022"),
         ];
-        var isOrigin = (url?.Scheme, url?.Authority) == (origin.Scheme, origin.Authority);
-        if (isOrigin && credentials.Token is { } token)
+        var isTrusted = IsOnOriginServer(url) && FindMissingRule(url) is null;
+        if (isTrusted && credentials.Token is { } token)
         {
             var login = Convert.ToBase64String(Encoding.UTF8.GetBytes($"{origin.User ?? "git"}:{token}"));
             settings.Add(("http.extraHeader", $"Authorization: Basic {login}"));
         }
 
         if (url is { IsSsh: true })
-            settings.Add(("core.sshCommand", isOrigin ? CreateSshCommand() : throw CreateUnpinnedError(url)));
+            settings.Add(
+                (
+                    "core.sshCommand",
+                    isTrusted ? CreateSshCommand() : throw FindMissingRule(url) ?? CreateUnpinnedError(url)
+                )
+            );
         environment["GIT_CONFIG_COUNT"] = $"{settings.Count}";
         foreach (var (index, (key, value)) in settings.Index())
             (environment[$"GIT_CONFIG_KEY_{index}"], environment[$"GIT_CONFIG_VALUE_{index}"]) = (key, value);
+    }
+
+    private bool IsOnOriginServer(GitUrl? url) => (url?.Scheme, url?.Authority) == (origin.Scheme, origin.Authority);
+
+    // The credentials may open more repositories than those who can push to this one may read.
+    private GitException? FindMissingRule(GitUrl? url)
+    {
+        if (url is null || !IsOnOriginServer(url) || url.Path == origin.Path)
+            return null;
+        var privilege = Privilege.Create(PrivilegeField.GitRepository, $"{url.Authority}/{url.Path.TrimStart('/')}");
+        return privilege.IsAllowedBy(AllowRules)
+            ? null
+            : new GitException(
+                $"The submodule {url} needs credentials, which only the stack's own repository gets. An operator can allow it by running 'gantry source update' or 'gantry deploy --git' with: --allow '{privilege.Rule}'"
+            )
+            {
+                IsPermanent = true,
+            };
     }
 
     private static GitException CreateUnpinnedError(GitUrl url) =>
@@ -191,12 +226,15 @@ internal sealed class GitClient(GitUrl origin, GitCredentials credentials, strin
             StringComparison.Ordinal
         );
         var text = string.Join(' ', errors.Split(['\r', '\n'], StringSplitOptions.RemoveEmptyEntries)).Trim();
+        var isDenied = Has("could not read Username") || Has("could not read Password") || Has("Authentication failed");
+        if ((isDenied || Has("not found")) && FindMissingRule(url) is { } missingRule)
+            return missingRule;
         var reason = text switch
         {
-            _ when Has("could not read Username") || Has("could not read Password") || Has("Authentication failed") =>
-                "The server refuses the access token, or needs one. Pass it with --git-token-file.",
+            _ when isDenied =>
+                "The server refuses the access token, or needs one. Pass it with --git-token-file, to 'gantry source update' if the stack follows the repository already.",
             _ when Has("Host key verification failed") =>
-                "The server's host key is not the pinned one. If it was replaced, pass the new fingerprint with --git-host-key.",
+                "The server's host key is not the pinned one. If it was replaced, pass the new fingerprint to 'gantry source update' with --git-host-key.",
             _ when Has("returned error: 30") => "The server redirects. Use the URL that it redirects to.",
             _ => $"git: {text[..Math.Min(text.Length, MaxErrorLength)]}",
         };

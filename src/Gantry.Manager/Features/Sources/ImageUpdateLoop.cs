@@ -5,13 +5,10 @@ using Gantry.Manager.Features.Stacks;
 using Gantry.Manager.Leadership;
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
-using Gantry.Model.Deployments;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
 using Gantry.Model.Jobs;
 using Gantry.Model.Services;
-using Gantry.Model.Sources;
-using Gantry.Model.Stacks;
 using Microsoft.Extensions.Logging;
 
 namespace Gantry.Manager.Features.Sources;
@@ -39,127 +36,90 @@ internal sealed class ImageUpdateLoop(
             var unused in state.GetAll<ImageCheck>().ExceptBy(services.Select(s => s.FullName), check => check.Service)
         )
             await Store.UpdateAsync(tx => tx.Remove(unused), ct);
-        foreach (var service in services.Where(_ => !cipher.IsLocked && !state.Settings.IsPausedCopy))
-        {
-            var now = Time.GetUtcNow();
-            if (state.FindByName<ImageCheck>(service.FullName) is not { } last)
-                await Store.UpdateAsync(tx => tx.Put(new ImageCheck(service.FullName, now)), ct);
-            else if (
-                CronSchedule.TryParse(service.FileSpec.ImageUpdate!.Schedule, null)?.GetNextOccurrence(last.CheckedAt)
-                    <= now
-                && !SourcePoller.MustWait(Store.Current, service.Stack, now)
-            )
-                await CheckAsync(service, last, ct);
-        }
+        foreach (
+            var stack in services
+                .Where(_ => !cipher.IsLocked && !state.Settings.IsPausedCopy)
+                .GroupBy(service => service.Stack)
+        )
+            await CheckAsync(state, stack, ct);
 
         return services.Count > 0 ? CheckInterval : null;
     }
 
-    private async Task CheckAsync(Service service, ImageCheck last, CancellationToken ct)
+    private async Task CheckAsync(Snapshot state, IGrouping<string, Service> stack, CancellationToken ct)
     {
-        var image = service.Container.Image;
-        var found =
-            service.Container.BuiltImage is null
-            && ImageDigestPinner.CanQueryRegistry(service.Spec, new Dictionary<string, string>())
-                ? await images.FindAsync([image], service.Stack, [], ct)
-                : new ResolvedImages(
-                    new Dictionary<string, string>(),
-                    [$"{image} is pinned, built or never pulled, so it has no tag to follow."]
-                );
+        var now = Time.GetUtcNow();
+        foreach (var added in stack.Where(service => state.FindByName<ImageCheck>(service.FullName) is null))
+            await Store.UpdateAsync(tx => tx.Put(new ImageCheck(added.FullName, now)), ct);
+
+        // Services that follow a tag in the same way move together, whatever their schedules.
+        var due = stack
+            .GroupBy(service => (service.Container.Image, service.FileSpec.ImageUpdate!.Deploys))
+            .Where(followers => followers.Any(service => IsDue(state, service, now)))
+            .SelectMany(followers => followers)
+            .ToList();
+        if (due.Count == 0 || SourcePoller.MustWait(Store.Current, stack.Key, now))
+            return;
+        var found = await images.FindAsync(
+            due.Where(HasTag).Select(service => service.Container.Image),
+            stack.Key,
+            [],
+            ct
+        );
         await Store.UpdateAsync(
-            tx =>
-            {
-                if (tx.State.Find(service.Id) is not { } current || current.Container.Image != image)
-                    return;
-                var context = new ChangeContext(tx, Actor.Manager, Time.GetUtcNow(), ids);
-                var check = new ImageCheck(
-                    service.FullName,
-                    context.Now,
-                    SourceConditions.FindRunningDigest(tx.State, current),
-                    found.Digests.GetValueOrDefault(image)
-                )
-                {
-                    Tried = last.Tried,
-                    Problem = found.Warnings is [var problem, ..] ? problem : null,
-                };
-                var isNew = check.Digest is not null && check.Digest != check.Running;
-                tx.Put(
-                    isNew && current.FileSpec.ImageUpdate is { Deploys: true }
-                        ? TryDeploy(context, current, check)
-                        : check
-                );
-            },
+            tx => Apply(new ChangeContext(tx, Actor.Manager, Time.GetUtcNow(), ids), due, found),
             ct
         );
     }
 
-    // A revision of the stack, unlike an update of the service, runs its migration and outlasts the next deploy.
-    private static ImageCheck TryDeploy(ChangeContext context, Service service, ImageCheck check)
+    private static void Apply(ChangeContext context, List<Service> due, ResolvedImages found)
     {
-        var (tx, stack) = (context.Tx, context.Tx.State.FindStack(service.Stack)!);
-        if (FindObstacle(tx.State, stack, service, check, context.Now) is { } obstacle)
-            return check with { Obstacle = obstacle };
+        List<(Service, ImageCheck)> outdated = [];
+        foreach (var asked in due)
+        {
+            if (
+                context.Tx.State.Find(asked.Id) is not { IsRemoved: false } service
+                || service.Container.Image != asked.Container.Image
+            )
+                continue;
+            var check = CreateCheck(context, service, found);
+            context.Tx.Put(check);
+            if (
+                check.Digest is not null
+                && check.Digest != check.Running
+                && service.FileSpec.ImageUpdate is { Deploys: true }
+            )
+                outdated.Add((service, check));
+        }
 
-        var (revision, to) = (tx.State.FindStackRevision(stack.Name, stack.Revision)!, stack.Revision + 1);
-        tx.Put(
-            revision with
-            {
-                Number = to,
-                Services = [.. revision.Services.Select(Pin)],
-                CreatedAt = context.Now,
-                CreatedBy = context.Actor.Name,
-                RollbackTo = null,
-            }
-        );
-        tx.Put(stack with { Revision = to, UpdatedAt = context.Now, UpdatedBy = context.Actor.Name });
-        if (tx.State.FindByName<GitSource>(stack.Name) is { } source && source.Revision == stack.Revision)
-            tx.Put(source with { Revision = to });
-        var message = $"New image {service.Container.Image} for {service.Name}";
-        tx.Put(
-            context.Begin(DeploymentTrigger.Deploy, stack.Name, null, stack.Revision, to) with
-            {
-                Message = message,
-            }
-        );
-        context.RecordEvent(
-            EventType.StackDeployed,
-            $"{context.Actor} deployed revision {to} of stack {stack.Name}: {message}",
-            stack.Name
-        );
-        return check with { Tried = check.Digest };
-
-        ServiceSpec Pin(ServiceSpec spec) =>
-            (spec.Name == service.Name || spec.Name == PreDeployJob.GetName(service.Name))
-            && spec.Container.Image == service.Container.Image
-                ? spec with
-                {
-                    ImageByName = false,
-                    Container = spec.Container with { ImageDigest = check.Digest },
-                }
-                : spec;
+        if (outdated.Count > 0)
+            ImageReleaser.Release(context, due[0].Stack, outdated);
     }
 
-    // A new revision would undo what was changed by hand, and repeat the other changes of a release that has failed.
-    private static string? FindObstacle(
-        Snapshot state,
-        Stack stack,
-        Service service,
-        ImageCheck check,
-        DateTimeOffset now
-    )
+    private static ImageCheck CreateCheck(ChangeContext context, Service service, ResolvedImages found)
     {
-        var isOwnFailure =
-            state.GetDeployments(stack.Name).LastOrDefault(d => d.ToRevision == stack.Revision)?.CreatedBy
-                == Actor.Manager.Name
-            && state
-                .FindStackRevision(stack.Name, stack.Revision)
-                ?.Services.Any(spec => spec.Name == service.Name && spec.Container.ImageDigest == check.Tried) == true;
-        return check.Digest == check.Tried ? "It was deployed before, and rolled back."
-            : SourcePoller.MustWait(state, stack.Name, now) ? "Another deployment was running."
-            : state.GetServices(stack.Name).Any(other => !other.Overrides.IsEmpty)
-                ? "A deploy would undo changes that were made by hand."
-            : !isOwnFailure && state.GetServices(stack.Name).Any(other => other.IsHalted || other.Rollback is not null)
-                ? "The last release of the stack was rolled back."
+        var (state, image) = (context.Tx.State, service.Container.Image);
+        var problem =
+            !HasTag(service) ? $"{image} is pinned, built or never pulled, so it has no tag to follow."
+            : found.Problems.TryGetValue(image, out var reason)
+                ? $"Could not resolve image {image} to a digest in its registry. {reason}"
             : null;
+        return state.FindByName<ImageCheck>(service.FullName)! with
+        {
+            CheckedAt = context.Now,
+            Running = SourceConditions.FindRunningDigest(state, service),
+            Digest = problem is null ? found.Digests.GetValueOrDefault(image) : null,
+            Problem = problem,
+            Obstacle = null,
+        };
     }
+
+    private static bool IsDue(Snapshot state, Service service, DateTimeOffset now) =>
+        state.FindByName<ImageCheck>(service.FullName) is { } last
+        && CronSchedule.TryParse(service.FileSpec.ImageUpdate!.Schedule, null)?.GetNextOccurrence(last.CheckedAt)
+            <= now;
+
+    private static bool HasTag(Service service) =>
+        service.Container.BuiltImage is null
+        && ImageDigestPinner.CanQueryRegistry(service.Spec, new Dictionary<string, string>());
 }

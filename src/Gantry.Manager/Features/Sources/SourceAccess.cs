@@ -23,7 +23,7 @@ internal static class SourceAccess
     public static Caller ResolveCaller(Snapshot state, GitSource source) =>
         FindCaller(state, source)
         ?? throw new GitException(
-            $"User {source.Owner}, who has set up the repository, may no longer deploy this stack. Run 'gantry deploy --git' as a user who may."
+            $"User {source.Owner}, who has set up the repository, may no longer deploy this stack. To take it over, run 'gantry source update {source.Stack}' as a user who may."
         );
 
     /// <returns>The rights with which the repository deploys; null if it may not.</returns>
@@ -67,6 +67,8 @@ internal static class SourceAccess
     {
         if (source.Owner is null)
             return new Caller("", AccessLevel.Admin);
-        return state.FindUser(source.Owner) is { } user ? UserAccessResolver.Resolve(state, user) : null;
+        return !source.IsOwnerRemoved && state.FindUser(source.Owner) is { } user
+            ? UserAccessResolver.Resolve(state, user)
+            : null;
     }
 }

@@ -3,6 +3,7 @@ using System.Text.RegularExpressions;
 using Gantry.Manager.Changes;
 using Gantry.Manager.Crypto;
 using Gantry.Manager.Features.Stacks;
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -17,6 +18,7 @@ internal sealed partial class SourceOperations(
     DataKeyCipher cipher,
     CommitDeployer deployer,
     SourcePollLoop polls,
+    ControlOperationExecutor executor,
     TimeProvider time
 )
 {
@@ -40,48 +42,65 @@ internal sealed partial class SourceOperations(
         CancellationToken ct
     )
     {
-        var (state, settings) = (store.Current, request.Settings);
-        var url = GitUrl.TryParse(settings.Url)
-            ?? throw ApiProblemFactory.CreateRefused(
-                "The URL of the repository must have the form https://HOST/PATH, ssh://USER@HOST/PATH or USER@HOST:PATH, without a password. Pass a token with --git-token-file."
-            );
-        var previous =
-            state.FindByName<GitSource>(stack) is { } found && found.Settings.Url == settings.Url ? found : null;
-        var credentials = request.Credentials ?? (previous is null ? new() : deployer.OpenCredentials(previous));
-        if (
-            (
-                StackAdmissionChecks.ValidateName(stack)
-                ?? Validate(settings)
-                ?? Validate(url, credentials, request.HostKey)
-            ) is
-            { } problem
-        )
-            throw ApiProblemFactory.CreateRefused(problem);
-        CheckAccess(state, call.Caller, settings, previous is null ? url : null);
-
-        var plaintext = JsonSerializer.SerializeToUtf8Bytes(credentials, ApiJsonContext.Default.GitCredentials);
-        var source = new GitSource(stack, settings, [])
-        {
-            Owner = call.Caller is { Credential: null, IsLimited: false } ? null : call.Caller.Name,
-            HostKey = await PinHostKeyAsync(url, request.HostKey, previous?.HostKey, ct),
-        };
-        return await DeployAsync(
-            source with
-            {
-                SealedCredentials = cipher.Seal(plaintext),
-            },
-            condition,
-            call,
-            Prepare,
+        var previous = store.Current.FindByName<GitSource>(stack);
+        var source = await ConfigureAsync(
+            previous ?? new GitSource(stack, new GitSettings(""), []),
+            request,
+            call.Caller,
+            takesOver: true,
             ct
         );
+        var before = previous?.Settings ?? source.Settings;
+        if (GitSettingsChanges.ListDropped(before, source.Settings) is [_, ..] dropped)
+            throw ApiProblemFactory.CreateRefused(
+                $"Stack {stack} follows its repository with {string.Join(" and ", dropped)}, which this deploy would reset. Repeat these options, or change single settings with 'gantry source update {stack}'."
+            );
+        var report = await DeployAsync(
+            source,
+            condition,
+            call,
+            context => ApplySettings(context, source, previous),
+            ct
+        );
+        return report with { Warnings = [.. GitSettingsChanges.Describe(before, source.Settings), .. report.Warnings] };
+    }
 
-        // Encrypted again, so that a rotation of the data key meanwhile cannot miss the value.
-        GitSource Prepare(ChangeContext context)
-        {
-            context.RecordEvent(SourceEventType.Set, $"{context.Actor} set stack {stack} to follow {url}.", stack);
-            return source with { SealedCredentials = cipher.Seal(plaintext), UpdatedAt = context.Now };
-        }
+    /// <summary>
+    /// Changes some settings. Another ref or other files are deployed at once, unless the source is paused or the stack is stopped.
+    /// </summary>
+    public async ValueTask<StackChangeReport> UpdateAsync(
+        string stack,
+        UpdateSourceRequest update,
+        StackEtagPrecondition condition,
+        RequestContext call,
+        CancellationToken ct
+    )
+    {
+        var (state, previous) = (store.Current, Get(store.Current, stack));
+        if (update.AllowRemove?.Except(previous.Settings.AllowRules ?? []).ToList() is [var missing, ..])
+            throw ApiProblemFactory.CreateRefused(
+                $"The source of stack {stack} has no rule '{missing}'. Show its rules with 'gantry source inspect {stack}'."
+            );
+        var settings = GitSettingsChanges.Apply(previous.Settings, update);
+        var hasNewSelection = GitSettingsChanges.HasNewSelection(previous.Settings, settings);
+
+        // Whoever chooses what is deployed must not get the rights of the previous owner.
+        var takesOver =
+            hasNewSelection
+            || update is not { HostKey: null, AllowAdd: null or [] }
+            || SourceAccess.FindCaller(state, previous) is null;
+        var source = await ConfigureAsync(
+            previous,
+            new(settings, update.Credentials, update.HostKey),
+            call.Caller,
+            takesOver,
+            ct
+        );
+        if (hasNewSelection && !previous.IsPaused && state.FindStack(stack) is { IsStopped: false })
+            return await DeployAsync(source, condition, call, Prepare, ct);
+        return await SaveAsync(source, condition, call, Prepare, ct);
+
+        GitSource? Prepare(ChangeContext context) => AcceptImages(ApplySettings(context, source, previous), update);
     }
 
     /// <summary>Deploys the newest commit, even if it was tried before, or the source is paused.</summary>
@@ -131,11 +150,12 @@ internal sealed partial class SourceOperations(
             tx =>
             {
                 var source = Get(tx.State, stack);
-                if (source.IsPaused == isPaused)
+                if (source.IsPaused == isPaused && source.PauseReason is null)
                     return source;
                 source = source with
                 {
                     IsPaused = isPaused,
+                    PauseReason = null,
                     UpdatedAt = time.GetUtcNow(),
                     PollRequests = source.PollRequests + 1,
                 };
@@ -161,6 +181,168 @@ internal sealed partial class SourceOperations(
             ct
         );
 
+    /// <summary>Checks the settings, and returns the source with them.</summary>
+    /// <param name="takesOver">Makes the caller its owner.</param>
+    private async Task<GitSource> ConfigureAsync(
+        GitSource previous,
+        PutSourceRequest request,
+        Caller caller,
+        bool takesOver,
+        CancellationToken ct
+    )
+    {
+        var settings = request.Settings;
+        var url = GitUrl.TryParse(settings.Url)
+            ?? throw ApiProblemFactory.CreateRefused(
+                "The URL of the repository must have the form https://HOST/PATH, ssh://USER@HOST/PATH or USER@HOST:PATH, without a password. Pass a token with --git-token-file."
+            );
+        var isSameUrl = previous.Settings.Url == settings.Url;
+        var credentials = request.Credentials ?? (isSameUrl ? deployer.OpenCredentials(previous) : new());
+        if (
+            (
+                StackAdmissionChecks.ValidateName(previous.Stack)
+                ?? Validate(settings)
+                ?? Validate(url, credentials, request.HostKey)
+            ) is
+            { } problem
+        )
+            throw ApiProblemFactory.CreateRefused(problem);
+        if (takesOver)
+            CheckAccess(store.Current, caller, settings, isSameUrl ? null : url);
+        var source = isSameUrl ? previous : previous with { HostKey = null, PinnedRef = null };
+        return WithAuthor(source, caller, takesOver) with
+        {
+            Settings = settings,
+            SealedCredentials = cipher.Seal(
+                JsonSerializer.SerializeToUtf8Bytes(credentials, ApiJsonContext.Default.GitCredentials)
+            ),
+            HostKey = await PinHostKeyAsync(url, request.HostKey, source.HostKey, ct),
+            PinnedRef = previous.Settings.Ref == settings.Ref ? source.PinnedRef : null,
+        };
+    }
+
+    private GitSource WithAuthor(GitSource source, Caller caller, bool takesOver)
+    {
+        var valid = (source.SetBy ?? []).Where(id => store.Current.Find(id) is not null);
+        source = source with { SetBy = [.. caller.Credential is { } credential ? valid.Union([credential]) : valid] };
+        return takesOver
+            ? source with
+            {
+                Owner = caller is { Credential: null, IsLimited: false } ? null : caller.Name,
+                IsOwnerRemoved = false,
+            }
+            : source;
+    }
+
+    /// <summary>Records the event, and returns the stored source with the new settings. What polls have found stays.</summary>
+    /// <returns>Null if a user has changed the source meanwhile, or has revoked the caller's token.</returns>
+    private GitSource? ApplySettings(ChangeContext context, GitSource source, GitSource? previous)
+    {
+        var current = context.Tx.State.FindByName<GitSource>(source.Stack);
+        if (current?.UpdatedAt != previous?.UpdatedAt || source.SetBy!.Any(id => context.Tx.State.Find(id) is null))
+            return null;
+        current ??= source;
+        context.RecordEvent(
+            SourceEventType.Set,
+            string.Join(
+                ' ',
+                [
+                    $"{context.Actor} set stack {source.Stack} to follow {source.Settings.Url}.",
+                    .. GitSettingsChanges.Describe(current.Settings, source.Settings),
+                ]
+            ),
+            source.Stack
+        );
+        return current with
+        {
+            Settings = source.Settings,
+            // Encrypted again, so that a rotation of the data key meanwhile cannot miss the value.
+            SealedCredentials = cipher.Seal(cipher.Open(source.SealedCredentials)),
+            HostKey = source.HostKey,
+            Owner = source.Owner,
+            IsOwnerRemoved = source.IsOwnerRemoved,
+            SetBy = source.SetBy,
+            UpdatedAt = context.Now,
+        };
+    }
+
+    /// <summary>Stores settings with which the repository can be read, and leaves the rest to the next poll.</summary>
+    private async ValueTask<StackChangeReport> SaveAsync(
+        GitSource source,
+        StackEtagPrecondition condition,
+        RequestContext call,
+        Func<ChangeContext, GitSource?> prepare,
+        CancellationToken ct
+    )
+    {
+        using var git = deployer.Connect(source);
+        var (stack, reference) = (source.Stack, await ResolveRefAsync(git, source, ct));
+        return await executor.RunAsync(
+            context =>
+            {
+                var state = context.Tx.State;
+                if (condition.Check(stack, state.FindStack(stack)) is { } stale)
+                    return new StackChangeOutcome.PreconditionFailed(stale);
+                if (WithPinnedRef(prepare(context), reference) is not { } next)
+                    return CommitDeployer.CreateConflict(stack);
+                var isToBeRead =
+                    next.HasNewSettings
+                    || next.Refusal is not null
+                    || GitSettingsChanges.HasNewSelection(Get(state, stack).Settings, next.Settings);
+                context.Tx.Put(
+                    next with
+                    {
+                        HasNewSettings = isToBeRead,
+                        FetchFailure = null,
+                        PollRequests = next.PollRequests + 1,
+                    }
+                );
+                return new StackChangeOutcome.Unchanged(
+                    stack,
+                    $"The settings apply to the next poll of {stack}{(next.IsPaused ? $", after 'gantry source resume {stack}'" : "")}."
+                );
+            },
+            call,
+            ct
+        );
+    }
+
+    private static async Task<string> ResolveRefAsync(GitClient git, GitSource source, CancellationToken ct)
+    {
+        try
+        {
+            return (await git.ResolveAsync(source.PinnedRef ?? source.Settings.Ref, ct)).Ref;
+        }
+        catch (GitException ex)
+        {
+            throw ApiProblemFactory.CreateRefused(ex.Message);
+        }
+    }
+
+    private static GitSource? AcceptImages(GitSource? source, UpdateSourceRequest update) =>
+        update.AcceptsImages && source?.Input is { } input
+            ? source with
+            {
+                Input = input with { Builds = [.. input.Builds.Select(build => build with { Outdated = null })] },
+            }
+            : source;
+
+    private static GitSource? WithPinnedRef(GitSource? source, string reference) =>
+        source is null ? null : source with { PinnedRef = source.Settings.Ref is null ? null : reference };
+
+    private IEnumerable<string> FindWarnings(string stack, StackChangeOutcome outcome)
+    {
+        if (store.Current.FindByName<GitSource>(stack) is not { } source)
+            yield break;
+        if (source.IsPaused)
+            yield return $"The source stays paused. To deploy new commits again: gantry source resume {stack}";
+        if (
+            outcome is StackChangeOutcome.Unchanged
+            && SourceConditions.FindOutdatedBuild(store.Current, source) is { } build
+        )
+            yield return $"{build.Message} {build.Fix}";
+    }
+
     private async ValueTask<StackChangeReport> DeployAsync(
         GitSource source,
         StackEtagPrecondition condition,
@@ -173,7 +355,7 @@ internal sealed partial class SourceOperations(
         {
             var caller = SourceAccess.ResolveCaller(store.Current, source);
             using var git = deployer.Connect(source);
-            var (reference, _) = await git.ResolveAsync(source.Settings.Ref, ct);
+            var reference = await ResolveRefAsync(git, source, ct);
             var checkout = await deployer.CheckOutAsync(git, source, reference, ct);
             var report = await deployer.DeployAsync(
                 source,
@@ -183,12 +365,12 @@ internal sealed partial class SourceOperations(
                 {
                     Caller = caller,
                 },
-                prepare,
+                context => WithPinnedRef(prepare(context), reference),
                 ct
             );
             if (report is { IsDryRun: false, Outcome.IsRefusal: false })
                 polls.RecordFetch(source.Stack);
-            return report;
+            return report with { Warnings = [.. FindWarnings(source.Stack, report.Outcome), .. report.Warnings] };
         }
         catch (GitException ex)
         {
@@ -201,7 +383,7 @@ internal sealed partial class SourceOperations(
     {
         if (settings.AllowRules is [_, ..] && caller.Access < AccessLevel.Operate)
             throw ApiProblemFactory.CreateForbidden(
-                $"Only an operator can give allow rules to a repository. Without --allow, it has those of {caller.Name}."
+                $"Only an operator can give allow rules to a repository, or change what one with such rules deploys. Without them, it has those of {caller.Name}."
             );
         ApiProblemFactory.ThrowIfForbidden(url is null ? null : SourceAccess.CheckHost(state, caller, url));
     }
@@ -239,6 +421,8 @@ internal sealed partial class SourceOperations(
             return $"'{name}' is not the name of a branch or a tag.";
         if (settings.Interval < MinInterval || settings.Interval > MaxInterval)
             return "The interval must be from 5s to 24h.";
+        if (settings.ImageTimeout < TimeSpan.Zero || settings.ImageTimeout > MaxInterval)
+            return "The image timeout must be from 0s to 24h.";
         if (!HasRelativePaths(settings) || settings.Profiles?.Contains(null) == true)
             return "With a repository, each file must be a path from the root of that repository.";
         return settings

@@ -22,6 +22,7 @@ internal sealed class SourcePollLoop(
     private const int MaxConcurrentPolls = 8;
 
     private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan ImageInterval = TimeSpan.FromSeconds(15);
 
     private readonly ConcurrentDictionary<string, DateTimeOffset> _fetchedAt = [];
     private readonly Dictionary<string, Poll> _polls = [];
@@ -77,8 +78,14 @@ internal sealed class SourcePollLoop(
             source.PollRequests != (poll?.Requests ?? 0)
             || (isWaiting && !SourcePoller.MustWait(state, source.Stack, now))
             ? DateTimeOffset.MinValue
-            : FindFetchTime(source.Stack) + (source.Settings.Interval ?? GitSettings.DefaultInterval)
-                ?? DateTimeOffset.MinValue;
+            : FindFetchTime(source.Stack) + GetInterval(source) ?? DateTimeOffset.MinValue;
+    }
+
+    // No webhook announces the image that a commit waits for.
+    private static TimeSpan GetInterval(GitSource source)
+    {
+        var interval = source.Settings.Interval ?? GitSettings.DefaultInterval;
+        return source.Wait is not null && interval > ImageInterval ? ImageInterval : interval;
     }
 
     private async Task<List<string>> PollAsync(List<GitSource> sources, CancellationToken ct)
@@ -101,7 +108,7 @@ internal sealed class SourcePollLoop(
             '\n',
             [
                 source.Settings.Url,
-                source.Settings.Ref,
+                source.PinnedRef ?? source.Settings.Ref,
                 source.HostKey,
                 cipher.CanOpen(source.SealedCredentials)
                     ? cipher.ComputeFingerprint(cipher.Open(source.SealedCredentials))

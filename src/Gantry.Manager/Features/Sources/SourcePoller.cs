@@ -1,4 +1,5 @@
 using Gantry.Manager.Changes;
+using Gantry.Manager.Features.Images;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
@@ -9,7 +10,12 @@ using Gantry.Model.Sources;
 namespace Gantry.Manager.Features.Sources;
 
 /// <summary>Makes one poll of a repository, and deploys a new commit to the stacks that follow it.</summary>
-internal sealed class SourcePoller(StateStore store, CommitDeployer deployer, TimeProvider time)
+internal sealed class SourcePoller(
+    StateStore store,
+    CommitDeployer deployer,
+    ImageDigestLookup images,
+    TimeProvider time
+)
 {
     private const int MaxProblemLength = 4_000;
     private const int MaxWarnings = 10;
@@ -37,7 +43,7 @@ internal sealed class SourcePoller(StateStore store, CommitDeployer deployer, Ti
         try
         {
             using var git = deployer.Connect(sources[0]);
-            newest = await git.ResolveAsync(sources[0].Settings.Ref, ct);
+            newest = await git.ResolveAsync(sources[0].PinnedRef ?? sources[0].Settings.Ref, ct);
             (GitCommit Commit, string Root)? checkout = null;
             for (; remaining.TryPeek(out var source); remaining.Dequeue())
             {
@@ -45,17 +51,16 @@ internal sealed class SourcePoller(StateStore store, CommitDeployer deployer, Ti
                 {
                     IsUnattended = true,
                 };
-                if (
-                    source.Commit?.Id != newest.Value.Commit
-                    && !MustWait(store.Current, source.Stack, time.GetUtcNow())
-                )
+                await PinRefAsync(source, newest.Value.Ref, ct);
+                var isDue = await IsDueAsync(source, newest.Value.Commit, ct);
+                if (isDue && !MustWait(store.Current, source.Stack, time.GetUtcNow()))
                 {
                     checkout ??= await deployer.CheckOutAsync(git, source, newest.Value.Ref, ct);
                     await DeployAsync(source, checkout.Value, call, ct);
                     continue;
                 }
 
-                if (source.Commit?.Id != newest.Value.Commit)
+                if (isDue)
                     waiting.Add(source.Stack);
                 if (source.FetchFailure is not null)
                     await UpdateAsync(source, (_, current) => current with { FetchFailure = null }, ct);
@@ -71,6 +76,19 @@ internal sealed class SourcePoller(StateStore store, CommitDeployer deployer, Ti
         return waiting;
     }
 
+    // Earlier versions of Gantry did not store it.
+    private Task PinRefAsync(GitSource source, string reference, CancellationToken ct) =>
+        source is { PinnedRef: null, Settings.Ref: not null }
+            ? UpdateAsync(source, (_, current) => current with { PinnedRef = reference }, ct)
+            : Task.CompletedTask;
+
+    // A commit that waits is downloaded again only when its images are there, or its time is over.
+    private async Task<bool> IsDueAsync(GitSource source, string commit, CancellationToken ct) =>
+        source.Commit?.Id != commit
+        || source.HasNewSettings
+        || source.FindDeadline() <= time.GetUtcNow()
+        || (source.Wait is { } wait && (await images.FindAsync(wait.Images, source.Stack, [], ct)).Problems.Count == 0);
+
     private Task RecordAsync(GitSource source, Exception failure, string? commit, CancellationToken ct)
     {
         // A refused commit is not tried again, so only a failure that would recur refuses it.
@@ -79,7 +97,7 @@ internal sealed class SourcePoller(StateStore store, CommitDeployer deployer, Ti
             return RecordFailureAsync(source, failure.Message, ct);
 
         // The checkout was for another stack. This one has deployed or refused the commit already.
-        if (commit == source.Commit?.Id)
+        if (commit == source.Commit?.Id && source is { HasNewSettings: false, Wait: null })
             return Task.CompletedTask;
         return RecordRefusalAsync(source, new GitCommit(commit, ""), failure.Message, ct);
     }
@@ -122,6 +140,14 @@ internal sealed class SourcePoller(StateStore store, CommitDeployer deployer, Ti
             if (warnings.Count > 0)
                 await UpdateAsync(source, (_, current) => current with { Warnings = warnings }, ct);
         }
+        catch (ImageMissingException ex)
+        {
+            await RecordWaitAsync(source, checkout.Commit, ex, ct);
+        }
+        catch (GitException ex)
+        {
+            await RecordRefusalAsync(source, checkout.Commit, ex.Message, ct);
+        }
         catch (ApiProblemException ex) when (ex.Problem.Status < 500)
         {
             await RecordRefusalAsync(
@@ -142,6 +168,41 @@ internal sealed class SourcePoller(StateStore store, CommitDeployer deployer, Ti
         return $"Confirm this change with 'gantry source sync {stack}{string.Concat(options)}': {string.Join('\n', dangers.Select(danger => danger.Message))}";
     }
 
+    private Task RecordWaitAsync(
+        GitSource source,
+        GitCommit commit,
+        ImageMissingException missing,
+        CancellationToken ct
+    )
+    {
+        var (now, names) = (time.GetUtcNow(), string.Join(", ", missing.Images));
+        var earlier = source.Commit?.Id == commit.Id ? source.Wait : null;
+        if (earlier is not null && source.FindDeadline() <= now)
+            return RecordRefusalAsync(source, commit, $"The wait for {names} has timed out. {missing.Message}", ct);
+        return UpdateAsync(
+            source,
+            (tx, current) =>
+            {
+                if (earlier is null)
+                    AddEvent(
+                        tx,
+                        source,
+                        SourceEventType.Waiting,
+                        Truncate($"Commit {commit} of stack {source.Stack} waits for {names}.")
+                    );
+                return current with
+                {
+                    Commit = commit,
+                    HasNewSettings = false,
+                    Wait = new(missing.Images, missing.Message, earlier?.Since ?? now),
+                    Refusal = null,
+                    FetchFailure = null,
+                };
+            },
+            ct
+        );
+    }
+
     private Task RecordRefusalAsync(GitSource source, GitCommit commit, string reason, CancellationToken ct) =>
         UpdateAsync(
             source,
@@ -156,8 +217,8 @@ internal sealed class SourcePoller(StateStore store, CommitDeployer deployer, Ti
                 return current with
                 {
                     Commit = commit,
-                    Revision = null,
-                    Warnings = null,
+                    HasNewSettings = false,
+                    Wait = null,
                     Refusal = new(Truncate(reason), time.GetUtcNow()),
                     FetchFailure = null,
                 };

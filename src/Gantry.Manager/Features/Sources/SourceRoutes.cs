@@ -9,6 +9,7 @@ using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 using Gantry.Model.Stacks;
+using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Features.Sources;
 
@@ -38,6 +39,19 @@ internal sealed class SourceRoutes(StateStore store, SourceOperations sources, S
                 ),
             ApiRouteTable.CreationHeaders,
             ApiRouteTable.FilesQuery
+        );
+        routes.MapChange(
+            SourceApi.Update,
+            "Changes some settings of the source, and keeps the others. A change of what it reads is deployed at once, unless it is paused.",
+            request =>
+                sources.UpdateAsync(
+                    request.Http.GetRouteText("name"),
+                    request.ReadBody(),
+                    request.StackCondition,
+                    request.Context,
+                    request.Aborted
+                ),
+            ApiRouteTable.CreationHeaders
         );
         routes.MapChange(
             SourceApi.Sync,
@@ -88,13 +102,20 @@ internal sealed class SourceRoutes(StateStore store, SourceOperations sources, S
             state => state.GetAll<GitSource>().Select(source => ToItem(state, source, reader)),
             item => item.Stack,
             (state, stack) => state.FindByName<GitSource>(stack) is { } source ? ToItem(state, source, reader) : null,
-            (_, change) =>
+            (state, change) =>
                 change switch
                 {
                     ObjectChange.Of<GitSource> source => [source.Latest.Stack],
                     ObjectChange.Of<Stack> stack => [stack.Latest.Name],
                     ObjectChange.Of<Service> service => [service.Latest.Stack],
                     ObjectChange.Of<Deployment> deployment => [deployment.Latest.Stack],
+                    // A failed release can recover.
+                    ObjectChange.Of<ServiceTask> { Latest.Stack: var stack }
+                        when state.FindByName<GitSource>(stack) is not null
+                            && SourceStateReader.FindLastRelease(state, stack) is { State: DeploymentState.Failed } =>
+                    [
+                        stack,
+                    ],
                     _ => [],
                 }
         )
@@ -104,10 +125,10 @@ internal sealed class SourceRoutes(StateStore store, SourceOperations sources, S
 
     private SourceItem ToItem(Snapshot state, GitSource source, Caller reader)
     {
-        var (name, problem) = GetState(state, source);
+        var (name, problem) = SourceStateReader.Read(state, source);
         return new SourceItem(
             source.Stack,
-            source.IsPaused ? "paused" : name,
+            name,
             source.Settings,
             source.Commit,
             polls.FindFetchTime(source.Stack),
@@ -119,29 +140,4 @@ internal sealed class SourceRoutes(StateStore store, SourceOperations sources, S
             source.Owner
         );
     }
-
-    private static (string State, string? Problem) GetState(Snapshot state, GitSource source)
-    {
-        if (source.FetchFailure is { } failure)
-            return ("unreachable", failure.Message);
-        if (source.Refusal is { } refusal)
-            return ("refused", refusal.Message);
-        if (state.FindStack(source.Stack) is not { IsStopped: false } stack || stack.Revision != source.Revision)
-            return ("held", null);
-        return state
-            .GetDeployments(stack.Name)
-            .LastOrDefault(d => d.Kind is DeploymentTrigger.Deploy or DeploymentTrigger.Rollback) switch
-        {
-            { State: DeploymentState.Running } => ("deploying", null),
-            { State: DeploymentState.Failed } failed => ("failed", failed.Reason),
-            { Kind: DeploymentTrigger.Rollback, Service: not null } => ("held", null),
-            _ => (IsChangedByHand(state, stack) ? "held" : "current", null),
-        };
-    }
-
-    private static bool IsChangedByHand(Snapshot state, Stack stack) =>
-        stack.AppliedRevision == stack.Revision
-        && (state.FindStackRevision(stack.Name, stack.Revision)?.Services ?? []).Any(spec =>
-            state.FindService(stack.Name, spec.Name) is not { IsRemoved: false, Overrides.IsEmpty: true }
-        );
 }

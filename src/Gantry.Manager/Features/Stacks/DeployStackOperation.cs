@@ -48,27 +48,28 @@ internal sealed class DeployStackOperation(
     )
     {
         var report = await RunAsync(name, request, condition, call, static (_, deploy) => deploy(), ct);
-        var isRedeploy = request is { KeepsFiles: true, ResolveImage: ImageTagResolutionMode.Always };
-        return !isRedeploy && executor.State.FindByName<GitSource>(name) is { IsPaused: false } source
+        return executor.State.FindByName<GitSource>(name) is { IsPaused: false } source
             ? report with
             {
                 Warnings =
                 [
                     .. report.Warnings,
-                    $"Stack {name} follows {source.Settings.Url}, whose next commit replaces this deploy. To prevent that: gantry source pause {name}",
+                    $"Stack {name} follows {source.Settings.Url}, whose next change of the stack replaces this deploy. To prevent that: gantry source pause {name}",
                 ],
             }
             : report;
     }
 
     /// <param name="wrapper">Lets the caller commit its own changes together with the deploy.</param>
+    /// <param name="resolveImages">Replaces the look-up of the images. It runs only if the caller may deploy them.</param>
     public async ValueTask<StackChangeReport> RunAsync(
         string name,
         DeployRequest request,
         StackEtagPrecondition condition,
         RequestContext call,
         DeployWrapper wrapper,
-        CancellationToken ct
+        CancellationToken ct,
+        Func<Task<ResolvedImages>>? resolveImages = null
     )
     {
         if ((StackAdmissionChecks.ValidateName(name) ?? ValidateRequest(request)) is { } problem)
@@ -100,7 +101,7 @@ internal sealed class DeployStackOperation(
         );
         if (problems.Count > 0)
             return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(problems), call.IsDryRun);
-        var found = await ResolveImagesAsync(read.Stack, request, ct);
+        var found = await ResolveImagesAsync(read.Stack, request, resolveImages, ct);
         var prepared = Prepare(read.Stack, request, condition, call.Caller) with
         {
             Images = found,
@@ -212,6 +213,12 @@ internal sealed class DeployStackOperation(
             },
             condition,
             call,
+            (context, deploy) =>
+            {
+                var outcome = deploy();
+                context.Tx.AdvanceSource(stack);
+                return outcome;
+            },
             ct
         );
         return report is { Outcome: StackChangeOutcome.Unchanged { Reason: null } same, Warnings.Count: 0 }
@@ -274,44 +281,38 @@ internal sealed class DeployStackOperation(
             return HandleUnchangedStack(context, stack);
         }
 
-        var from = stack?.Revision ?? 0;
-        var to = from + 1;
         var (claims, granted) = (
             StackResourceClaimCollector.Collect(spec),
             StackHostPrivilegeDetector.GetGrantedPrivileges(tx.State, spec)
         );
-        tx.Put(
-            new StackRevision(
-                spec.Name,
-                to,
-                request.Bundle,
-                spec.Services,
-                spec.Networks,
-                spec.Volumes,
-                context.Now,
-                context.Actor.Name,
-                request.Prune
-            )
-            {
-                IsRetentionApproved = request.ApprovesRetention(tx.State),
-            }
-        );
-        tx.Put(
+        var revision = new StackRevision(
+            spec.Name,
+            next.Revision + 1,
+            request.Bundle,
+            spec.Services,
+            spec.Networks,
+            spec.Volumes,
+            context.Now,
+            context.Actor.Name,
+            request.Prune
+        )
+        {
+            IsRetentionApproved = request.ApprovesRetention(tx.State),
+        };
+        var deployment = context.BeginRelease(
             next with
             {
-                Revision = to,
                 Origin = request.Origin,
                 Labels = request.Labels ?? next.Labels,
                 Claims = claims,
                 GrantedAccess = granted,
-                UpdatedAt = context.Now,
-                UpdatedBy = context.Actor.Name,
                 IsStopped = false,
                 IsRemoved = false,
                 RemovesVolumes = false,
-            }
+            },
+            revision,
+            request.Message
         );
-        var deployment = context.Begin(DeploymentTrigger.Deploy, spec.Name, null, from, to);
         var replaced = spec
             .Services.SelectMany(next =>
                 tx.State.FindService(spec.Name, next.Name) is { IsRemoved: false } service
@@ -319,9 +320,8 @@ internal sealed class DeployStackOperation(
                     : []
             )
             .ToList();
-        if (replaced.Count > 0 || request.Message is not null)
-            tx.Put(deployment with { ReplacedOverrides = replaced, Message = request.Message });
-        RecordDeploy(context, spec.Name, to, request.Message);
+        if (replaced.Count > 0)
+            tx.Put(deployment with { ReplacedOverrides = replaced });
         return new StackChangeOutcome.DeploymentStarted(spec.Name, deployment.Id)
         {
             Suspects = request.Dangers,
@@ -342,13 +342,6 @@ internal sealed class DeployStackOperation(
         foreach (var hook in hooks)
             hook.Apply(context, spec, request.Access);
     }
-
-    private static void RecordDeploy(ChangeContext context, string stack, int revision, string? message) =>
-        context.RecordEvent(
-            EventType.StackDeployed,
-            $"{context.Actor} deployed revision {revision} of stack {stack}{(message is null ? "." : $": {message}")}",
-            stack
-        );
 
     private static string? ValidateRequest(DeployRequest request)
     {
@@ -470,15 +463,17 @@ internal sealed class DeployStackOperation(
     private async Task<ResolvedImages> ResolveImagesAsync(
         StackSpec stack,
         DeployRequest request,
+        Func<Task<ResolvedImages>>? resolveImages,
         CancellationToken ct
     ) =>
-        stack
+        resolveImages is not null ? await resolveImages()
+        : stack
             .Services.Where(s => ImageDigestPinner.NeedsLookup(s, request.ResolveImage, request.Bundle.BuiltImages))
             .Select(s => s.Container.Image)
             .ToList()
             is { Count: > 0 } requested
             ? await images.FindAsync(requested, stack.Name, request.Bundle.RegistryLogins, ct)
-            : ResolvedImages.None;
+        : ResolvedImages.None;
 
     private PreparedStackDeployment Prepare(
         StackSpec stack,

@@ -54,7 +54,9 @@ internal static class ImageDigestPinner
             // A service that was removed from the files but not pruned is missing from the deployed revision, so its
             // previous spec comes from the service itself.
             var service = state.FindService(stack.Name, spec.Name);
-            var previousSpec = deployedSpecs.GetValueOrDefault(spec.Name) ?? service?.FileSpec;
+            var previousSpec = deployedSpecs.TryGetValue(spec.Name, out var deployedSpec)
+                ? FailedReleaseQueries.FindSurvivingSpec(state, state.FindStack(stack.Name)!, deployedSpec)
+                : service?.FileSpec;
 
             // A generated file describes the service as it runs.
             if (request.Origin.IsGenerated && service is { Overrides.ImageDigest: not null } or { Rollback: not null })

@@ -119,10 +119,12 @@ internal sealed class RollBackStackOperation(
             $"{context.Actor} rolled stack {name} back to revision {number}. The new revision is {to}.",
             name
         );
+        var pause = context.PauseSource(name, "rolled the stack back");
         return new StackChangeOutcome.DeploymentStarted(name, deployment.Id)
         {
             Warnings =
             [
+                .. pause,
                 .. CopyRules.FindStartWarnings(state, spec.Name),
                 .. runsJobs ? [] : DescribeSkippedJobs(state, earlier),
                 .. DescribeDowngrades(state, spec),

@@ -8,6 +8,7 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Ids;
+using Gantry.Model.Sources;
 using Gantry.Model.Users;
 
 namespace Gantry.Manager.Features.Users;
@@ -42,6 +43,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
     public Caller? Authenticate(EncodedCredential encoded) =>
         store.Current.Find(encoded.Id) is { } credential
         && credential.Kind == encoded.Kind
+        && !credential.IsPollOnly
         && CryptographicOperations.FixedTimeEquals([.. credential.SecretHash], ComputeHash(encoded.Secret))
             ? UserAccessResolver.Resolve(store.Current, credential, time.GetUtcNow())
             : null;
@@ -52,7 +54,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
     {
         var now = time.GetUtcNow();
         if (
-            store.Current.Find(signature.Key) is not { Kind: CredentialKind.AccessKey } credential
+            store.Current.Find(signature.Key) is not { Kind: CredentialKind.AccessKey, IsPollOnly: false } credential
             || signature.Time < GetEarliestSignatureTime(signature.Key)
             || (now - DateTimeOffset.FromUnixTimeSeconds(signature.Time)).Duration() > MaxClockSkew
         )
@@ -65,10 +67,14 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
     }
 
     /// <param name="signature">HMAC-SHA-256 of the body with the text of the access key, hexadecimal.</param>
+    /// <param name="isPoll">Whether the request only starts the poll of a git source.</param>
     /// <returns>Null when the signature does not match a valid access key.</returns>
-    public Caller? Authenticate(CredentialId key, string signature, ReadOnlySpan<byte> body)
+    public Caller? Authenticate(CredentialId key, string signature, ReadOnlySpan<byte> body, bool isPoll)
     {
-        if (store.Current.Find(key) is not { Kind: CredentialKind.AccessKey } credential)
+        if (
+            store.Current.Find(key) is not { Kind: CredentialKind.AccessKey } credential
+            || (credential.IsPollOnly && !isPoll)
+        )
             return null;
         var encoded = new EncodedCredential(
             credential.Kind,
@@ -146,6 +152,8 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
             throw ApiProblemFactory.CreateRefused(
                 "A token needs a name of up to 63 characters that says what it is for."
             );
+        if (request is { IsPollOnly: true, Kind: CredentialKind.Token })
+            throw ApiProblemFactory.CreateRefused("Only an access key can be limited to polls.");
         if (LabelValidator.Validate("A token", request.Labels) is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
         return await AddAsync(user, request, EventType.CredentialCreated, call, ct);
@@ -176,7 +184,13 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
         );
     }
 
-    public ValueTask<Credential> RevokeAsync(CredentialId id, RequestContext call, CancellationToken ct) =>
+    /// <param name="pausesSources">Pauses the git sources that it has set up or changed, because it may have leaked.</param>
+    public ValueTask<UserCredentialItem> RevokeAsync(
+        CredentialId id,
+        RequestContext call,
+        CancellationToken ct,
+        bool pausesSources = false
+    ) =>
         store.UpdateAsync(
             tx =>
             {
@@ -192,7 +206,18 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
                         $"{call.Actor} revoked {credential.Name} of {credential.User}."
                     )
                 );
-                return credential;
+                var stacks = tx
+                    .State.GetAll<GitSource>()
+                    .Where(source => pausesSources && source.SetBy?.Contains(id) == true)
+                    .Select(source => source.Stack)
+                    .ToList();
+                var context = new ChangeContext(tx, call.Actor, time.GetUtcNow(), ids);
+                foreach (var stack in stacks)
+                    context.PauseSource(
+                        stack,
+                        $"revoked a credential with which {credential.User} had set up the source"
+                    );
+                return UserItemMapper.ToItem(credential) with { PausedSources = stacks.Count > 0 ? stacks : null };
             },
             call.IsDryRun,
             ct
@@ -216,6 +241,7 @@ internal sealed class CredentialOperations(StateStore store, DataKeyCipher ciphe
         var created = new Credential(encoded.Id, kind, user, name, now, now.AddSeconds(request.LifeSeconds))
         {
             Roles = request.Roles ?? [],
+            IsPollOnly = request.IsPollOnly,
             Labels = request.Labels ?? ReadOnlyDictionary<string, string>.Empty,
             SecretHash = ComputeHash(encoded.Secret),
             Secret = kind == CredentialKind.AccessKey ? cipher.Seal(Encoding.ASCII.GetBytes(encoded.Secret)) : [],

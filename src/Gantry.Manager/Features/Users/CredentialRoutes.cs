@@ -101,7 +101,7 @@ internal sealed class CredentialRoutes(
             UserApi.RevokeCredential,
             new RouteMetadata(
                 AccessLevel.Self,
-                "Revokes a session, token or access key. Open connections that use it are closed within seconds."
+                "Revokes a session, token or access key. Open connections that use it are closed within seconds, and git sources that it has set up are paused."
             ),
             async request =>
             {
@@ -113,8 +113,11 @@ internal sealed class CredentialRoutes(
                 );
                 if (credential.Id != request.Caller.Credential)
                     RejectLimitedCaller(request.Caller);
-                return UserItemMapper.ToItem(
-                    await credentialOperations.RevokeAsync(credential.Id, request.Context, request.Aborted)
+                return await credentialOperations.RevokeAsync(
+                    credential.Id,
+                    request.Context,
+                    request.Aborted,
+                    pausesSources: true
                 );
             }
         );

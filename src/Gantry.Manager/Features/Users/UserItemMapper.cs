@@ -45,6 +45,7 @@ internal static class UserItemMapper
         )
         {
             Labels = credential.Labels,
+            IsPollOnly = credential.IsPollOnly,
         };
 
     public static CallerItem ToItem(Caller caller) =>

@@ -7,6 +7,7 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
 using Gantry.Model.Services;
+using Gantry.Model.Sources;
 using Gantry.Model.Users;
 
 namespace Gantry.Manager.Features.Users;
@@ -119,6 +120,8 @@ internal sealed partial class UserOperations(StateStore store, TimeProvider time
                     throw ApiProblemFactory.CreateRefused(lockout);
                 Revoke(tx, name, _ => true);
                 tx.Remove(user);
+                foreach (var source in tx.State.GetAll<GitSource>().Where(source => source.Owner == name).ToList())
+                    tx.Put(source with { IsOwnerRemoved = true, UpdatedAt = time.GetUtcNow() });
                 tx.AddEvent(
                     call.Actor.CreateEvent(
                         time.GetUtcNow(),

@@ -23,7 +23,8 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials)
         "For webhooks: ID of the access key. Set the text of this key as the secret of the webhook. Gantry checks the signature in X-Hub-Signature-256 and ignores the content of the body."
     );
 
-    private static readonly string[] Routes = [$"POST {StackApi.Redeploy.Path}", $"POST {SourceApi.Poll.Path}"];
+    private static readonly string PollRoute = $"POST {SourceApi.Poll.Path}";
+    private static readonly string[] Routes = [$"POST {StackApi.Redeploy.Path}", PollRoute];
 
     private const string Header = "X-Hub-Signature-256";
     private const string Algorithm = "sha256=";
@@ -44,10 +45,12 @@ internal sealed class WebhookAuthenticator(CredentialOperations credentials)
 
         var signature = http.Request.Headers[Header].ToString();
         var body = await ReadAsync(http);
+        var isPoll = http.GetEndpoint()?.DisplayName == PollRoute;
         if (
             !RandomId.TryParse(key, out var id)
             || !signature.StartsWith(Algorithm, StringComparison.Ordinal)
-            || credentials.Authenticate(new CredentialId(id), signature[Algorithm.Length..], body) is not { } caller
+            || credentials.Authenticate(new CredentialId(id), signature[Algorithm.Length..], body, isPoll)
+                is not { } caller
         )
             throw ApiProblemFactory.CreateUnauthorized(
                 $"The signature of this webhook does not match access key '{key}'. Set the secret of the webhook to the complete text that 'gantry key create' printed. {Header} must contain the HMAC-SHA-256 of the body."

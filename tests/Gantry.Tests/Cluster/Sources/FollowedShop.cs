@@ -2,12 +2,15 @@ using Gantry.Model.Api;
 using Gantry.Model.Deployments;
 using Gantry.Tests.Cluster.Simulation;
 using Gantry.Tests.Testing;
+using Gantry.Tests.Worker.Docker.Simulated;
 
 namespace Gantry.Tests.Cluster.Sources;
 
 /// <summary>A cluster, and a repository with the first version of <see cref="VersionedApp"/>.</summary>
 internal sealed record FollowedShop(TestCluster Cluster, GitServer Git) : IAsyncDisposable
 {
+    private readonly Dictionary<string, string> _contents = [];
+
     /// <summary>The command that makes the stack <c>shop</c> follow the repository.</summary>
     public string Follow => $"deploy shop --yes --git {Git.GetUrl()}";
 
@@ -25,6 +28,41 @@ internal sealed record FollowedShop(TestCluster Cluster, GitServer Git) : IAsync
     public Task<string> PushAsync(string version) =>
         Git.CommitAsync(version, [("compose.yaml", VersionedApp.Compose(version))]);
 
+    /// <summary>Moves a tag in the registry. An image whose content begins with <c>bad</c> fails as a service and as a migration.</summary>
+    public void PushImage(string reference, string content)
+    {
+        var isBad = content.StartsWith("bad", StringComparison.Ordinal);
+        var migration = new SimulatedImage { RunsFor = TimeSpan.FromSeconds(1), ExitCode = isBad ? 1 : 0 };
+        var service = isBad ? VersionedApp.Unhealthy : VersionedApp.Healthy;
+        var image = new SimulatedImage
+        {
+            Content = content,
+            // For a service with NAME: "{{.Service.Name}}".
+            ByEnvironment = variables =>
+                variables.GetValueOrDefault("NAME", "").EndsWith("pre-deploy", StringComparison.Ordinal)
+                    ? migration
+                    : service,
+        };
+        foreach (var node in Cluster.Nodes)
+            node.Engine.AddRemoteImage(reference, image);
+        _contents[$"sha256:{SimulatedEngineState.ComputeDigest(reference + content)}"] = content;
+    }
+
+    /// <summary>Returns the content that <see cref="PushImage"/> has given to the image of a container.</summary>
+    public string GetImageContent(TestContainer container) => _contents[container.Details.Image];
+
+    /// <summary>Returns the contents of the running images, in the order of their services.</summary>
+    public string DescribeImages() =>
+        string.Join(' ', Cluster.RunningContainers().OrderBy(container => container.Service).Select(GetImageContent));
+
+    public async Task<Cli.CliResult> TryRunAsAsync(string token, string command)
+    {
+        Cluster.Client["GANTRY_TOKEN"] = token;
+        var result = await Cluster.TryRunAsync(command);
+        Cluster.Client["GANTRY_TOKEN"] = "";
+        return result;
+    }
+
     /// <summary>Lets one interval pass, and the deployment that follows.</summary>
     public async Task<SourceItem> PollAsync()
     {
@@ -36,6 +74,14 @@ internal sealed record FollowedShop(TestCluster Cluster, GitServer Git) : IAsync
             source = await Cluster.GetAsync<SourceItem>("source inspect shop");
         } while (source.State == "deploying");
         return source;
+    }
+
+    /// <summary>Like <see cref="PollAsync"/>, but long enough for the check of a tag that is followed each minute.</summary>
+    public async Task<SourceItem> CheckImagesAsync()
+    {
+        await PollAsync();
+        await Cluster.AdvanceAsync(TimeSpan.FromSeconds(32));
+        return await PollAsync();
     }
 
     /// <summary>Lists the subjects of the deployed commits, oldest first.</summary>

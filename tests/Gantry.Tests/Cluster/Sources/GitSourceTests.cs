@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using System.Text;
 using Gantry.Cli.Output;
@@ -98,7 +99,7 @@ public sealed class GitSourceTests
     }
 
     [Fact]
-    public async Task A_rollback_holds_until_the_next_commit_and_a_stop_or_a_pause_until_it_is_undone()
+    public async Task A_rollback_outlasts_the_end_of_its_pause_and_a_stop_or_a_pause_holds_commits_back()
     {
         await using var shop = await FollowedShop.StartAsync();
         await shop.Cluster.RunAsync(shop.Follow);
@@ -106,6 +107,7 @@ public sealed class GitSourceTests
         await shop.PollAsync();
 
         await shop.Cluster.RunAsync("stack rollback shop --yes");
+        await shop.Cluster.RunAsync("source resume shop");
         Assert.Equal("held", (await shop.PollAsync()).State);
         shop.AssertRuns("v1");
 
@@ -138,7 +140,7 @@ public sealed class GitSourceTests
         shop.Cluster.RunningContainers().Single().WriteFile("/d/rows", "orders");
         await shop.Git.CommitAsync("empty", [("compose.yaml", "services: {}")]);
         Assert.Equal("refused", (await shop.PollAsync()).State);
-        await shop.Git.CommitAsync("no database", [("compose.yaml", "services: {web: {image: web}}")]);
+        await shop.Git.CommitAsync("no database", [("compose.yaml", "services: {web: {image: 'sim:runs'}}")]);
         Assert.Matches("'gantry source sync shop'.*shop_data", (await shop.PollAsync()).Problem);
         await PushVolumeAsync("renamed");
         var command = (await shop.PollAsync()).Problem!.Split('\'')[1];
@@ -163,14 +165,16 @@ public sealed class GitSourceTests
     [Theory]
     [InlineData("service scale shop_web=0")]
     [InlineData("service rm shop_web --yes")]
-    public async Task A_stack_that_was_changed_by_hand_is_not_current(string command)
+    public async Task A_change_by_hand_is_not_current_and_outlasts_an_unrelated_commit(string command)
     {
         await using var shop = await FollowedShop.StartAsync();
         await shop.Cluster.RunAsync(shop.Follow);
 
         await shop.Cluster.RunAsync(command);
+        await shop.Git.CommitAsync("readme", [("README.md", "Hello")]);
 
         Assert.Equal("held", (await shop.PollAsync()).State);
+        Assert.Empty(shop.Cluster.RunningContainers());
     }
 
     [Fact]
@@ -179,13 +183,15 @@ public sealed class GitSourceTests
         await using var shop = await FollowedShop.StartAsync();
         await shop.Cluster.RunAsync($"{shop.Follow} --interval 24h");
         await shop.Cluster.RunAsync("user create hook --role deployer:shop --no-password");
-        var key = (await shop.Cluster.RunAsync("key create hook --user hook")).Out.Trim();
+        var key = (await shop.Cluster.RunAsync("key create hook --user hook --poll-only")).Out.Trim();
         var id = (await shop.Cluster.ListAsync<UserCredentialItem>("key ls")).Single().Id;
         using var handler = new SocketsHttpHandler
         {
             ConnectCallback = (_, ct) => SocketDialer.ConnectUnixAsync(shop.Cluster["one"].Settings.SocketPath, ct),
         };
         using var http = new HttpClient(handler);
+        Assert.NotEqual(ExitCode.Ok, (await shop.TryRunAsAsync(key, "source ls")).ExitCode);
+        Assert.Equal(HttpStatusCode.Unauthorized, await SendAsync("redeploy", "{}"));
 
         await PushAsync("v2");
         await shop.Cluster.AdvanceUntilAsync(() => shop.Cluster.ListVersions().Contains("1 v2"));
@@ -198,21 +204,24 @@ public sealed class GitSourceTests
             d.State == DeploymentState.Superseded
         );
 
-        async Task PushAsync(string version)
+        async Task PushAsync(string version) =>
+            Assert.Equal(HttpStatusCode.OK, await SendAsync("source/poll", await shop.PushAsync(version)));
+
+        async Task<HttpStatusCode> SendAsync(string path, string body)
         {
-            using var content = new StringContent(await shop.PushAsync(version), Encoding.UTF8, "application/json");
+            using var content = new StringContent(body, Encoding.UTF8, "application/json");
             var signature = HMACSHA256.HashData(
                 Encoding.UTF8.GetBytes(key),
                 await content.ReadAsByteArrayAsync(TestContext.Current.CancellationToken)
             );
             content.Headers.Add("X-Hub-Signature-256", $"sha256={Convert.ToHexStringLower(signature)}");
             var sending = http.PostAsync(
-                new Uri($"http://localhost/v1/stacks/shop/source/poll?key={id}"),
+                new Uri($"http://localhost/v1/stacks/shop/{path}?key={id}"),
                 content,
                 TestContext.Current.CancellationToken
             );
             await shop.Cluster.AdvanceUntilAsync(() => sending.IsCompleted);
-            (await sending).EnsureSuccessStatusCode();
+            return (await sending).StatusCode;
         }
     }
 

@@ -89,17 +89,93 @@ public sealed class UntrustedRepositoryTests
         Assert.Equal(ExitCode.Ok, (await RunAsAnaAsync(shop.Follow)).ExitCode);
 
         await cluster.RunAsync("user rm ana --yes");
+        await cluster.RunAsync("user create ana --role deployer --no-password");
         await shop.PushAsync("v2");
         Assert.Contains("may no longer deploy", (await shop.PollAsync()).Problem, StringComparison.Ordinal);
         shop.AssertRuns("v1");
 
-        async Task<Cli.CliResult> RunAsAnaAsync(string command)
-        {
-            cluster.Client["GANTRY_TOKEN"] = token;
-            var result = await cluster.TryRunAsync(command);
-            cluster.Client["GANTRY_TOKEN"] = "";
-            return result;
-        }
+        await cluster.RunAsync("source update shop");
+        Assert.Equal("current", (await shop.PollAsync()).State);
+        shop.AssertRuns("v2");
+
+        Task<Cli.CliResult> RunAsAnaAsync(string command) => shop.TryRunAsAsync(token, command);
+    }
+
+    [Fact]
+    public async Task Revoking_the_token_that_has_set_up_a_source_pauses_it()
+    {
+        await using var shop = await FollowedShop.StartAsync();
+        await shop.Cluster.RunAsync("user create ana --role operator --no-password");
+        var token = (await shop.Cluster.RunAsync("token create ci --user ana")).Out.Trim();
+        await shop.TryRunAsAsync(token, shop.Follow);
+        await shop.Cluster.RunAsync("source update shop --interval 30s");
+
+        Assert.Contains(
+            "source resume shop",
+            (await shop.Cluster.RunAsync("token revoke ci")).Error,
+            StringComparison.Ordinal
+        );
+
+        await shop.PushAsync("v2");
+        Assert.Equal("paused", (await shop.PollAsync()).State);
+        shop.AssertRuns("v1");
+    }
+
+    [Fact]
+    public async Task A_deployer_cannot_choose_another_ref_for_the_rules_of_an_operator()
+    {
+        await using var shop = await FollowedShop.StartAsync();
+        await shop.Cluster.RunAsync($"{shop.Follow} --allow cap_add=NET_ADMIN");
+        await shop.Cluster.RunAsync("user create ana --role deployer:shop --no-password");
+        var token = (await shop.Cluster.RunAsync("token create ci --user ana")).Out.Trim();
+
+        foreach (var change in (string[])["--ref main", "--allow pid=host"])
+            Assert.Contains(
+                "Only an operator",
+                (await shop.TryRunAsAsync(token, $"source update shop {change}")).Error,
+                StringComparison.Ordinal
+            );
+        Assert.Equal(ExitCode.Ok, (await shop.TryRunAsAsync(token, "source update shop --interval 30s")).ExitCode);
+    }
+
+    [Fact]
+    public async Task A_branch_does_not_take_the_place_of_a_followed_tag()
+    {
+        await using var shop = await FollowedShop.StartAsync();
+        await shop.Git.RunAsync("git tag live");
+        await shop.Cluster.RunAsync($"{shop.Follow} --ref live");
+
+        await shop.PushAsync("v2");
+        await shop.Git.RunAsync("git branch live");
+        Assert.Equal("current", (await shop.PollAsync()).State);
+        await shop.Cluster.RunAsync("source sync shop");
+        await shop.Cluster.RunAsync($"deploy blog --yes --git {shop.Git.GetUrl()} --ref live", ExitCode.Error);
+        await shop.Git.RunAsync("git tag -d live");
+        Assert.Equal("unreachable", (await shop.PollAsync()).State);
+        shop.AssertRuns("v1");
+
+        await shop.Cluster.RunAsync("source update shop --ref refs/heads/live");
+        shop.AssertRuns("v2");
+    }
+
+    [Fact]
+    public async Task A_submodule_gets_the_token_only_with_a_rule()
+    {
+        await using var shop = await FollowedShop.StartAsync();
+        shop.Git.Token = "personal";
+        shop.Cluster.WriteFile("token", "personal");
+        await shop.Cluster.RunAsync($"{shop.Follow} --git-token-file token");
+        await shop.Git.CommitAsync("lib", [("page", "")], "lib");
+        await shop.Git.RunAsync("git -c protocol.file.allow=always submodule -q add ../lib lib");
+        await shop.PushAsync("v2");
+
+        var rule = $"--allow 'git.repository={shop.Git.Authority}/lib'";
+        Assert.EndsWith(rule, (await shop.PollAsync()).Problem, StringComparison.Ordinal);
+        shop.AssertRuns("v1");
+
+        await shop.Cluster.RunAsync($"source update shop {rule}");
+        await shop.PollAsync();
+        shop.AssertRuns("v2");
     }
 
     [Fact]

@@ -41,6 +41,7 @@ public sealed partial class DryRunTests
         ["POST /v1/stacks/{name}/rollback"] = "",
         ["POST /v1/stacks/{name}/key"] = "",
         ["PUT /v1/stacks/{name}/source"] = $$$"""{"settings":{"url":"{{{Repository.Url}}}"}}""",
+        ["POST /v1/stacks/{name}/source/update"] = """{"ref":"main"}""",
         ["POST /v1/stacks/{name}/source/sync"] = "",
         ["POST /v1/stacks/{name}/source/poll"] = "",
         ["POST /v1/stacks/{name}/source/pause"] = "",

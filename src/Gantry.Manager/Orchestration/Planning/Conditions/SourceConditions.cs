@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Reconcile.Stacks;
 using Gantry.Manager.State;
 using Gantry.Model.Conditions;
 using Gantry.Model.Deployments;
@@ -10,7 +11,7 @@ namespace Gantry.Manager.Orchestration.Planning.Conditions;
 internal static class SourceConditions
 {
     public static IEnumerable<Condition> Derive(Snapshot state) =>
-        state.GetAll<GitSource>().Where(source => !source.IsPaused).SelectMany(Derive).Concat(DeriveForImages(state));
+        state.GetAll<GitSource>().SelectMany(source => Derive(state, source)).Concat(DeriveForImages(state));
 
     /// <returns>Null until a node has pulled the image.</returns>
     public static string? FindRunningDigest(Snapshot state, Service service) =>
@@ -20,6 +21,51 @@ internal static class SourceConditions
                 ? ImageReferenceParser.GetDigest(identity)
                 : null
         );
+
+    /// <summary>Whether all replicas run the newest version, although its release may have failed.</summary>
+    public static bool HasRecovered(Snapshot state, Service service) =>
+        ReleasePlanner.IsRunningWell(state, service with { HaltedRevision = null })
+        && !state
+            .GetTasks(service.Id)
+            .Any(task => task.IsLive && (task.IsCrashLooping || task.Revision != service.Revision));
+
+    /// <summary>Whether the service still has the image from before the change of its build context.</summary>
+    public static bool IsOutdated(Snapshot state, string stack, SourceBuild build) =>
+        build.Outdated is { } image
+        && state.FindService(stack, build.Service) is { IsRemoved: false } service
+        && service.Container.Image == image.Name
+        && (FindRunningDigest(state, service) ?? image.Digest) == image.Digest;
+
+    /// <returns>Null unless an image of the stack is older than its build context.</returns>
+    public static Condition? FindOutdatedBuild(Snapshot state, GitSource source) =>
+        source.Input?.Builds.Where(build => IsOutdated(state, source.Stack, build)).ToList()
+            is [{ Outdated: { } first }, ..] builds
+            ? Create(
+                source,
+                ConditionType.BuildOutdated,
+                $"Old code runs in {string.Join(", ", builds.Select(build => build.Service))}: the build context has changed in commit {first.Commit}, and the image has not.",
+                $"When CI has pushed the image, run 'gantry stack redeploy {source.Stack}'. To automate that, use ${{GANTRY_COMMIT}} as its tag. If the change needs no new image: gantry source update {source.Stack} --accept-images",
+                first.Since
+            ) with
+            {
+                Reason = ConditionReason.Overdue,
+            }
+            : null;
+
+    /// <returns>Null unless a commit waits for its images.</returns>
+    public static Condition? FindWait(GitSource source) =>
+        source.Wait is { } wait
+            ? Create(
+                source,
+                ConditionType.CommitWaiting,
+                $"Commit {source.Commit} waits for {string.Join(", ", wait.Images)} until {source.FindDeadline():u}. {wait.Reason}",
+                "Check the build in CI, the registry, and the cluster's login for it.",
+                wait.Since
+            ) with
+            {
+                Reason = ConditionReason.Overdue,
+            }
+            : null;
 
     private static IEnumerable<Condition> DeriveForImages(Snapshot state) =>
         from service in state.Services
@@ -49,10 +95,29 @@ internal static class SourceConditions
             Stack = service.Stack,
         };
 
-    private static IEnumerable<Condition> Derive(GitSource source)
+    private static IEnumerable<Condition> Derive(Snapshot state, GitSource source)
     {
+        if (FindOutdatedBuild(state, source) is { } outdated)
+            yield return outdated;
+        if (source.PauseReason is { } pause)
+            yield return Create(
+                source,
+                ConditionType.SourcePaused,
+                pause.Message,
+                $"Check 'gantry source inspect {source.Stack}', and then run 'gantry source resume {source.Stack}'. To keep it paused: gantry source pause {source.Stack}",
+                pause.Since
+            ) with
+            {
+                Reason = ConditionReason.Paused,
+            };
+        if (source.IsPaused)
+            yield break;
+
+        if (FindWait(source) is { } waiting)
+            yield return waiting;
         if (source.FetchFailure is { } failure)
             yield return Create(
+                source,
                 ConditionType.SourceUnreachable,
                 $"New commits are not deployed. {failure.Message}",
                 $"Gantry keeps trying. To stop that: gantry source pause {source.Stack}",
@@ -62,17 +127,18 @@ internal static class SourceConditions
         // The lines after the first quote the files, which must not reach a notification channel.
         if (source.Refusal is { } refusal)
             yield return Create(
+                source,
                 ConditionType.CommitRefused,
                 $"Commit {source.Commit} was not deployed, and the stack is unchanged. {refusal.Message.Split('\n')[0]}",
                 $"See 'gantry source inspect {source.Stack}'. Push a fix, or correct the cause and run: gantry source sync {source.Stack}",
                 refusal.Since
             );
-
-        Condition Create(string type, string message, string fix, DateTimeOffset since) =>
-            new(Condition.OfStack, source.Stack, type, ConditionReason.Failed, message, fix)
-            {
-                Since = since,
-                Stack = source.Stack,
-            };
     }
+
+    private static Condition Create(GitSource source, string type, string message, string fix, DateTimeOffset since) =>
+        new(Condition.OfStack, source.Stack, type, ConditionReason.Failed, message, fix)
+        {
+            Since = since,
+            Stack = source.Stack,
+        };
 }

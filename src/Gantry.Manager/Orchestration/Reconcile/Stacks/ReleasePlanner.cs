@@ -52,8 +52,8 @@ internal static class ReleasePlanner
                 && d.CreatedAt >= stack.CreatedAt
             );
 
-    // A deployment that failed or was superseded may have converged afterwards.
-    private static bool IsRunningWell(Snapshot state, Service service)
+    /// <summary>Whether the service has converged, which it may do after its deployment has failed or was superseded.</summary>
+    public static bool IsRunningWell(Snapshot state, Service service)
     {
         if (
             service is not { Rollback: null, IsHalted: false, IsStopped: false }

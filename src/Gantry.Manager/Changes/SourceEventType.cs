@@ -1,4 +1,4 @@
-namespace Gantry.Manager.Features.Sources;
+namespace Gantry.Manager.Changes;
 
 /// <summary>The event types of git sources. docs/event-types.md describes them.</summary>
 internal static class SourceEventType
@@ -9,4 +9,5 @@ internal static class SourceEventType
     public const string Removed = "source.removed";
     public const string Resumed = "source.resumed";
     public const string Set = "source.set";
+    public const string Waiting = "source.waiting";
 }

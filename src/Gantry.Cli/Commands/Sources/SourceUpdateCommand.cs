@@ -1,0 +1,64 @@
+using System.CommandLine;
+using Gantry.Cli.Commands.Deployments;
+using Gantry.Client.Routes;
+
+namespace Gantry.Cli.Commands.Sources;
+
+/// <summary><c>gantry source update</c></summary>
+internal static class SourceUpdateCommand
+{
+    public static Command Create(SharedArguments shared, Argument<string> stack)
+    {
+        var git = new GitOptions();
+        var files = CreateList("--file", "Compose file, in place of the present ones", "FILE");
+        files.Aliases.Add("-f");
+        var envFiles = CreateList("--env-file", "File with variables, in place of the present ones", "FILE");
+        var profiles = CreateList("--profile", "Compose profile, in place of the present ones", "NAME");
+        var allowRemove = CreateList("--allow-rm", "Allow rule to remove", "FIELD=VALUE");
+        var folder = TextOption.Create("--project-directory", "Base directory for relative paths", "FOLDER");
+        var prune = new Option<bool>("--prune")
+        {
+            Description = "Remove services that a commit no longer has; --prune=false keeps them",
+        };
+        var strict = new Option<bool>("--strict")
+        {
+            Description = "Refuse commits that have warnings; --strict=false accepts them",
+        };
+        var acceptImages = new Option<bool>("--accept-images")
+        {
+            Description = "Declare that the running images match their changed build contexts",
+        };
+        return new Command(
+            "update",
+            "Change single settings of a source, such as its token. An empty name or path restores the default"
+        )
+            .With(stack)
+            .With(git.Settings)
+            .With(allowRemove, files, envFiles, profiles, folder, prune, strict, acceptImages, shared.Common.Accept)
+            .WithChangeOptions(shared)
+            .WithAction(shared, async (context, ct) =>
+            {
+                var update = (await git.CreateUpdateAsync(context, ct)) with
+                {
+                    Files = FindList(context, files),
+                    EnvFiles = FindList(context, envFiles),
+                    Profiles = FindList(context, profiles),
+                    AllowRemove = FindList(context, allowRemove),
+                    ProjectDirectory = context.Get(folder),
+                    KeepsServices = context.IsGiven(prune) ? !context.Get(prune) : null,
+                    IsStrict = context.IsGiven(strict) ? context.Get(strict) : null,
+                    AcceptsImages = context.Get(acceptImages),
+                };
+                return await new ChangeSubmitter(context) { Fetches = true }.RunAsync(
+                    SourceApi.Update.Bind(context.Get(stack), update),
+                    ct
+                );
+            });
+    }
+
+    private static Option<string[]> CreateList(string name, string description, string value) =>
+        new(name) { Description = $"{description}; can be repeated", HelpName = value };
+
+    private static List<string>? FindList(CommandContext context, Option<string[]> option) =>
+        context.IsGiven(option) ? [.. context.GetAll(option).Where(value => value.Length > 0)] : null;
+}

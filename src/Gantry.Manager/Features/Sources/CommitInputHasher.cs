@@ -1,0 +1,153 @@
+using System.Collections.ObjectModel;
+using System.Security.Cryptography;
+using System.Text.Json;
+using Gantry.Compose.Projects;
+using Gantry.Host.Files;
+using Gantry.Model.Api;
+using Gantry.Model.Ids;
+using Gantry.Model.Services;
+using Gantry.Model.Sources;
+using Gantry.Model.Stacks;
+using Gantry.Wire;
+
+namespace Gantry.Manager.Features.Sources;
+
+/// <summary>Computes what a commit gives to a stack. Comments, formatting and files that the stack does not use do not count.</summary>
+/// <param name="root">The folder of the checkout, which differs each time.</param>
+internal sealed class CommitInputHasher(string root, Bundle bundle, StackSpec stack)
+{
+    /// <summary>The variable with the full hash of the commit.</summary>
+    public const string CommitVariable = "GANTRY_COMMIT";
+
+    private const int MaxContexts = 200;
+
+    private readonly ProjectBoundary _boundary = new(root, home: null) { Root = root };
+    private readonly Dictionary<string, string> _fileHashes = [];
+    private int _contexts;
+
+    /// <summary>Returns the input, still without digests.</summary>
+    /// <exception cref="GitException">A build context cannot be read, or there are too many.</exception>
+    public SourceInput Compute(DeployRequest request, CancellationToken ct)
+    {
+        var valueFiles = stack
+            .Secrets.Select(secret => secret.File)
+            .Concat(stack.Configs.Select(config => config.File))
+            .OfType<string>()
+            .Select(GetFullPath)
+            .ToHashSet();
+        var values = new Bundle(
+            [],
+            [.. bundle.Files.Where(file => valueFiles.Contains(GetFullPath(file.Path)))],
+            bundle
+                .Variables.Where(variable => IsValue(variable.Key))
+                .OrderBy(variable => variable.Key, StringComparer.Ordinal)
+                .ToDictionary(),
+            []
+        );
+        var hash = Hash([
+            JsonWithoutDefaults.Write(
+                stack with
+                {
+                    Services = [.. stack.Services.Select(service => service with { Build = null })],
+                }
+            ),
+            JsonSerializer.Serialize(
+                request with
+                {
+                    Bundle = values,
+                    Strict = false,
+                },
+                ApiJsonContext.Default.DeployRequest
+            ),
+        ]);
+        var builds = stack
+            .Services.Where(service => service.Build is not null && !PreDeployJob.Matches(service))
+            .Select(service => new SourceBuild(service.Name, HashBuild(service, ct)));
+        try
+        {
+            return new SourceInput(hash, ReadOnlyDictionary<string, string>.Empty, [.. builds]);
+        }
+        catch (Exception ex) when (ex is ArgumentException or IOException)
+        {
+            throw new GitException(
+                $"Cannot read a build context. {ex.Message.Replace(root, ".", StringComparison.Ordinal)}"
+            )
+            {
+                IsPermanent = true,
+            };
+        }
+    }
+
+    // Where the commit's variable is interpolated, it is part of the parsed stack.
+    private bool IsValue(string variable) =>
+        variable != CommitVariable
+        || stack.Secrets.Any(secret => secret.Environment == variable)
+        || stack.Configs.Any(config => config.Environment == variable);
+
+    private string HashBuild(ServiceSpec service, CancellationToken ct)
+    {
+        var build = service.Build!;
+        var dockerfile = GetFullPath(Path.Combine(build.Context, build.Dockerfile ?? "Dockerfile"));
+
+        // Changes of these files arrive without a new image.
+        HashSet<string> delivered =
+        [
+            .. bundle.ComposeFiles.Select(file => Path.GetFullPath(file.Path, root)),
+            .. bundle.Files.Select(file => GetFullPath(file.Path)),
+            .. service.Container.Mounts.Select(mount => mount.ProjectPath).OfType<string>().Select(GetFullPath),
+        ];
+        var contexts = build
+            .AdditionalContexts.Values.Prepend(build.Context)
+            .Select(GetFullPath)
+            .Where(folder => _boundary.Contains(folder) && Directory.Exists(folder));
+        return Hash([
+            JsonWithoutDefaults.Write(build),
+            IsOwnFile(dockerfile) ? HashFile(dockerfile) : "",
+            .. contexts.Select(folder => HashContext(folder, dockerfile, delivered, ct)),
+        ]);
+    }
+
+    private string HashContext(string folder, string dockerfile, HashSet<string> delivered, CancellationToken ct)
+    {
+        if (++_contexts > MaxContexts)
+            throw new GitException($"The stack has more than {MaxContexts} build contexts. Split it.")
+            {
+                IsPermanent = true,
+            };
+        var ignoreFile = Array.Find([$"{dockerfile}.dockerignore", Path.Combine(folder, ".dockerignore")], IsOwnFile);
+        var ignored = DockerIgnoreFile.Read(ignoreFile);
+        return Hash(List(new DirectoryInfo(folder)));
+
+        // Links are not followed.
+        IEnumerable<string> List(DirectoryInfo parent) =>
+            parent
+                .EnumerateFileSystemInfos()
+                .Where(entry => !delivered.Contains(entry.FullName) && entry.FullName != ignoreFile)
+                .OrderBy(entry => entry.Name, StringComparer.Ordinal)
+                .SelectMany(entry => entry is DirectoryInfo { LinkTarget: null } child ? List(child) : Describe(entry));
+
+        string[] Describe(FileSystemInfo entry)
+        {
+            ct.ThrowIfCancellationRequested();
+            var path = Path.GetRelativePath(folder, entry.FullName);
+            return ignored.Excludes(path) ? [] : [path, entry.LinkTarget ?? HashFile(entry.FullName)];
+        }
+    }
+
+    private string HashFile(string path)
+    {
+        if (_fileHashes.TryGetValue(path, out var known))
+            return known;
+        var file = new FileInfo(path);
+        using var content = file.OpenRead();
+        return _fileHashes[path] = $"{(int)file.UnixFileMode} {Convert.ToHexStringLower(SHA256.HashData(content))}";
+    }
+
+    private bool IsOwnFile(string path) => _boundary.Contains(path) && File.Exists(SymbolicLinkResolver.Resolve(path));
+
+    private string GetFullPath(string path) =>
+        Path.TrimEndingDirectorySeparator(Path.GetFullPath(path, bundle.ProjectDirectory!));
+
+    private string Hash(IEnumerable<string> parts) =>
+        StableHash.ComputeSha256Hex(string.Join('\0', parts).Replace(root, "", StringComparison.Ordinal));
+}

@@ -1,0 +1,55 @@
+using System.IO.Enumeration;
+using Gantry.Host.Files;
+
+namespace Gantry.Manager.Features.Sources;
+
+/// <summary>
+/// The patterns of a <c>.dockerignore</c> file, without character classes.
+/// source: https://docs.docker.com/build/concepts/context/#dockerignore-files
+/// </summary>
+internal sealed class DockerIgnoreFile(IEnumerable<string> lines)
+{
+    private const int MaxBytes = 16 << 10;
+
+    private readonly List<(bool Excludes, string[] Names)> _patterns =
+    [
+        .. from line in lines.Select(line => line.Trim())
+        let names = line.TrimStart('!').Split('/').Where(name => name is not ("" or ".")).ToArray()
+        where names.Length > 0 && line[0] != '#'
+        select (line[0] != '!', names),
+    ];
+
+    /// <param name="path">Null excludes nothing, and so does a file that is too large.</param>
+    public static DockerIgnoreFile Read(string? path) =>
+        new(
+            path is null || new FileInfo(SymbolicLinkResolver.Resolve(path)).Length > MaxBytes
+                ? []
+                : File.ReadLines(path)
+        );
+
+    /// <param name="path">Relative to the build context.</param>
+    public bool Excludes(string path)
+    {
+        var names = path.Split('/');
+        return _patterns.FindLast(pattern => Matches(pattern.Names, names)).Excludes;
+    }
+
+    // A pattern that matches a folder matches all that is in it. After a mismatch, the last ** takes one more folder.
+    private static bool Matches(string[] pattern, string[] names)
+    {
+        var (part, name, retryPart, retryName) = (0, 0, 0, 0);
+        while (part < pattern.Length && name < names.Length)
+        {
+            if (pattern[part] == "**")
+                (retryPart, retryName) = (++part, name);
+            else if (FileSystemName.MatchesSimpleExpression(pattern[part], names[name], ignoreCase: false))
+                (part, name) = (part + 1, name + 1);
+            else if (retryPart > 0)
+                (part, name) = (retryPart, ++retryName);
+            else
+                return false;
+        }
+
+        return part == pattern.Length;
+    }
+}

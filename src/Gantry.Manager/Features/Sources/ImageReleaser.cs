@@ -1,0 +1,106 @@
+using Gantry.Manager.Changes;
+using Gantry.Manager.Features.Secrets;
+using Gantry.Manager.Features.Stacks;
+using Gantry.Manager.State;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+
+namespace Gantry.Manager.Features.Sources;
+
+/// <summary>Turns the new images of a stack into one release, with the files and values that it has. Pure.</summary>
+internal static class ImageReleaser
+{
+    /// <summary>Begins the release, or records at the checks why it does not.</summary>
+    /// <param name="outdated">The services that do not run the digest of their tag.</param>
+    public static void Release(ChangeContext context, string name, List<(Service Service, ImageCheck Check)> outdated)
+    {
+        var (tx, stack) = (context.Tx, context.Tx.State.FindStack(name)!);
+        var revision = tx.State.FindStackRevision(name, stack.Revision)!;
+        var obstacle = FindObstacle(tx.State, stack, context.Now);
+        var released = obstacle is null ? SelectUntried(revision, outdated) : [];
+        foreach (var (_, check) in outdated)
+            tx.Put(check with { Obstacle = obstacle ?? "It was deployed before, and rolled back." });
+        if (released.Count == 0)
+            return;
+
+        var number = stack.Revision + 1;
+        foreach (var (_, check) in released)
+            tx.Put(check with { Tried = check.Digest, TriedRevision = number });
+        var pinned = new StackSpec(
+            name,
+            [.. revision.Services.Select(spec => Pin(tx.State, stack, spec, released))],
+            revision.Networks,
+            revision.Volumes
+        );
+        var images = released.GroupBy(
+            entry => entry.Service.Container.Image,
+            entry => entry.Service.Name,
+            (image, services) => $"{image} for {string.Join(", ", services)}"
+        );
+        context.BeginRelease(
+            stack,
+            revision with
+            {
+                Number = number,
+                // 'secret set' changes services without a revision.
+                Services = SecretVersionSelector.SelectVersions(tx.State, pinned, []).Services,
+                CreatedAt = context.Now,
+                CreatedBy = context.Actor.Name,
+                RollbackTo = null,
+            },
+            $"New image {string.Join("; ", images)}"
+        );
+        tx.AdvanceSource(stack);
+    }
+
+    // Of images that have failed together, any may be the cause, and the others may not work without it.
+    private static List<(Service Service, ImageCheck Check)> SelectUntried(
+        StackRevision revision,
+        List<(Service Service, ImageCheck Check)> outdated
+    )
+    {
+        var untried = outdated.Select(entry => entry.Check).Where(check => check.Digest != check.Tried).ToList();
+        return outdated.FindAll(entry =>
+            untried.Contains(entry.Check)
+                ? !revision.Services.Any(spec =>
+                    spec.Name == entry.Service.Name && spec.Container.ImageDigest == entry.Check.Digest
+                )
+                : entry.Check.TriedRevision is { } tried && untried.Exists(other => other.TriedRevision == tried)
+        );
+    }
+
+    private static ServiceSpec Pin(
+        Snapshot state,
+        Stack stack,
+        ServiceSpec spec,
+        List<(Service Service, ImageCheck Check)> released
+    )
+    {
+        if (released.Find(entry => IsUpdatedWith(spec, entry.Service)).Check is { } check)
+            return spec with { ImageByName = false, Container = spec.Container with { ImageDigest = check.Digest } };
+        var surviving = FailedReleaseQueries.FindSurvivingSpec(state, stack, spec)?.Container;
+        return surviving?.Image == spec.Container.Image
+            ? spec with
+            {
+                Container = spec.Container with { ImageDigest = surviving.ImageDigest },
+            }
+            : spec;
+    }
+
+    // A job with the same image that must complete first is the service's migration.
+    private static bool IsUpdatedWith(ServiceSpec spec, Service follower) =>
+        spec.Container.Image == follower.Container.Image
+        && (
+            spec.Name == follower.Name
+            || follower.FileSpec.DependsOn.Any(job =>
+                job.Service == spec.Name && job.Condition == DependencyCondition.CompletedSuccessfully
+            )
+        );
+
+    // A new revision would undo what was changed by hand, and repeat the other changes of a release that has failed.
+    private static string? FindObstacle(Snapshot state, Stack stack, DateTimeOffset now) =>
+        SourcePoller.MustWait(state, stack.Name, now) ? "Another deployment was running."
+        : FailedReleaseQueries.HasUndoneFiles(state, stack) ? "The last release of the stack was rolled back."
+        : SourceStateReader.IsChangedByHand(state, stack) ? "A deploy would undo changes that were made by hand."
+        : null;
+}

@@ -1,0 +1,61 @@
+using Gantry.Manager.State;
+using Gantry.Model.Services;
+using Gantry.Model.Stacks;
+using Gantry.Wire;
+
+namespace Gantry.Manager.Features.Stacks;
+
+/// <summary>Tells what is left of a stack's newest revision after a failure or a rollback. Pure.</summary>
+internal static class FailedReleaseQueries
+{
+    /// <summary>Returns the spec whose image the next release inherits, so that it repeats no digest that has failed.</summary>
+    /// <param name="deployed">The service in the newest revision.</param>
+    /// <returns>Null if no version of the service has worked.</returns>
+    public static ServiceSpec? FindSurvivingSpec(Snapshot state, Stack stack, ServiceSpec deployed)
+    {
+        // An uploaded image stays until the client sends another, as a built one does under Compose.
+        if (stack.AppliedRevision != stack.Revision || deployed.Container.BuiltImage is not null)
+            return deployed;
+
+        // A migration has the image of its service, also if only that service was rolled back.
+        var service = state.FindService(stack.Name, PreDeployJob.FindServiceName(deployed) ?? deployed.Name);
+        if (service?.Rollback is not null)
+            return service.FileSpec;
+        return
+            stack.Release?.Services.GetValueOrDefault(service?.Name ?? deployed.Name) is { } change
+            && IsAbandoned(stack.Release, change, service)
+            ? change.Previous
+            : deployed;
+    }
+
+    /// <summary>Whether a rollback has undone more of the newest revision than the digests of its images.</summary>
+    public static bool HasUndoneFiles(Snapshot state, Stack stack)
+    {
+        var isRolledBack = stack.Release?.Failure is not null;
+        if (isRolledBack && stack.Release!.Services.Values.Any(change => change.IsRemoved || change.Previous is null))
+            return true;
+        return state
+            .FindStackRevision(stack.Name, stack.Revision)!
+            .Services.Any(spec =>
+                state.FindService(stack.Name, spec.Name) is { } service
+                && (isRolledBack || service.Rollback is not null)
+                && ComputeHashWithoutDigest(service.FileSpec) != ComputeHashWithoutDigest(spec)
+            );
+    }
+
+    // A halted image that has started on data stays, because an older one may not be able to read that data.
+    private static bool IsAbandoned(StackRelease release, ReleasedService change, Service? service) =>
+        release.Failure is not null
+            ? change.KeptBecause is null
+            : service is { IsHalted: true }
+                && WritableStorage.FindUpgraded(change.Previous?.Container, service) is null;
+
+    private static string ComputeHashWithoutDigest(ServiceSpec spec) =>
+        CanonicalJson.ComputeHash(
+            spec with
+            {
+                ImageByName = false,
+                Container = spec.Container with { ImageDigest = null, Generation = 0 },
+            }
+        );
+}
