@@ -61,6 +61,7 @@ public sealed class PageTests
         "settings?tab=tokens",
         "settings?tab=users",
         "deploy",
+        "follow",
     ];
 
     private static CancellationToken Ct => TestContext.Current.CancellationToken;
