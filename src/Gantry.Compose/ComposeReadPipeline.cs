@@ -19,15 +19,39 @@ internal sealed class ComposeReadPipeline(
 {
     private const string ProjectNameVariable = "COMPOSE_PROJECT_NAME";
 
-    public StackSpec? Run(string? stackName) =>
-        Merge(stackName, interpolates: true, out var name) is { } merged
-            ? new StackSpecMapper(name, bundle, problems).Map(merged)
-            : null;
+    private IReadOnlyCollection<string> _extended = [];
+
+    public StackSpec? Run(string? stackName)
+    {
+        if (bundle.Selection is { } selection)
+            problems.IgnoredServices.UnionWith(FindUnneededServices(stackName, selection));
+        return Map(stackName);
+    }
 
     /// <summary>Runs the stages up to the merged document, which includes the stack's name.</summary>
     public YamlNode.Mapping? RunToModel(string? stackName, bool interpolates) =>
         Merge(stackName, interpolates, out var name)
             ?.With("name", new SourcePosition("", 1, 1), YamlNode.CreateText(new SourcePosition("", 1, 1), name));
+
+    private StackSpec? Map(string? stackName) =>
+        Merge(stackName, interpolates: true, out var name) is { } merged
+            ? new StackSpecMapper(name, bundle, problems).Map(merged)
+            : null;
+
+    // Dependencies are known only after the last stage, so the files are read twice.
+    private IEnumerable<string> FindUnneededServices(string? stackName, ServiceSelection selection)
+    {
+        var trial = new ComposeReadPipeline(
+            bundle with
+            {
+                Selection = new(selection.Names),
+            },
+            new ComposeProblemCollector(),
+            yamlCache
+        );
+        var omitted = trial.Map(stackName)?.OmittedServices ?? [];
+        return omitted.Except(trial._extended);
+    }
 
     private YamlNode.Mapping? Merge(string? stackName, bool interpolates, out string name)
     {
@@ -40,7 +64,9 @@ internal sealed class ComposeReadPipeline(
         {
             [ProjectNameVariable] = name,
         };
-        return new ComposeProjectMerger(bundle, interpolates, problems).Read(
+        var merger = new ComposeProjectMerger(bundle, interpolates, problems);
+        _extended = merger.ExtendedServices;
+        return merger.Read(
             documents,
             new ComposeReadSettings(".", variables, new Dictionary<string, string>(), [], IsIncluded: false)
         );

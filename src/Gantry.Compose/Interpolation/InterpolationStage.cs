@@ -68,8 +68,9 @@ internal sealed class InterpolationStage
         for (var i = 0; i < map.Entries.Count; i++)
         {
             var entry = map.Entries[i];
+            var isService = _path.Count == 1 && _path.Peek() == "services";
             _path.Push(entry.Key);
-            var value = Expand(entry.Value);
+            var value = isService ? _problems.RunForService(entry.Key, () => Expand(entry.Value)) : Expand(entry.Value);
             _path.Pop();
             if (ReferenceEquals(value, entry.Value))
                 continue;
@@ -132,7 +133,7 @@ internal sealed class InterpolationStage
 
     private void WarnOfMissing(string name)
     {
-        if (_warned.Add(name))
+        if (!_problems.IsMuted && _warned.Add(name))
             _problems.Warn(
                 _position,
                 "variable_not_set",

@@ -68,6 +68,9 @@ internal sealed class LongSyntaxStage(ComposeProblemCollector problems)
     /// </summary>
     public bool LeavesVariables { get; init; }
 
+    /// <summary>The services that others extend, in all documents so far.</summary>
+    public HashSet<string> ExtendedServices { get; } = new(StringComparer.Ordinal);
+
     public YamlNode.Mapping Apply(YamlNode.Mapping root) =>
         (YamlNode.Mapping)Apply(new YamlValue(root, "", problems), ComposeKeyPathPattern.Root);
 
@@ -126,7 +129,13 @@ internal sealed class LongSyntaxStage(ComposeProblemCollector problems)
         var entries = new List<YamlMappingEntry>(map.Entries.Count);
         foreach (var entry in map.Entries)
         {
-            var formed = Apply(value.GetMember(entry), ComposeKeyPathPattern.GetChild(pattern, entry.Key));
+            var (member, place) = (value.GetMember(entry), ComposeKeyPathPattern.GetChild(pattern, entry.Key));
+            var formed =
+                place == "services.*"
+                    ? problems.RunForService(entry.Key, () => Apply(member, place))
+                    : Apply(member, place);
+            if (place == "services.*.extends" && (formed as YamlNode.Mapping)?["service"] is YamlNode.Scalar extended)
+                ExtendedServices.Add(extended.Text);
             entries.Add(ReferenceEquals(formed, entry.Value) ? entry : entry with { Value = formed });
         }
 

@@ -28,7 +28,8 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
             problems
         );
         var all = ReadServices(top.Services, scope);
-        var active = all.Values.Where(s => s.IsActive(bundle.Profiles)).ToDictionary(s => s.Name);
+        var selector = new ServiceSelector(all, bundle);
+        var active = selector.FindActive();
         CronJobLabelMapper.Apply(active.Values);
         foreach (
             var waited in active
@@ -43,7 +44,7 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         var services = all
             .Values.Where(s => active.ContainsKey(s.Name))
             .OrderBy(s => s.Name, StringComparer.Ordinal)
-            .Select(s => new ServiceSpecBuilder(s, all, active).Build())
+            .Select(s => problems.RunForService(s.Name, new ServiceSpecBuilder(s, all, active).Build))
             .ToList();
 
         services = new TraefikRouteMapper(services, active).AddRoutes();
@@ -52,7 +53,9 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         AffinityResolver.CheckForCycles(all.Values, problems);
         BuildDependencyCheck.Check(active, problems);
         new LinkAliasValidator(services, problems).Run(active);
-        WarnOfUnused(top, scope, all.Values);
+        if (bundle.Selection is null)
+            WarnOfUnused(top, scope, all.Values);
+        services = selector.Select(services, new YamlValue(root, "", problems));
         return new StackSpec(
             stackName,
             services,
@@ -61,6 +64,7 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         )
         {
             FileAnswers = FileAnswerMapper.Read(top.Files, all.Values),
+            OmittedServices = [.. all.Keys.Except(services.Select(s => s.Name))],
             Secrets = FilterUsed(
                 scope.DeclaredSecrets.Values.Concat(scope.EnvFileSecrets),
                 s => s.Name,
@@ -153,13 +157,15 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
                     $"{ComposeProblemCollector.Quote(entry.Key)} is not a valid service name: use up to 63 letters, digits and _ . -",
                     $"For example {ResourceNameValidator.SuggestValidName(entry.Key)}."
                 );
-            services[entry.Key] = ServiceSectionMapper.Read(
-                entry.Key,
-                value with
-                {
-                    Node = value.Node.IsNull ? new YamlNode.Mapping(entry.KeyPosition, []) : value.Node,
-                },
-                scope
+            services[entry.Key] = problems.RunForService(entry.Key, () =>
+                ServiceSectionMapper.Read(
+                    entry.Key,
+                    value with
+                    {
+                        Node = value.Node.IsNull ? new YamlNode.Mapping(entry.KeyPosition, []) : value.Node,
+                    },
+                    scope
+                )
             );
         }
 

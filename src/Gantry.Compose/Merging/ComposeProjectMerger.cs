@@ -28,6 +28,9 @@ internal sealed class ComposeProjectMerger
         _includes = new IncludeStage(bundle, _merge, _budget, ReadIncluded, problems);
     }
 
+    /// <inheritdoc cref="LongSyntaxStage.ExtendedServices"/>
+    public IReadOnlyCollection<string> ExtendedServices => _longForms.ExtendedServices;
+
     /// <returns>
     /// The document in the long syntax, with paths relative to the project folder; null if it grew too large, which is
     /// reported.

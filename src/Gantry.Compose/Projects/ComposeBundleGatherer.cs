@@ -44,6 +44,7 @@ public sealed class ComposeBundleGatherer(ProjectEnvironment environment)
         var bundle = new Bundle(files, needed.Files, needed.Variables, ResolveProfiles(source))
         {
             ProjectDirectory = folder,
+            Selection = source.Selection,
         };
         var result = ComposeReader.Read(source.StackName ?? NameFromVariables, bundle, needed.Texts);
         return new GatheredComposeBundle(ResolveStackName(source, result), bundle, result, _notes);
@@ -205,7 +206,11 @@ public sealed record ComposeFileOptions(
     string? StackName,
     string? ProjectDirectory,
     bool AllowsOutside
-);
+)
+{
+    /// <inheritdoc cref="Bundle.Selection"/>
+    public ServiceSelection? Selection { get; init; }
+}
 
 /// <summary>A bundle of local compose files and the result of reading it.</summary>
 /// <param name="StackName">Null if the files are invalid and nothing else names the stack.</param>

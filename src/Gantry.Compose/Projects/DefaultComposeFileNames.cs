@@ -1,7 +1,7 @@
 namespace Gantry.Compose.Projects;
 
 /// <summary>Default names of compose files. source: compose-go cli/options.go</summary>
-internal static class DefaultComposeFileNames
+public static class DefaultComposeFileNames
 {
     public const string StandardInput = "-";
 
@@ -44,6 +44,11 @@ internal static class DefaultComposeFileNames
             $"Specify a file with -f FILE, or create {Names[0]}."
         );
     }
+
+    /// <summary>Whether the folder or one of its parents has a compose file.</summary>
+    public static bool Exists(string? folder) =>
+        folder is not null
+        && (Names.Any(name => File.Exists(Path.Combine(folder, name))) || Exists(Path.GetDirectoryName(folder)));
 
     private static string? FindInFolder(string folder, IEnumerable<string> names, Action<string> warn)
     {

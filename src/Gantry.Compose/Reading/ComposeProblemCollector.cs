@@ -13,6 +13,12 @@ internal sealed class ComposeProblemCollector
 
     public bool HasErrors { get; private set; }
 
+    /// <summary>The services whose problems do not count, because they are not deployed.</summary>
+    public HashSet<string> IgnoredServices { get; } = new(StringComparer.Ordinal);
+
+    /// <summary>Whether problems are dropped at the moment.</summary>
+    public bool IsMuted { get; private set; }
+
     /// <summary>Whether no more problems are accepted; callers can skip expensive checks.</summary>
     public bool IsFull => _problems.Count >= MaxProblems;
 
@@ -26,6 +32,15 @@ internal sealed class ComposeProblemCollector
                 .ThenBy(p => p.Column)
                 .ThenBy(p => p.Message, StringComparer.Ordinal),
         ];
+
+    /// <summary>Runs a step that concerns one service, and drops its problems if that service is ignored.</summary>
+    public T RunForService<T>(string service, Func<T> step)
+    {
+        IsMuted = IgnoredServices.Contains(service);
+        var result = step();
+        IsMuted = false;
+        return result;
+    }
 
     public void AddError(SourcePosition position, string code, string message, string? hint = null) =>
         Add(ProblemSeverity.Error, position, code, message, hint);
@@ -54,7 +69,8 @@ internal sealed class ComposeProblemCollector
     public void AddFatalError(SourcePosition position, string code, string message, string? hint = null)
     {
         AddError(position, code, message, hint);
-        _broken.Add(position);
+        if (!IsMuted)
+            _broken.Add(position);
     }
 
     /// <summary>Formats a text from the file for a message: short, on one line.</summary>
@@ -66,6 +82,8 @@ internal sealed class ComposeProblemCollector
 
     private void Add(ProblemSeverity severity, SourcePosition position, string code, string message, string? hint)
     {
+        if (IsMuted)
+            return;
         HasErrors |= severity is ProblemSeverity.Error;
 
         if (_broken.Contains(position))

@@ -6,7 +6,7 @@ namespace Gantry.Compose.Values;
 /// Splits a command as a POSIX shell would, without expanding anything. source: mattn/go-shellwords as compose-go uses
 /// it
 /// </summary>
-internal static class ShellWordSplitter
+public static class ShellWordSplitter
 {
     /// <returns>Null if a quote is not closed, or the text ends with a backslash.</returns>
     public static IReadOnlyList<string>? Split(string text)

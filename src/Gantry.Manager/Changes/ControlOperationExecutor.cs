@@ -91,6 +91,7 @@ internal sealed class ControlOperationExecutor(
         outcome switch
         {
             StackChangeOutcome.DeploymentStarted created => created.Stack,
+            StackChangeOutcome.CommandStarted command => command.Run.Stack,
             StackChangeOutcome.Unchanged unchanged => unchanged.Stack,
             _ => null,
         };

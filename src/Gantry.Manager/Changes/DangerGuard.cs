@@ -10,17 +10,35 @@ namespace Gantry.Manager.Changes;
 internal sealed class DangerGuard(RequestContext call, IReadOnlyList<VolumeDiskUsage>? contents)
 {
     /// <param name="outcome">The result of the change that is in the transaction. A refusal empties the transaction.</param>
-    public StackChangeOutcome Check(ChangeContext context, StackChangeOutcome outcome)
-    {
-        if (outcome is not StackChangeOutcome.DeploymentStarted { Stack: var stack } started)
-            return outcome;
+    public StackChangeOutcome Check(ChangeContext context, StackChangeOutcome outcome) =>
+        outcome switch
+        {
+            StackChangeOutcome.DeploymentStarted started => Check(
+                context,
+                outcome,
+                started.Stack,
+                [
+                    .. started.Suspects,
+                    .. DangerFinder.Find(context.Tx.Base, context.Tx.State, started.Stack, call.IsUnattended),
+                ]
+            ),
+            StackChangeOutcome.CommandStarted command => Check(
+                context,
+                outcome,
+                command.Run.Stack,
+                [.. command.Suspects]
+            ),
+            _ => outcome,
+        };
 
+    private StackChangeOutcome Check(
+        ChangeContext context,
+        StackChangeOutcome outcome,
+        string stack,
+        List<SuspectedDanger> suspects
+    )
+    {
         var tx = context.Tx;
-        List<SuspectedDanger> suspects =
-        [
-            .. started.Suspects,
-            .. DangerFinder.Find(tx.Base, tx.State, stack, call.IsUnattended),
-        ];
         if (contents is null && suspects.Exists(suspect => suspect.NeedsData || suspect.NeedsDatabaseIn is not null))
         {
             tx.Reset();

@@ -1,6 +1,7 @@
 using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
+using Gantry.Model.Jobs;
 using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Manager.Changes;
@@ -11,7 +12,7 @@ internal abstract record StackChangeOutcome
     private StackChangeOutcome() { }
 
     /// <summary>Whether the change was refused, so that nothing may be committed.</summary>
-    public bool IsRefusal => this is not (DeploymentStarted or Unchanged);
+    public bool IsRefusal => this is not (DeploymentStarted or CommandStarted or Unchanged);
 
     /// <summary>User settings that the change discards, and requests that have no effect; one sentence each.</summary>
     public IReadOnlyList<string> Warnings { get; init; } = [];
@@ -38,6 +39,9 @@ internal abstract record StackChangeOutcome
 
     /// <summary>The change has <see cref="Dangers"/>.</summary>
     public sealed record Dangerous : StackChangeOutcome;
+
+    /// <summary>A one-off command was created. It changes no service, so it has no deployment.</summary>
+    public sealed record CommandStarted(JobRun Run, IReadOnlyList<SuspectedDanger> Suspects) : StackChangeOutcome;
 
     /// <summary>The executor must ask the nodes, and apply the change again.</summary>
     public sealed record NeedsInspection(IReadOnlyList<SuspectedDanger> Suspects) : StackChangeOutcome;

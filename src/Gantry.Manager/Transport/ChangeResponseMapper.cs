@@ -55,6 +55,7 @@ internal static class ChangeResponseMapper
             [.. groups.SelectMany(group => group.Messages)]
         )
         {
+            Run = (report.Outcome as StackChangeOutcome.CommandStarted)?.Run,
             WarningGroups = groups is [] ? null : groups,
             Dangers = report.Outcome.Dangers is [] ? null : report.Outcome.Dangers,
         };

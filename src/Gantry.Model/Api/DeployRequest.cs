@@ -45,4 +45,8 @@ public sealed record DeployRequest(
     /// <summary>The name of the node that has the project folder. Sources that are writable, or cannot be sent, are mounted from there.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? InPlace { get; init; }
+
+    /// <summary>Instead of deploying the selected service, runs this command once in a container of it. No revision is stored.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public OneOffCommandRequest? Run { get; init; }
 }

@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
+using Gantry.Model.Jobs;
 
 namespace Gantry.Model.Api;
 
@@ -20,6 +21,10 @@ public sealed record StackChangeResponse(
     /// <summary>In a dry run: the dangers for which the change would be refused. Null if there are none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<Danger>? Dangers { get; init; }
+
+    /// <summary>The run of <see cref="DeployRequest.Run"/>; null for other changes.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public JobRun? Run { get; init; }
 
     /// <summary>Returns <see cref="WarningGroups"/>, which older servers do not send.</summary>
     public IReadOnlyList<WarningGroup> GetWarningGroups() =>

@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Stacks;
 
@@ -56,4 +57,8 @@ public sealed record Bundle(
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>Null for all services of the active profiles.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public ServiceSelection? Selection { get; init; }
 }

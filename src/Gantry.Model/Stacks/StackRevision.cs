@@ -36,6 +36,14 @@ public sealed record StackRevision(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsRetentionApproved { get; init; }
 
+    /// <summary>Those of <see cref="Services"/> that were carried over, instead of being read from the files. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? KeptServices { get; init; }
+
+    /// <summary>Whether its bundle has a <see cref="ServiceSelection"/>.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsPartial { get; init; }
+
     byte[] IEncryptedObject.Ciphertext => Bundle;
 
     string IEncryptedObject.Description => $"the files of revision {Number} of stack {Stack}";

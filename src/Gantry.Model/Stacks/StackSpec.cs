@@ -34,4 +34,8 @@ public sealed record StackSpec(
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>The names of the services that the files have besides <see cref="Services"/>: of other profiles, or not selected.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<string>? OmittedServices { get; init; }
 }

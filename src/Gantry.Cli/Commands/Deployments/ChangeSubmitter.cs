@@ -18,6 +18,9 @@ internal sealed class ChangeSubmitter(CommandContext context)
     /// <summary>Whether the server downloads a repository before it responds.</summary>
     public bool Fetches { get; init; }
 
+    /// <summary>Shows the progress, instead of the view that the options choose.</summary>
+    public IProgressView? View { get; init; }
+
     /// <summary>With <c>--dry-run</c>, only prints the plan.</summary>
     public async Task<int> RunAsync(ApiRequest<StackChangeResponse> change, CancellationToken ct)
     {
@@ -89,7 +92,7 @@ internal sealed class ChangeSubmitter(CommandContext context)
             ? new CancellationTokenSource(limit, context.Time)
             : new CancellationTokenSource();
         using var linkedCts = CancellationTokenSource.CreateLinkedTokenSource(ct, timeoutCts.Token);
-        var view = ProgressViewFactory.Create(context);
+        var view = View ?? ProgressViewFactory.Create(context);
         Deployment? last = null;
         try
         {
@@ -123,7 +126,8 @@ internal sealed class ChangeSubmitter(CommandContext context)
         return ExitCode.Ok;
     }
 
-    private void PrintWarnings(IReadOnlyList<WarningGroup> groups) =>
+    /// <summary>Prints one screen of warnings, or all with <c>--verbose</c>.</summary>
+    public void PrintWarnings(IReadOnlyList<WarningGroup> groups) =>
         WarningSummary.Format(groups, context.Get(context.Common.Verbose)).ForEach(context.Printer.WriteWarning);
 
     // Known only after a container was created, so the response to the change could not include them.

@@ -8,7 +8,8 @@ using Gantry.Model.Tasks;
 namespace Gantry.Cli.Commands.Jobs;
 
 /// <summary>Shows the output of a one-off command until it ends.</summary>
-internal sealed class OneOffCommandMonitor(CommandContext context, JobRun run)
+/// <param name="removes">Whether to remove its job afterwards.</param>
+internal sealed class OneOffCommandMonitor(CommandContext context, JobRun run, bool removes)
 {
     /// <param name="exec">
     /// The command, for a container that waits for it; null when the container runs it itself.
@@ -16,6 +17,7 @@ internal sealed class OneOffCommandMonitor(CommandContext context, JobRun run)
     /// <returns>The exit code of the command.</returns>
     public async Task<int> FollowAsync(ExecRequest? exec, CancellationToken ct)
     {
+        var hasEnded = false;
         try
         {
             var task = await WaitUntilAsync(t => t.State >= (exec is null ? TaskState.Ready : TaskState.Running), ct);
@@ -31,12 +33,13 @@ internal sealed class OneOffCommandMonitor(CommandContext context, JobRun run)
                     : ReadLogAsync(task, ct)
             );
             var ended = await WaitUntilAsync(t => t.State.IsTerminal(), ct);
+            hasEnded = true;
             return ended.Observed.ExitCode ?? throw CreateFailureError(ended);
         }
         finally
         {
             // Remove the container if it only waited for an exec command, or if the user interrupted it.
-            if (exec is not null || ct.IsCancellationRequested)
+            if (exec is not null || ct.IsCancellationRequested || (removes && hasEnded))
                 await CancelAsync();
         }
     }
@@ -86,10 +89,13 @@ internal sealed class OneOffCommandMonitor(CommandContext context, JobRun run)
     {
         try
         {
-            await context.Api.CallAsync(
-                JobApi.Cancel.Bind(run.ServiceId.ToString(), new CancelJobRunsRequest()),
-                CancellationToken.None
-            );
+            if (removes)
+                await context.Api.CallAsync(ServiceApi.Remove.Bind(run.ServiceId.ToString()), CancellationToken.None);
+            else
+                await context.Api.CallAsync(
+                    JobApi.Cancel.Bind(run.ServiceId.ToString(), new CancelJobRunsRequest()),
+                    CancellationToken.None
+                );
         }
         catch (CliException ex) when (ex.ExitCode != ExitCode.Unreachable)
         {

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Gantry.Cli.Commands.Stacks;
 using Gantry.Cli.Output;
 using Gantry.Client.Routes;
 using Gantry.Model.Api;
@@ -7,53 +8,43 @@ using Gantry.Model.Jobs;
 
 namespace Gantry.Cli.Commands.Jobs;
 
-/// <summary><c>gantry run SERVICE CMD…</c></summary>
+/// <summary><c>gantry run SERVICE [CMD…]</c></summary>
 internal static class RunCommand
 {
     public static Command Create(SharedArguments shared)
     {
-        var service = shared.CreateServiceArgument();
-        var words = new Argument<string[]>("CMD")
+        var (service, options, files) = (shared.CreateServiceArgument(), new RunOptions(), new StackFileOptions());
+        var build = new Option<bool>("--build")
         {
-            Description = "Command and arguments",
-            Arity = ArgumentArity.OneOrMore,
+            Description = "First build the images of services that have `build:`, using Docker on this machine",
         };
-        var interactive = new Option<bool>("--interactive", "-i")
-        {
-            Description = "Pass standard input to the command. Only works if the image contains the program 'sleep'",
-        };
-        var tty = new Option<bool>("--tty", "-t")
-        {
-            Description = "Allocate a terminal. Only works if the image contains the program 'sleep'",
-        };
-        var detach = new Option<bool>("--detach", "-d")
-        {
-            Description = "Run in the background, and print the name to use with 'gantry logs'",
-        };
-        return new Command(
+        var command = new Command(
             "run",
-            "Run a command in a new container with the image and settings of a service, and exit with the exit code of the command. SERVICE.N mounts the volumes of replica N"
-        )
-            .With(interactive, tty, detach, service, words)
+            "Run a command in a new container of a service, and exit with the exit code of the command. SERVICE is taken from the compose file, and STACK_SERVICE as it is deployed. STACK_SERVICE.N mounts the volumes of replica N"
+        );
+        List<Option> fileOptions = [.. files.AddToDeploy(command).With(build).Options];
+        return command
+            .With(service)
+            .With(options.All)
+            .With(files.NoDependencies, shared.Common.Accept, shared.Common.Verbose)
             .WithAction(shared, async (context, ct) =>
             {
-                var exec = BuildExecRequest(
-                    context,
-                    context.Get(words),
-                    context.Get(interactive),
-                    context.Get(tty),
-                    context.Get(detach)
+                var (name, request) = (context.Get(service), options.CreateRequest(context));
+                var fromFile = new FileCommandSubmitter(context, files, name, context.Get(build));
+                var project = await fromFile.FindProjectAsync(isRequired: fileOptions.Exists(context.IsGiven), ct);
+                request = RunOptions.ResolveProgram(request, project?.Service.Container);
+                var run = await (
+                    project is null
+                        ? CreateAsync(context, name, request, ct)
+                        : fromFile.SubmitAsync(project, request, ct)
                 );
-                var request = new OneOffCommandRequest(
-                    exec is null ? context.Get(words) : [],
-                    exec is not null,
-                    AwaitsClient: exec is null && !context.Get(detach)
-                );
-                var run = await CreateAsync(context, context.Get(service), request, ct);
                 if (run.Notice is { } notice)
                     context.Printer.WriteNote(notice);
-                if (!context.Get(detach))
-                    return await new OneOffCommandMonitor(context, run).FollowAsync(exec, ct);
+                if (!context.Get(options.Detach))
+                    return await new OneOffCommandMonitor(context, run, context.Get(options.Remove)).FollowAsync(
+                        options.CreateExecRequest(context, request),
+                        ct
+                    );
                 context.Printer.WriteLine($"{run.Stack}_{run.Service}");
                 return ExitCode.Ok;
             });
@@ -69,7 +60,7 @@ internal static class RunCommand
     {
         try
         {
-            return await context.Api.CallAsync(JobApi.RunOnce.Bind(name, request), ct);
+            return await context.Api.CallAsync(JobApi.RunOnce.Bind(name, request).Accept(context.AcceptedDangers), ct);
         }
         catch (CliException ex)
             when (ex.ExitCode == ExitCode.NotFound
@@ -80,29 +71,5 @@ internal static class RunCommand
         {
             return await CreateAsync(context, name[..dot], request with { Slot = slot }, ct);
         }
-    }
-
-    /// <returns>
-    /// Null when the container runs the command itself: then it keeps running if the connection breaks.
-    /// </returns>
-    private static ExecRequest? BuildExecRequest(
-        CommandContext context,
-        IReadOnlyList<string> words,
-        bool isInteractive,
-        bool isTerminal,
-        bool isDetached
-    )
-    {
-        if (!isInteractive && !isTerminal)
-            return null;
-        if (isDetached)
-            throw CliException.CreateUsageError("-d cannot be used with -i or -t.", "Remove one of them.");
-        if (isTerminal && !context.Environment.InIsTerminal)
-            throw CliException.CreateUsageError(
-                "-t needs a terminal, but standard input is not a terminal.",
-                "Remove -t."
-            );
-        var size = isTerminal ? Terminal.GetSize(Terminal.StandardOutput) : null;
-        return new ExecRequest(words, isTerminal, isInteractive, size?.Rows ?? 0, size?.Columns ?? 0);
     }
 }

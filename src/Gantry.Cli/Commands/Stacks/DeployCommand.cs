@@ -57,6 +57,8 @@ internal static class DeployCommand
             .With(shared.Common.FileAnswers)
             .With(
                 stack,
+                files.Services,
+                files.NoDependencies,
                 prune,
                 strict,
                 resolve,

@@ -5,6 +5,7 @@ using Gantry.Compose.Projects;
 using Gantry.Compose.Values;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
+using Gantry.Model.Stacks;
 
 namespace Gantry.Cli.Commands.Stacks;
 
@@ -36,6 +37,9 @@ internal sealed class DeployRequestBuilder(
     /// <summary>Read instead of the files that the options name.</summary>
     public ComposeFileOptions? Files { get; init; }
 
+    /// <summary>Used instead of the services that the options name.</summary>
+    public ServiceSelection? Selection { get; init; }
+
     private ComposeFileOptions Source =>
         Files
         ?? new(
@@ -45,12 +49,22 @@ internal sealed class DeployRequestBuilder(
             stack ?? context.Get(options.ProjectName),
             context.Get(options.ProjectDirectory),
             context.Get(options.AllowOutside)
-        );
+        )
+        {
+            Selection = Selection ?? options.GetSelection(context),
+        };
 
     /// <param name="isDryRun">If true, images are not sent to the cluster.</param>
-    public async Task<(string Stack, DeployRequest Request)> GatherAsync(bool isDryRun, CancellationToken ct)
+    public async Task<(string Stack, DeployRequest Request)> GatherAsync(bool isDryRun, CancellationToken ct) =>
+        await CompleteAsync(await GatherAndBuildAsync(ct), isDryRun, ct);
+
+    /// <summary>Turns the result of <see cref="GatherAndBuildAsync"/> into a request.</summary>
+    public async Task<(string Stack, DeployRequest Request)> CompleteAsync(
+        GatheredComposeBundle gathered,
+        bool isDryRun,
+        CancellationToken ct
+    )
     {
-        var gathered = await GatherAndBuildAsync(ct);
         if (gathered.Reading is ComposeReadResult.ValidStack read)
         {
             var desired = read.Stack.Services.Where(s =>

@@ -43,6 +43,8 @@ internal static class PlanCommand
             .With(shared.Common.FileAnswers)
             .With(
                 stack,
+                files.Services,
+                files.NoDependencies,
                 prune,
                 strict,
                 resolve,

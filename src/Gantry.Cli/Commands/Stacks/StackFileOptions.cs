@@ -1,4 +1,6 @@
 using System.CommandLine;
+using Gantry.Cli.Output;
+using Gantry.Model.Stacks;
 
 namespace Gantry.Cli.Commands.Stacks;
 
@@ -63,12 +65,29 @@ internal sealed class StackFileOptions
             HelpName = "NODE",
         };
 
+    public Option<string[]> Services { get; } =
+        new("--service")
+        {
+            Description =
+                "Deploy only this service and those that it depends on, and leave all others as they are; can be repeated",
+            HelpName = "NAME",
+        };
+
+    public Option<bool> NoDependencies { get; } =
+        new("--no-deps") { Description = "Leave out the services that the named service depends on" };
+
     /// <summary>The options that make no sense for the files of a git repository.</summary>
-    public Option[] LocalOnly => [AllowOutside, ProjectRoot, MaxMountSize, InPlace];
+    public Option[] LocalOnly => [AllowOutside, ProjectRoot, MaxMountSize, InPlace, Services, NoDependencies];
 
     /// <summary>Also adds the options for relative mounts.</summary>
     public Command AddToDeploy(Command command) => AddTo(command).With(ProjectRoot, MaxMountSize, InPlace);
 
     public Command AddTo(Command command) =>
         command.With(Files, EnvFiles, Profiles, ProjectName, ProjectDirectory, AllowOutside);
+
+    /// <returns>Null if no service is named.</returns>
+    public ServiceSelection? GetSelection(CommandContext context) =>
+        context.GetAll(Services) is [_, ..] names ? new ServiceSelection(names, context.Get(NoDependencies))
+        : context.Get(NoDependencies) ? throw CliException.CreateUsageError("--no-deps needs --service.")
+        : null;
 }

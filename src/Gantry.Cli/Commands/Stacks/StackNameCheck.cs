@@ -38,7 +38,7 @@ internal static class StackNameCheck
         if (!deployed.Contains(stack.Name) && (isDeployed || hasOtherName))
             throw CliException.CreateUsageError(
                 $"'{stack.Name}' is a service of this project, but the argument is the name of a stack. This would deploy the whole project as a new stack.",
-                $"Deploy the project under its own name; unchanged services keep running. To create a stack of this name: gantry deploy -p {stack.Name}"
+                $"To deploy only this service: gantry deploy --service {stack.Name}. To create a stack of this name: gantry deploy -p {stack.Name}"
             );
     }
 
@@ -56,7 +56,15 @@ internal static class StackNameCheck
     {
         try
         {
-            var whole = new LocalProject(context.Environment, source with { StackName = null, Profiles = ["*"] });
+            var whole = new LocalProject(
+                context.Environment,
+                source with
+                {
+                    StackName = null,
+                    Profiles = ["*"],
+                    Selection = null,
+                }
+            );
             return ((await whole.GatherAsync(ct)).Reading as ComposeReadResult.ValidStack)?.Stack;
         }
         catch (CliException)

@@ -62,7 +62,10 @@ internal sealed class JobRoutes(
             new RouteMetadata(
                 AccessLevel.Write,
                 "Runs a command once, as a separate job, in a new container with the image and settings of a service."
-            ),
+            )
+            {
+                Query = [ApiRouteTable.AcceptQuery],
+            },
             async request =>
                 await runOnce.RunAsync(
                     ResolveServiceId(request),

@@ -1,4 +1,5 @@
 using Gantry.Manager.Changes;
+using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Schedule;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
@@ -16,27 +17,25 @@ namespace Gantry.Manager.Features.Jobs;
 /// container has none of the service's DNS names and ports, so it gets no traffic. It runs as a separate job, which is
 /// removed an hour after it ends.
 /// </summary>
-internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, TimeProvider time)
+internal sealed class OneOffCommandOperation(ControlOperationExecutor executor)
 {
     // An open container waits for commands until it is stopped.
     private static readonly IReadOnlyList<string> SleepCommand = ["sleep", "2147483647"];
 
-    public ValueTask<JobRun> RunAsync(
+    public async ValueTask<JobRun> RunAsync(
         ServiceId id,
         OneOffCommandRequest request,
         ServiceEtagPrecondition condition,
         RequestContext call,
         CancellationToken ct
-    ) =>
-        store.UpdateAsync(
-            tx =>
-                tx.State.Find(id) is { } service
-                && call.Caller.CheckPrivilegedUse(StackHostPrivilegeDetector.Detect(tx.State, service)) is { } forbidden
-                    ? throw ApiProblemFactory.CreateForbidden(forbidden.Reason)
-                    : Apply(new ChangeContext(tx, call.Actor, time.GetUtcNow(), ids), id, request, condition),
-            call.IsDryRun,
-            ct
-        );
+    )
+    {
+        var report = await executor.RunAsync(context => Apply(context, id, request, condition, call.Caller), call, ct);
+        ChangeResponseMapper.ThrowIfRefused(report);
+        return report.Outcome.Dangers is [_, ..] dangers
+            ? throw ApiProblemFactory.CreateDangerous(dangers)
+            : ((StackChangeOutcome.CommandStarted)report.Outcome).Run;
+    }
 
     /// <summary>
     /// Whether the service is an idle container that waits for commands from a client, which may disconnect without
@@ -45,19 +44,17 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
     public static bool IsOpen(Service service) =>
         service.OneOffOf is not null && service.Container.Command?.SequenceEqual(SleepCommand) == true;
 
-    internal static JobRun Apply(
+    /// <summary>Starts the command of a user.</summary>
+    /// <param name="service">It need not be stored.</param>
+    /// <param name="suspects">The dangers that the caller has found.</param>
+    public static StackChangeOutcome StartCommand(
         ChangeContext context,
-        ServiceId id,
+        Service service,
         OneOffCommandRequest request,
-        ServiceEtagPrecondition condition
+        IEnumerable<SuspectedDanger> suspects
     )
     {
-        var tx = context.Tx;
-        if (tx.State.Find(id) is not { IsRemoved: false } service)
-            throw ApiProblemFactory.CreateNotFound("The service was removed.");
-        if (condition.Check(tx.State, service) is { } conflict)
-            throw ApiProblemFactory.CreatePreconditionFailed(conflict);
-        if (FindProblem(service, request) is { } problem)
+        if ((FindProblem(service, request) ?? Validate(request)) is { } problem)
             throw ApiProblemFactory.CreateRefused(problem);
 
         var run = Start(
@@ -67,7 +64,29 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
             request
         );
         context.RecordEvent(EventType.JobRequested, $"{context.Actor} requested {run.Name}.", run.Stack, run.Service);
-        return run with { Notice = request.Slot is null ? DescribeDefaultSlot(service) : null };
+
+        // An open container is judged by the command that its client has announced, if any.
+        var command = context.Tx.State.Find(run.ServiceId)! with
+        {
+            FileSpec = BuildSpec(
+                service,
+                run.Service,
+                request with
+                {
+                    IsOpen = request is { IsOpen: true, Command: [] },
+                }
+            ),
+        };
+        return new StackChangeOutcome.CommandStarted(
+            run with
+            {
+                Notice = request.Slot is null ? DescribeDefaultSlot(service) : null,
+            },
+            [
+                .. suspects,
+                .. SecondWriterFinder.FindForCommand(DeclaredStack.Read(context.Tx.State, service.Stack), command),
+            ]
+        );
     }
 
     /// <summary>Creates a job that runs once, with the image of a service.</summary>
@@ -111,6 +130,47 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
         return run;
     }
 
+    private static StackChangeOutcome Apply(
+        ChangeContext context,
+        ServiceId id,
+        OneOffCommandRequest request,
+        ServiceEtagPrecondition condition,
+        Caller caller
+    )
+    {
+        var state = context.Tx.State;
+        if (state.Find(id) is not { IsRemoved: false } service)
+            return new StackChangeOutcome.NotFound("The service was removed.");
+        if (
+            caller.CheckPrivilegedUse(
+                StackHostPrivilegeDetector.Detect(
+                    state,
+                    service.Stack,
+                    service.Name,
+                    request.ApplyTo(service.Container)
+                )
+            ) is
+            { } forbidden
+        )
+            return forbidden;
+        return condition.Check(state, service) is { } conflict
+            ? new StackChangeOutcome.PreconditionFailed(conflict)
+            : StartCommand(context, service, request, suspects: []);
+    }
+
+    private static string? Validate(OneOffCommandRequest request)
+    {
+        if (request.Command.Concat(request.Entrypoint ?? []).Contains(null))
+            return "command and entrypoint must not contain null.";
+        return
+            request.Environment?.Any(variable =>
+                variable is { Key: "" } or { Value: null } || variable.Key.Contains('=')
+            )
+                is true
+            ? "Each variable needs a name without '=', and a value."
+            : null;
+    }
+
     private static string? FindProblem(Service service, OneOffCommandRequest request)
     {
         if (service.IsStopped)
@@ -118,7 +178,7 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
         var slots = service.Spec.Mode.IsGlobal ? 0 : Math.Max(service.FileSpec.Replicas, service.Spec.Replicas);
         if (request.Slot < 1 || request.Slot > slots)
             return $"Service '{service.FullName}' has no replica {request.Slot}. List its tasks with 'gantry service ps {service.FullName}'.";
-        return request.Command.Count == 0 && !request.IsOpen ? "There is no command to run." : null;
+        return request is { Command: [], Entrypoint: [], IsOpen: false } ? "There is no command to run." : null;
     }
 
     private static string? DescribeDefaultSlot(Service service) =>
@@ -147,12 +207,12 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
                 ),
         ];
 
-    private static ServiceSpec BuildSpec(Service service, string name, OneOffCommandRequest request)
+    /// <summary>Returns the job that runs the command.</summary>
+    public static ServiceSpec BuildSpec(Service service, string name, OneOffCommandRequest request)
     {
         var spec = service.Spec;
-        var container = service.Container with
+        var container = request.ApplyTo(service.Container) with
         {
-            Command = request.IsOpen ? SleepCommand : request.Command,
             HealthCheck = new HealthCheck(["NONE"]),
             Mounts = request.Slot is { } slot ? GetSlotMounts(service, slot) : service.Container.Mounts,
             Probes = [],
@@ -179,7 +239,7 @@ internal sealed class OneOffCommandOperation(StateStore store, IdGenerator ids, 
         };
         return new ServiceSpec(
             name,
-            request.IsOpen ? container with { Entrypoint = [] } : container,
+            request.IsOpen ? container with { Entrypoint = [], Command = SleepCommand } : container,
             ServiceMode.ReplicatedJob
         )
         {

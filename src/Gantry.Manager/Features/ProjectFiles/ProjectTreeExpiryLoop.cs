@@ -56,7 +56,7 @@ internal sealed class ProjectTreeExpiryLoop(
 
     // The next deploy of a removed stack must know which files its volumes have.
     private static bool HasLeftVolumes(Snapshot state, string stack) =>
-        state.FindStack(stack) is null
+        state.FindStack(stack) is null or { Revision: 0 }
         && state
             .Nodes.SelectMany(node => node.GetVolumeNames())
             .Any(name => ProjectVolumeName.Parse(name)?.Stack == stack);

@@ -48,7 +48,7 @@ internal sealed class DeployStackOperation(
     )
     {
         var report = await RunAsync(name, request, condition, call, static (_, deploy) => deploy(), ct);
-        return executor.State.FindByName<GitSource>(name) is { IsPaused: false } source
+        return request.Run is null && executor.State.FindByName<GitSource>(name) is { IsPaused: false } source
             ? report with
             {
                 Warnings =
@@ -72,7 +72,10 @@ internal sealed class DeployStackOperation(
         Func<Task<ResolvedImages>>? resolveImages = null
     )
     {
-        if ((StackAdmissionChecks.ValidateName(name) ?? ValidateRequest(request)) is { } problem)
+        if (
+            (StackAdmissionChecks.ValidateName(name) ?? ValidateRequest(request) ?? ValidateSelection(name, request)) is
+            { } problem
+        )
             return CreateRejectionReport(new StackChangeOutcome.Rejected(problem), call.IsDryRun);
         var retained = FindBaseRevision(name, request);
         if (retained is not null)
@@ -81,12 +84,19 @@ internal sealed class DeployStackOperation(
         if (outcome is ComposeReadOutcome.Invalid invalid)
             return CreateRejectionReport(new StackChangeOutcome.InvalidCompose(invalid.Problems), call.IsDryRun);
         var read = (ComposeReadOutcome.ParsedCompose)outcome;
+        read = read with { Stack = FileCommandStarter.Narrow(read.Stack, request) };
         var project = await ResolveMountsAsync(addresses.Normalize(read.Stack) with { Name = name }, request, call, ct);
         if (project.FindRefusal() is { } refusal)
             return CreateRejectionReport(refusal, call.IsDryRun);
         read = read with { Stack = project.Stack };
         await volumes.RefreshHomelessAsync(read.Stack, ct);
-        if (CheckAccess(call.Caller, read.Stack) is { } forbidden)
+        if (
+            (
+                CheckAccess(call.Caller, read.Stack)
+                ?? FileCommandStarter.CheckAccess(executor.State, call.Caller, read.Stack, request)
+            ) is
+            { } forbidden
+        )
             return CreateRejectionReport(forbidden, call.IsDryRun);
         request = UploadedImageSelector.WithoutRenamedImages(retained?.Revision, read.Stack, request);
         var problems = new List<string>();
@@ -240,10 +250,24 @@ internal sealed class DeployStackOperation(
             ImageDigestPinner.Pin(tx.State, request),
             request.Secrets
         );
-        if (CheckAdmission(tx.State, spec, request) is { } rejected)
-            return rejected;
+        if (request.Run is not null)
+            return CheckAdmission(tx.State, spec, request)
+                ?? FileCommandStarter.Start(context, spec, request, () => StoreDependencies(context, spec, request));
 
         var before = DeclaredStack.Read(tx.State, spec.Name);
+        var kept = new KeptServices(before, spec, request.IsPartial);
+        if (kept.FindProblem() is { } problem)
+            return new StackChangeOutcome.Rejected(problem);
+        (spec, request) = (
+            kept.Merge(),
+            request with
+            {
+                KeptServices = kept.Names,
+                Notes = [kept.Describe(), .. request.Notes],
+            }
+        );
+        if (CheckAdmission(tx.State, spec, request) is { } rejected)
+            return rejected;
         var outcome = Store(context, spec, request);
         var after = DeclaredStack.Read(tx.State, spec.Name);
 
@@ -298,6 +322,8 @@ internal sealed class DeployStackOperation(
         )
         {
             IsRetentionApproved = request.ApprovesRetention(tx.State),
+            KeptServices = request.KeptServices is [] ? null : request.KeptServices,
+            IsPartial = request.IsPartial,
         };
         var deployment = context.BeginRelease(
             next with
@@ -314,7 +340,8 @@ internal sealed class DeployStackOperation(
             request.Message
         );
         var replaced = spec
-            .Services.SelectMany(next =>
+            .Services.ExceptBy(request.KeptServices, next => next.Name)
+            .SelectMany(next =>
                 tx.State.FindService(spec.Name, next.Name) is { IsRemoved: false } service
                     ? ServiceOverrideFormatter.DescribeDiscarded(service, next)
                     : []
@@ -366,6 +393,18 @@ internal sealed class DeployStackOperation(
             )
             .FirstOrDefault();
     }
+
+    private string? ValidateSelection(string name, DeployRequest request) =>
+        request switch
+        {
+            { KeepsFiles: true } when executor.State.GetRevisions(name).LastOrDefault() is { IsPartial: true } =>
+                $"The last deploy of stack '{name}' covered only some services, so its stored files do not describe the others. Deploy from the project's folder; --resolve-image always gets the newest images.",
+            { KeepsFiles: true, Bundle.Selection: not null } => "keepsFiles cannot be used with a selection.",
+            { Run: not null, Bundle.Selection: not { Names: [_], Except: null } } =>
+                "run needs a selection of exactly one service.",
+            { Bundle.Selection: { Names: null or [] } } => "A selection needs the name of a service.",
+            _ => null,
+        };
 
     private StackChangeOutcome? CheckAdmission(Snapshot state, StackSpec spec, PreparedStackDeployment request)
     {
@@ -496,6 +535,8 @@ internal sealed class DeployStackOperation(
             Origin = request.Origin,
             Labels = request.Labels,
             IsStrict = request.Strict,
+            IsPartial = request.Bundle.Selection is not null,
+            Run = request.Run,
             Access = caller.Access,
             IsScoped = caller.Stack is not null,
             BuiltImages = request.Bundle.BuiltImages,

@@ -68,6 +68,15 @@ internal sealed record PreparedStackDeployment(
     /// <summary>The project files that the request has brought, which a majority of the managers has.</summary>
     public IReadOnlyList<StoredProjectTree> Trees { get; init; } = [];
 
+    /// <inheritdoc cref="StackRevision.IsPartial"/>
+    public bool IsPartial { get; init; }
+
+    /// <summary>The services that the deploy leaves as they are. Known only in its transaction.</summary>
+    public IReadOnlyList<string> KeptServices { get; init; } = [];
+
+    /// <inheritdoc cref="DeployRequest.Run"/>
+    public OneOffCommandRequest? Run { get; init; }
+
     /// <inheritdoc cref="StackRevision.IsRetentionApproved"/>
     public bool ApprovesRetention(Snapshot state) =>
         Access >= AccessLevel.Operate && !IsScoped && state.FindByName<GitSource>(Stack.Name) is null;

@@ -1,4 +1,6 @@
+using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
+using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Wire;
@@ -30,13 +32,25 @@ internal static class UnchangedDeployDetector
                 .SequenceEqual(spec.Services.Select(CanonicalJson.ComputeHash))
             && JsonWithoutDefaults.AreEqual(deployed.Networks, spec.Networks)
             && JsonWithoutDefaults.AreEqual(deployed.Volumes, spec.Volumes)
-            && AreAsDeployed(state, stack, spec.Services, request.Prune);
+            && HasFittingScope(state, deployed, request)
+            && AreAsDeployed(state, stack, request);
     }
 
     private static bool IsRolledBack(Stack stack) =>
         stack.Release is { Failure: not null } release && release.Revision == stack.Revision;
 
-    private static bool AreAsDeployed(Snapshot state, Stack stack, IReadOnlyList<ServiceSpec> specs, bool prune)
+    // An unchanged deploy stores no files, and reports or retries the problems of every service.
+    private static bool HasFittingScope(Snapshot state, StackRevision deployed, PreparedStackDeployment request) =>
+        request.IsPartial
+            ? state.GetDeployments(deployed.Stack).LastOrDefault(d => d.Service is null)
+                is not { State: DeploymentState.Failed }
+                && !state
+                    .GetServices(deployed.Stack)
+                    .SelectMany(service => ServiceConditions.Derive(state, service))
+                    .Any(ServiceConditions.IsDegrading)
+            : !deployed.IsPartial && (deployed.KeptServices ?? []).All(request.KeptServices.Contains);
+
+    private static bool AreAsDeployed(Snapshot state, Stack stack, PreparedStackDeployment request)
     {
         // The revision has not been applied yet, so there are no services to compare: they will match it.
         if (stack.AppliedRevision != stack.Revision)
@@ -46,11 +60,13 @@ internal static class UnchangedDeployDetector
             .GetServices(stack.Name)
             .Where(s => s is { IsRemoved: false, OneOffOf: null })
             .ToDictionary(s => s.Name);
-        if (prune && present.Count > specs.Count)
+        var specs = request.Stack.Services;
+        if (request.Prune && present.Count > specs.Count)
             return false;
         return specs.All(s =>
             present.TryGetValue(s.Name, out var service)
-            && service is { Overrides.IsEmpty: true, IsHalted: false, IsStopped: false, Rollback: null }
+            && service is { IsHalted: false, IsStopped: false }
+            && (service is { Overrides.IsEmpty: true, Rollback: null } || request.KeptServices.Contains(s.Name))
         );
     }
 }

@@ -10,22 +10,27 @@ internal static class DangerFinder
     public static List<SuspectedDanger> Find(Snapshot previous, Snapshot changed, string stack, bool isUnattended)
     {
         var (before, after) = (DeclaredStack.Read(previous, stack), DeclaredStack.Read(changed, stack));
-        var switches = VolumeSwitchFinder.Find(before, after).ToList();
         return
         [
             .. SecondWriterFinder.FindDangers(before, after),
+            .. FindEmptyStarts(before, after),
+            .. isUnattended ? FindAbandonedData(before, after, [.. VolumeSwitchFinder.Find(before, after)]) : [],
+        ];
+    }
+
+    /// <summary>Returns the dangers of the kind <c>empty-start</c>.</summary>
+    public static IEnumerable<SuspectedDanger> FindEmptyStarts(DeclaredStack before, DeclaredStack after) =>
+        [
             .. EmptyStartFinder.Find(before, after),
             .. EmptyStartFinder.FindMovedDataFolders(before, after),
-            .. from change in switches
+            .. from change in VolumeSwitchFinder.Find(before, after)
             where change.StartsEmpty
             from volume in change.Volumes
             select new SuspectedDanger(Danger.EmptyStart, volume, change.DescribeEmptyStart(volume))
             {
                 NeedsData = true,
             },
-            .. isUnattended ? FindAbandonedData(before, after, switches) : [],
         ];
-    }
 
     private static IEnumerable<SuspectedDanger> FindAbandonedData(
         DeclaredStack before,

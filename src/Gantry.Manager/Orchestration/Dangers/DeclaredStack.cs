@@ -1,6 +1,7 @@
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Services;
+using Gantry.Model.Stacks;
 using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Orchestration.Dangers;
@@ -25,7 +26,11 @@ internal sealed record DeclaredStack(
         if (revision is null || stack.AppliedRevision == stack.Revision)
             return new(state, name, [.. existing], revision?.Volumes ?? []);
 
-        var deployed = revision.Services.Select(spec => MountCoverage.ToService(state, name, spec));
+        var deployed = revision.Services.Select(spec =>
+            state.FindService(name, spec.Name) is var service && revision.LeavesAlone(service)
+                ? service
+                : MountCoverage.ToService(state, name, spec)
+        );
         return new(
             state,
             name,
@@ -53,6 +58,17 @@ internal sealed record DeclaredStack(
                         path
                     ))
             );
+
+    /// <summary>Returns the stack as it would be with these services and volumes in place of those of the same names.</summary>
+    public DeclaredStack With(StackSpec part) =>
+        this with
+        {
+            Services =
+            [
+                .. part.Services.Select(spec => Derive(State, Name, spec)).UnionBy(Services, service => service.Name),
+            ],
+            Volumes = [.. part.Volumes.UnionBy(Volumes, volume => volume.Name)],
+        };
 
     public IEnumerable<DeclaredStack> ReadOthers() =>
         State.Stacks.Where(stack => stack.Name != Name).Select(stack => Read(State, stack.Name));

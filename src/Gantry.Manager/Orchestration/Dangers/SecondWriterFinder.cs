@@ -17,16 +17,29 @@ internal static class SecondWriterFinder
         return from pair in FindPairs(after)
             where !running[pair.Key].Any(old => old.IsDatabase || !pair.IsDatabase)
             where pair.IsDatabase || (pair.One.IsVolume && after.FindExisting(pair.One.Source).Count > 0)
-            select new SuspectedDanger(
-                Danger.SecondWriter,
-                pair.One.Source,
-                pair.Describe("It holds a database, which a second writer corrupts.")
-            )
-            {
-                NeedsDatabaseIn = pair.IsDatabase
-                    ? null
-                    : $"/{pair.One.Mount.Subpath}/".Replace("//", "/", StringComparison.Ordinal),
-            };
+            select pair.ToDanger(pair.Describe("It holds a database, which a second writer corrupts."));
+    }
+
+    /// <summary>Returns the databases whose server a one-off command would start a second time. Their tools are no danger.</summary>
+    public static IEnumerable<SuspectedDanger> FindForCommand(DeclaredStack stack, Service command)
+    {
+        var commands = stack
+            .State.GetServices(stack.Name)
+            .Where(other =>
+                other.OneOffOf is not null
+                && other.Id != command.Id
+                && stack.State.GetRuns(other.Id).Any(run => !run.HasFinished)
+            );
+        var running = stack
+            .ReadOthers()
+            .Where(other => !other.IsStopped)
+            .Prepend(stack with { Services = [.. stack.Services, .. commands] });
+        return from pair in Join([.. GetWriters(stack, command)], running.SelectMany(GetWriters))
+            where pair.RunsSameProgram && (pair.IsDatabase || pair.One.IsVolume)
+            let other = pair.Other.Service
+            select pair.ToDanger(
+                $"The command would start the program of {other.FullName} a second time on {pair.One.Source}. That holds a database, which a second writer corrupts. Name another command, or stop {other.FullName} first."
+            );
     }
 
     /// <summary>Describes the volumes that replicas share. That is right for uploads, and wrong for a database that is not recognized.</summary>
@@ -75,15 +88,17 @@ internal static class SecondWriterFinder
         [
             .. from service in stack.Services
             where DeclaredStack.GetMaxReplicas(service) > 0
-            let container = service.Spec.Container
-            from mount in DeclaredStack.GetVolumeMounts(service).Concat(container.Mounts.Where(IsFixedFolder))
-            where !mount.ReadOnly
-            let writer = new Writer(stack, service, mount, DatabaseImage.Find(container, mount.Target))
+            from writer in GetWriters(stack, service)
             where
                 writer.IsServer
                 || !(service.FileSpec.Mode.IsJob || stack.State.FindStack(stack.Name)?.Origin == StackOrigin.Task)
             select writer,
         ];
+
+    private static IEnumerable<Writer> GetWriters(DeclaredStack stack, Service service) =>
+        from mount in DeclaredStack.GetVolumeMounts(service).Concat(service.Spec.Container.Mounts.Where(IsFixedFolder))
+        where !mount.ReadOnly
+        select new Writer(stack, service, mount, DatabaseImage.Find(service.Spec.Container, mount.Target));
 
     private static bool IsFixedFolder(Mount mount) =>
         mount is { Type: MountType.Bind, Source: { } path } && !path.Contains("{{", StringComparison.Ordinal);
@@ -169,6 +184,14 @@ internal static class SecondWriterFinder
         public bool RunsSameProgram =>
             (One.IsServer && Other.IsServer && One.Database == Other.Database)
             || One.Program.SequenceEqual(Other.Program);
+
+        public SuspectedDanger ToDanger(string message) =>
+            new(Danger.SecondWriter, One.Source, message)
+            {
+                NeedsDatabaseIn = IsDatabase
+                    ? null
+                    : $"/{One.Mount.Subpath}/".Replace("//", "/", StringComparison.Ordinal),
+            };
 
         public string Describe(string consequence)
         {

@@ -88,7 +88,10 @@ internal static class DeploymentProgressRecorder
         List<Deployment> deployments
     )
     {
-        var pushedOut = deployments.GroupBy(d => d.Service).SelectMany(g => g.SkipLast(MaxRetainedDeployments));
+        // Removed services share one limit, because each one-off command has a name of its own.
+        var pushedOut = deployments
+            .GroupBy(d => d.Service is { } name && context.Tx.State.FindService(stack, name) is null ? "" : d.Service)
+            .SelectMany(g => g.SkipLast(MaxRetainedDeployments));
         return context.Tx.State.FindStack(stack) is null
             ? pushedOut.Union(deployments.Where(d => context.Now - d.FinishedAt > RemovedStackRetention))
             : pushedOut;
@@ -152,8 +155,17 @@ internal static class DeploymentProgressRecorder
         [
             .. state
                 .GetServices(deployment.Stack)
-                .Where(s => deployment.Service is null ? s.OneOffOf is null : s.Name == deployment.Service),
+                .Where(s =>
+                    deployment.Service is null
+                        ? s.OneOffOf is null && !IsLeftOut(state, deployment, s)
+                        : s.Name == deployment.Service
+                ),
         ];
+
+    private static bool IsLeftOut(Snapshot state, Deployment deployment, Service service) =>
+        deployment.Kind == DeploymentTrigger.Deploy
+        && service.UpdatedAt < deployment.CreatedAt
+        && state.FindStackRevision(deployment.Stack, deployment.ToRevision)?.LeavesAlone(service) is true;
 
     private static bool HasNews(Deployment before, Deployment after) =>
         !after.Services.SequenceEqual(before.Services)

@@ -38,6 +38,7 @@ internal static class ReleasePlanner
                     .. revision
                         .Services.Where(s => s.Release?.Rollback == RollbackScope.Service)
                         .SelectMany(s => new[] { s.Name, PreDeployJob.GetName(s.Name) }),
+                    .. present.Where(s => revision.LeavesAlone(s) && !changes.ContainsKey(s.Name)).Select(s => s.Name),
                 ],
                 AlreadyFailing = [.. failing.Select(s => s.Name)],
             },
@@ -86,7 +87,7 @@ internal static class ReleasePlanner
         {
             if (!left.Remove(spec.Name, out var service))
                 changes[spec.Name] = new ReleasedService(Previous: null);
-            else if (!service.Overrides.IsEmpty || !HasSameSpec(service, spec))
+            else if (!revision.LeavesAlone(service) && (!service.Overrides.IsEmpty || !HasSameSpec(service, spec)))
                 changes[spec.Name] = Describe(state, service);
         }
 

@@ -118,6 +118,8 @@ internal static class StackReconciler
         {
             if (context.Tx.IsFull)
                 return touched;
+            if (revision.LeavesAlone(context.Tx.State.FindService(stack.Name, spec.Name)))
+                continue;
             touched.Add(
                 revision.RollbackTo is null
                     ? DeriveService(context, stack, spec, revision.CreatedAt).Id
@@ -288,7 +290,8 @@ internal static class StackReconciler
                     : network.Ipv6Blocks,
         };
 
-    private static void DeriveVolumes(Transaction tx, string stack, IReadOnlyList<VolumeSpec> specs)
+    /// <summary>Creates the volumes, or gives them these specs.</summary>
+    public static void DeriveVolumes(Transaction tx, string stack, IReadOnlyList<VolumeSpec> specs)
     {
         foreach (var spec in specs.TakeWhile(_ => !tx.IsFull))
         {

@@ -1,0 +1,141 @@
+using System.CommandLine;
+using Gantry.Cli.Output;
+using Gantry.Compose.Values;
+using Gantry.Model.Api;
+using Gantry.Model.Services;
+
+namespace Gantry.Cli.Commands.Jobs;
+
+/// <summary>The options of <c>gantry run</c> that describe the command.</summary>
+internal sealed class RunOptions
+{
+    private readonly Argument<string[]> _words = new("CMD")
+    {
+        Description = "Command and arguments (default: the command of the service)",
+        Arity = ArgumentArity.ZeroOrMore,
+    };
+
+    private readonly Option<bool> _interactive = new("--interactive", "-i")
+    {
+        Description = "Pass standard input to the command. Only works if the image contains the program 'sleep'",
+    };
+
+    private readonly Option<bool> _tty = new("--tty", "-t")
+    {
+        Description = "Allocate a terminal. Only works if the image contains the program 'sleep'",
+    };
+
+    private readonly Option<bool> _noTty = new("--no-tty", "-T")
+    {
+        Description = "Do not allocate a terminal, even with -t",
+    };
+
+    private readonly Option<string[]> _variables = new("--env", "-e")
+    {
+        Description = "Set a variable; NAME alone takes its value from this shell. Can be repeated",
+        HelpName = "NAME=VALUE",
+    };
+
+    private readonly Option<string?> _user = new("--user", "-u")
+    {
+        Description = "Run as this user",
+        HelpName = "USER[:GROUP]",
+    };
+
+    private readonly Option<string?> _folder = new("--workdir", "-w")
+    {
+        Description = "Working directory in the container",
+        HelpName = "PATH",
+    };
+
+    private readonly Option<string?> _entrypoint = new("--entrypoint")
+    {
+        Description = "Replace the entrypoint, and drop the command of the service",
+        HelpName = "COMMAND",
+    };
+
+    public Option<bool> Detach { get; } =
+        new("--detach", "-d") { Description = "Run in the background, and print the name to use with 'gantry logs'" };
+
+    public Option<bool> Remove { get; } =
+        new("--rm")
+        {
+            Description =
+                "Remove the container when the command has ended. Otherwise, and with -d, it is removed an hour later",
+        };
+
+    public Symbol[] All =>
+        [_interactive, _tty, _noTty, Detach, Remove, _variables, _user, _folder, _entrypoint, _words];
+
+    /// <exception cref="CliException">The options are invalid.</exception>
+    public OneOffCommandRequest CreateRequest(CommandContext context)
+    {
+        var isOpen = context.Get(_interactive) || HasTerminal(context);
+        if (isOpen && context.Get(Detach))
+            throw CliException.CreateUsageError("-d cannot be used with -i or -t.", "Remove one of them.");
+        if (HasTerminal(context) && !context.Environment.InIsTerminal)
+            throw CliException.CreateUsageError(
+                "-t needs a terminal, but standard input is not a terminal.",
+                "Remove -t."
+            );
+
+        return new(context.Get(_words), isOpen, AwaitsClient: !isOpen && !context.Get(Detach))
+        {
+            Entrypoint = ParseEntrypoint(context),
+            Environment = ParseVariables(context),
+            User = context.Get(_user),
+            WorkingDir = context.Get(_folder),
+        };
+    }
+
+    /// <summary>Gives an open container's request the whole command line, which the client then starts by exec.</summary>
+    /// <param name="container">The service in the compose file; null if it is not known.</param>
+    public static OneOffCommandRequest ResolveProgram(OneOffCommandRequest request, ContainerSpec? container)
+    {
+        if (!request.IsOpen)
+            return request;
+        var program = request.ApplyTo(container ?? new ContainerSpec(""));
+        List<string> words = [.. program.Entrypoint ?? [], .. program.Command ?? []];
+        return words is []
+            ? throw CliException.CreateUsageError(
+                "-i and -t cannot run the default command of an image.",
+                "Name the command after the service."
+            )
+            : request with
+            {
+                Command = words,
+                Entrypoint = program.Entrypoint is null ? null : [],
+            };
+    }
+
+    /// <returns>Null when the container runs the command itself: then it keeps running if the connection breaks.</returns>
+    public ExecRequest? CreateExecRequest(CommandContext context, OneOffCommandRequest request)
+    {
+        var size = HasTerminal(context) ? Terminal.GetSize(Terminal.StandardOutput) : null;
+        return request.IsOpen
+            ? new ExecRequest(
+                request.Command,
+                HasTerminal(context),
+                context.Get(_interactive),
+                size?.Rows ?? 0,
+                size?.Columns ?? 0
+            )
+            : null;
+    }
+
+    private bool HasTerminal(CommandContext context) => context.Get(_tty) && !context.Get(_noTty);
+
+    private IReadOnlyList<string>? ParseEntrypoint(CommandContext context) =>
+        context.Get(_entrypoint) is { } text
+            ? ShellWordSplitter.Split(text)
+                ?? throw CliException.CreateUsageError("--entrypoint has an unclosed quote.")
+            : null;
+
+    private Dictionary<string, string>? ParseVariables(CommandContext context) =>
+        context.GetAll(_variables) is [_, ..] texts
+            ? texts
+                .Select(text => EnvironmentOptionParser.Parse(context, "--env", text))
+                .GroupBy(variable => variable.Name)
+                .ToDictionary(same => same.Key, same => same.Last().Value)
+            : null;
+}
