@@ -49,6 +49,8 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
 
         services = new TraefikRouteMapper(services, active).AddRoutes();
         services = PreDeployJobBuilder.AddJobs(services, active);
+        if (top.Node is { } node)
+            services = services.ConvertAll(service => StackExtensionMapper.KeepOnNode(service, node));
         DependsOnResolver.CheckForCycles(all.Values, problems);
         AffinityResolver.CheckForCycles(all.Values, problems);
         BuildDependencyCheck.Check(active, problems);
@@ -64,6 +66,8 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         )
         {
             FileAnswers = FileAnswerMapper.Read(top.Files, all.Values),
+            Node = top.Node,
+            EncryptedPaths = top.EncryptedPaths,
             OmittedServices = [.. all.Keys.Except(services.Select(s => s.Name))],
             Secrets = FilterUsed(
                 scope.DeclaredSecrets.Values.Concat(scope.EnvFileSecrets),

@@ -6,6 +6,7 @@ internal static class SupportedComposeKeys
     public static readonly IReadOnlyList<IComposeKeyTable> Tables =
     [
         TopLevelSectionMapper.Table,
+        StackExtensionMapper.Table,
         ServiceSectionMapper.Table,
         AffinityMapper.AffinityTable,
         AffinityMapper.AntiAffinityTable,
@@ -78,7 +79,6 @@ internal static class SupportedComposeKeys
         VolumeSpecMapper.Table,
         VolumeSpecMapper.ExtensionTable,
         VolumeSpecMapper.SharedTable,
-        TopLevelSectionMapper.ExtensionTable,
         FileAnswerMapper.Table,
         SecretSpecMapper.Table,
         SecretSpecMapper.ExtensionTable,

@@ -5,11 +5,6 @@ namespace Gantry.Compose.Mapping;
 /// <summary>The top-level keys of a compose file.</summary>
 internal static class TopLevelSectionMapper
 {
-    public static readonly ComposeKeyTable<TopLevelSections> ExtensionTable = new(
-        "x-gantry",
-        new Dictionary<string, Action<TopLevelSections, YamlValue>> { ["files"] = static (d, v) => d.Files = v }
-    );
-
     public static readonly ComposeKeyTable<TopLevelSections> Table = new(
         "",
         new Dictionary<string, Action<TopLevelSections, YamlValue>>
@@ -30,7 +25,7 @@ internal static class TopLevelSectionMapper
             ["secrets"] = static (d, v) => d.Secrets = v,
             ["configs"] = static (d, v) => d.Configs = v,
             ["volumes"] = static (d, v) => d.Volumes = v,
-            ["x-gantry"] = static (d, v) => ExtensionTable.Read(v, d),
+            ["x-gantry"] = static (d, v) => StackExtensionMapper.Table.Read(v, d),
         },
         "models"
     );

@@ -16,4 +16,8 @@ internal sealed class TopLevelSections
     public YamlValue? Configs { get; set; }
 
     public YamlValue? Files { get; set; }
+
+    public string? Node { get; set; }
+
+    public IReadOnlyList<string>? EncryptedPaths { get; set; }
 }

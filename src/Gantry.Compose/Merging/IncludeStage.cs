@@ -148,7 +148,16 @@ internal sealed class IncludeStage(
         {
             _texts[path] = documents = ComposeDocumentReader.Read(file, collector) ?? [];
             foreach (var document in documents)
+            {
                 TopLevelSectionMapper.Table.Read(new YamlValue(document, "", collector), new TopLevelSections());
+                if (document.Find("x-gantry") is { } extension)
+                    collector.AddError(
+                        extension.KeyPosition,
+                        "conflict",
+                        "The top-level x-gantry applies to the whole stack, so an included file cannot have it.",
+                        "Move it to the main file."
+                    );
+            }
         }
 
         return documents;

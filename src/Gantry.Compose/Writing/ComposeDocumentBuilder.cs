@@ -24,6 +24,11 @@ internal static class ComposeDocumentBuilder
                 stack.Services.Select(s => CreateMember(s.Name, ServiceSectionWriter.ToJson(s, stack)))
             ),
         }
+            .Add("x-gantry", stack is not { Node: null, EncryptedPaths: null }, () =>
+                new JsonObject()
+                    .Add("keep_encrypted", stack.EncryptedPaths is not null, () => WriteTexts(stack.EncryptedPaths!))
+                    .Add("node", stack.Node is not null, () => WriteText(stack.Node!))
+            )
             .AddAll("networks", stack.Networks, n => CreateMember(GetNetworkKey(n.Name, stack), WriteNetwork(n)))
             .AddAll("volumes", stack.Volumes, v => CreateMember(GetVolumeKey(v.Name, stack), WriteVolume(v)))
             .AddAll("secrets", stack.Secrets, s => CreateMember(GetSecretKey(s.Name, stack), WriteSecret(s)))

@@ -19,6 +19,9 @@ public sealed record StackSpec(
     IReadOnlyList<VolumeSpec> Volumes
 )
 {
+    /// <summary>Containers have this label only in a stack with a <see cref="Node"/>. See decision 0011.</summary>
+    public const string ComposeServiceLabel = "com.docker.compose.service";
+
     public IReadOnlyList<SecretSpec> Secrets
     {
         get;
@@ -38,4 +41,12 @@ public sealed record StackSpec(
     /// <summary>The names of the services that the files have besides <see cref="Services"/>: of other profiles, or not selected.</summary>
     [JsonIgnore]
     public IReadOnlyList<string>? OmittedServices { get; init; }
+
+    /// <summary>The node of <c>x-gantry.node</c>, for which each service has a constraint. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Node { get; init; }
+
+    /// <summary>The paths of the project whose encrypted files may be mounted as they are. Null: none.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<string>? EncryptedPaths { get; init; }
 }

@@ -75,7 +75,7 @@ internal sealed class ClientVisibleNames
         }
 
         found ??= FindOnAny(name, onlyFullNames: true)
-            ?? (_onlyFullNames ? null : FindOnAny(name, onlyFullNames: false));
+            ?? (_onlyFullNames ? null : FindOnAny(name, onlyFullNames: false) ?? FindOnNamedNetwork(name));
         return SelectFirstWithAddress(found, _own?.GetValueOrDefault(name));
     }
 
@@ -96,6 +96,26 @@ internal sealed class ClientVisibleNames
                 ),
             ]
             : [];
+
+    // Docker's NAME.NETWORK comes last, so that a network with the name of a stack does not hide SERVICE.STACK.
+    private IReadOnlyList<NameTarget>? FindOnNamedNetwork(string qualified)
+    {
+        foreach (var network in _networks)
+        {
+            if (
+                network.RemoveNetworkName(qualified) is { } name
+                && (
+                    network.FindIn(_stack ?? "", name)
+                    ?? network.Find(name, onlyFullNames: true)
+                    ?? network.Find(name, onlyFullNames: false)
+                )
+                    is { } found
+            )
+                return SelectFirstWithAddress(found, _own?.GetValueOrDefault(name));
+        }
+
+        return null;
+    }
 
     private IReadOnlyList<NameTarget>? FindOnAny(string name, bool onlyFullNames)
     {

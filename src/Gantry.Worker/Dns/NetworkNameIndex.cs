@@ -16,9 +16,11 @@ internal sealed class NetworkNameIndex
     );
     private readonly Dictionary<string, List<NameTarget>> _full = new(StringComparer.OrdinalIgnoreCase);
     private readonly Dictionary<IPAddress, string> _owners = [];
+    private readonly string _suffix;
 
     public NetworkNameIndex(DnsNetwork network)
     {
+        _suffix = $".{network.Id}";
         Ipv6 = network.Ipv6 is { } ipv6 ? new NetworkNameIndex(ipv6) : null;
 
         // Names above others exist, though without an address: "no such name" would deny all below them (RFC 8020).
@@ -65,6 +67,10 @@ internal sealed class NetworkNameIndex
             return targets;
         return _full.GetValueOrDefault(name);
     }
+
+    /// <returns>The first part of <c>NAME.NETWORK</c>; null if the name does not end with this network.</returns>
+    public string? RemoveNetworkName(string name) =>
+        name.EndsWith(_suffix, StringComparison.OrdinalIgnoreCase) ? name[..^_suffix.Length] : null;
 
     /// <summary>Finds a short name among the services of one stack.</summary>
     public IReadOnlyList<NameTarget>? FindIn(string stack, string name) =>

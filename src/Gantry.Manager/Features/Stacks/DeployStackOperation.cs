@@ -116,7 +116,12 @@ internal sealed class DeployStackOperation(
         {
             Images = found,
             Warnings = [new("image_lookup", found.Warnings), .. read.Warnings, .. project.Warnings],
-            Notes = [.. project.Notes, .. read.Notices],
+            Notes =
+            [
+                .. project.Notes,
+                .. SingleHostChecks.FindNotes(executor.State, read.Stack, call.IsDryRun),
+                .. read.Notices,
+            ],
             FileAnswers = project.Declared,
             Dangers = project.Dangers,
             Secrets = await WithoutReplacedSecretsAsync(retained, values, ct),

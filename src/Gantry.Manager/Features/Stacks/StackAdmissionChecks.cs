@@ -33,6 +33,7 @@ internal sealed partial class StackAdmissionChecks(IReadOnlyList<ServerListening
             .. ValidateSizes(stack),
             .. UnsupportedFeatureDetector.FindProblems(stack),
             .. ValidateSources(stack),
+            .. SingleHostChecks.ValidateNode(state, stack),
             .. stack.Services.SelectMany(s =>
                 PlacementConstraintValidator.Validate(s.Placement).Select(p => $"Service '{s.Name}': {p}")
             ),

@@ -83,7 +83,7 @@ internal static class TaskLifecycleExtensions
                     ? $" on node {node.Name}"
                     : "";
             return task.HasCompleted
-                ? $"{task.Name} ended{place} instead of running on."
+                ? $"{task.Name} ended{place} instead of running on. If it should run only once, set restart: \"no\"."
                 : $"{task.Name} failed{place}: {task.Observed.Reason}";
         }
 

@@ -28,6 +28,11 @@ internal sealed record DeploymentFailures(int Count, bool HasExcused, DateTimeOf
         return new DeploymentFailures(count, failed[true].Any(), deployment.CreatedAt);
     }
 
+    /// <summary>Returns the run that explains why the limit is exceeded. It may have exited with code 0.</summary>
+    public static ServiceTask? FindCause(List<ServiceTask> current) =>
+        current.Where(t => t.HasFailed).MaxBy(t => t.CreatedAt)
+        ?? current.Select(t => t.HasCompleted ? t : t.PreviousRun).LastOrDefault(t => t is { IsStopRequested: false });
+
     /// <summary>Whether tasks have failed so often that the service fails its deployment.</summary>
     /// <param name="current">The tasks of the service's current revision.</param>
     public bool ExceedsLimit(List<ServiceTask> current) =>

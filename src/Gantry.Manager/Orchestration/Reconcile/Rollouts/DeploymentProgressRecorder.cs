@@ -341,7 +341,7 @@ internal static class DeploymentProgressRecorder
             return progress with
             {
                 State = DeploymentState.Failed,
-                Blocked = lastFailure is null ? null : context.DescribeFailure(lastFailure),
+                Blocked = DeploymentFailures.FindCause(current) is { } cause ? context.DescribeFailure(cause) : null,
             };
         return RestartDecision.FindFinalFailure(context.Tx.State, service, context.Now) is { } final
             ? progress with

@@ -92,7 +92,7 @@ internal static class ReleaseReconciler
     {
         var tasks = SlotTasks.GetCurrentTasks(context.Tx.State, service).ToList();
         var failed = DeploymentFailures.Find(context, service, deployment, tasks).ExceedsLimit(tasks)
-            ? tasks.Where(task => task.HasFailed).MaxBy(task => task.CreatedAt)
+            ? DeploymentFailures.FindCause(tasks)
             : RestartDecision.FindFinalFailure(context.Tx.State, service, context.Now);
         return failed is null ? null : context.DescribeFailure(failed);
     }
