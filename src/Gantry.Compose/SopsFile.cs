@@ -24,6 +24,19 @@ public static partial class SopsFile
     public static IEnumerable<string> ListVariables(BundleFile file) =>
         VariableRegex().Matches(file.Content).Select(match => match.Groups[1].Value);
 
+    /// <summary>Whether the text has a value that SOPS has encrypted.</summary>
+    public static bool HasCiphertext(string text) => text.Contains("ENC[AES256_GCM,data:", StringComparison.Ordinal);
+
+    /// <summary>Whether the text has the checksum that SOPS writes near the end of each file.</summary>
+    public static bool HasMetadata(string text) => MacRegex().IsMatch(text);
+
+    /// <summary>Says why the variable of an encrypted file cannot be interpolated.</summary>
+    public static string DescribeUnusable(string variable, string file) =>
+        $"The variable {variable} is encrypted in {file}, so it cannot be used in ${{…}} or passed on by its name. Remove that use, and give the service `env_file: {file}`, or move the variable to a plain file.";
+
+    [GeneratedRegex("""mac"? *[:=] *"?ENC\[AES256_GCM,data:""")]
+    private static partial Regex MacRegex();
+
     [GeneratedRegex(@"^[\w.-]+=ENC\[AES256_GCM,data:", RegexOptions.Multiline)]
     private static partial Regex DotenvValueRegex();
 

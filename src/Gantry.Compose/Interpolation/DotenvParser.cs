@@ -14,6 +14,8 @@ public sealed class DotenvParser
     private readonly Func<string, string?> _find;
     private readonly VariableInterpolator _template;
     private readonly Dictionary<string, string> _values = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, CutValue> _cut = new(StringComparer.Ordinal);
+    private string? _missing;
     private int _index;
     private int _line = 1;
     private long _total;
@@ -29,8 +31,8 @@ public sealed class DotenvParser
         _text = text.TrimStart('\uFEFF').Replace("\r\n", "\n", StringComparison.Ordinal);
         _find = find;
         _template = new VariableInterpolator(
-            name => find(name) ?? _values.GetValueOrDefault(name) ?? earlier?.GetValueOrDefault(name),
-            static _ => { }
+            name => find(name) ?? UseOwn(name) ?? earlier?.GetValueOrDefault(name),
+            name => _missing = name
         );
     }
 
@@ -95,7 +97,7 @@ public sealed class DotenvParser
             _problems.AddError(
                 new SourcePosition(_file, _line, 1),
                 "dotenv_name",
-                $"{ComposeProblemCollector.Quote(name)} is not a valid variable name.",
+                "The line does not start with a valid variable name.",
                 "Write each line as NAME=value."
             );
         else if (equals >= 0)
@@ -104,7 +106,25 @@ public sealed class DotenvParser
             Inherit(name);
     }
 
-    private DotenvParseResult ToResult() => new(_values, _problems.ToSortedList([_file]));
+    private DotenvParseResult ToResult() =>
+        new(_values, _problems.ToSortedList([_file])) { CutValues = [.. _cut.Values] };
+
+    // A value that contains a cut one is cut too.
+    private string? UseOwn(string name)
+    {
+        _missing ??= _cut.GetValueOrDefault(name)?.Missing;
+        return _values.GetValueOrDefault(name);
+    }
+
+    private void Set(string name, string value)
+    {
+        _values[name] = value;
+        if (_missing is null)
+            _cut.Remove(name);
+        else
+            _cut[name] = new CutValue(name, _missing, _file, _line);
+        _missing = null;
+    }
 
     private void Run()
     {
@@ -119,7 +139,7 @@ public sealed class DotenvParser
             if (name.IsLone)
                 Inherit(name.Text);
             else if (ReadValue(name.Text) is { } value)
-                _values[name.Text] = value;
+                Set(name.Text, value);
         }
     }
 
@@ -291,7 +311,7 @@ public sealed class DotenvParser
         _problems.AddError(
             GetPosition(start),
             error is { IsRequired: true } ? "variable_required" : "interpolation_syntax",
-            $"{name}: {error?.Message}"
+            $"{name}: {error?.MessageWithoutText ?? error?.Message}"
         );
         return null;
     }
@@ -309,4 +329,7 @@ public sealed class DotenvParser
 public sealed record DotenvParseResult(
     IReadOnlyDictionary<string, string> Values,
     IReadOnlyList<ComposeProblem> Problems
-);
+)
+{
+    public IReadOnlyList<CutValue> CutValues { get; init; } = [];
+}

@@ -1,4 +1,5 @@
 using Gantry.Compose.Reading;
+using Gantry.Model.Stacks;
 
 namespace Gantry.Compose.Interpolation;
 
@@ -23,11 +24,22 @@ internal sealed class InterpolationStage
         _budget = budget ?? new ComposeExpansionLimits();
         _variables = variables;
         _problems = problems;
-        _template = new VariableInterpolator(name => _variables.GetValueOrDefault(name), WarnOfMissing);
+        _template = new VariableInterpolator(FindVariable, WarnOfMissing);
     }
 
     /// <summary>Replaces variables only in references to other files, which could not be read otherwise.</summary>
     public bool IsOff { get; init; }
+
+    /// <summary>The other files of the bundle. A variable that is missing because one of them has it encrypted is an error.</summary>
+    public IReadOnlyList<BundleFile> Files { get; init; } = [];
+
+    private ILookup<string, string> EncryptedIn =>
+        field ??= (
+            from file in Files
+            where SopsFile.FindFormat(file) == SopsFile.Dotenv
+            from name in SopsFile.ListVariables(file)
+            select (name, file.Path)
+        ).ToLookup(found => found.name, found => found.Path);
 
     public YamlNode Expand(YamlNode node) =>
         node switch
@@ -131,9 +143,22 @@ internal sealed class InterpolationStage
         return scalar with { Text = "", Kind = ScalarKind.Text };
     }
 
+    private string? FindVariable(string name)
+    {
+        var value = _variables.GetValueOrDefault(name);
+        if (value is not null && SopsFile.HasCiphertext(value))
+            ReportEncrypted(name, EncryptedIn[name].FirstOrDefault(".env"));
+        return value;
+    }
+
+    private void ReportEncrypted(string name, string file) =>
+        _problems.AddFatalError(_position, "bad_variable", SopsFile.DescribeUnusable(name, file));
+
     private void WarnOfMissing(string name)
     {
-        if (!_problems.IsMuted && _warned.Add(name))
+        if (EncryptedIn[name].FirstOrDefault() is { } file)
+            ReportEncrypted(name, file);
+        else if (!_problems.IsMuted && _warned.Add(name))
             _problems.Warn(
                 _position,
                 "variable_not_set",

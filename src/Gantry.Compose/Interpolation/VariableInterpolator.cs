@@ -127,7 +127,8 @@ internal sealed class VariableInterpolator(Func<string, string?> find, Action<st
 /// <summary>Why the variables in a value could not be replaced.</summary>
 /// <param name="IsRequired">True if a variable that the author marked as required is missing; false if the template
 /// itself is invalid.</param>
-internal sealed record InterpolationError(bool IsRequired, string Message);
+/// <param name="MessageWithoutText">For a text that may be a password; null if the message does not quote it.</param>
+internal sealed record InterpolationError(bool IsRequired, string Message, string? MessageWithoutText = null);
 
 /// <summary>One <c>$NAME</c> or <c>${NAME:-…}</c> in a text.</summary>
 /// <param name="Operator">Empty, or one of <c>:- - :? ? :+ +</c>.</param>

@@ -86,7 +86,8 @@ internal static class VariableReferenceParser
         var displayText = text.Substring(start, Math.Min(40, text.Length - start));
         return new InterpolationError(
             false,
-            $"{ComposeProblemCollector.Quote(displayText)} is not a valid variable. Use ${{NAME}}, or $$ for a literal dollar sign."
+            $"{ComposeProblemCollector.Quote(displayText)} is not a valid variable. Use ${{NAME}}, or $$ for a literal dollar sign.",
+            "A ${ in the value is not a valid variable. Use ${NAME}, or $$ for a literal dollar sign."
         );
     }
 }

@@ -2,6 +2,7 @@ using Gantry.Compose.Interpolation;
 using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
 using Gantry.Model.Secrets;
+using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 
 namespace Gantry.Compose.Mapping;
@@ -56,6 +57,48 @@ internal static class EnvironmentVariableMapper
         }
     }
 
+    /// <summary>Reports the values that would reach the container encrypted, or empty in place of a secret.</summary>
+    public static void CheckSecrets(ServiceDeclaration service, ContainerSpec container)
+    {
+        foreach (
+            var (name, _) in container
+                .Environment.Concat(container.Labels)
+                .Where(entry => SopsFile.HasCiphertext(entry.Value))
+        )
+            service.Value.ReportError(
+                "bad_variable",
+                $"{service.Value.Path} would get {name} still encrypted.",
+                "Gantry decrypts only the files of `env_file` and `secrets`. Move the value to one of them."
+            );
+        foreach (
+            var name in service.FileSecrets.Keys.Where(name =>
+                service.Environment.ContainsKey(name) && container.Environment.GetValueOrDefault(name) is null or ""
+            )
+        )
+            service.Value.ReportError(
+                "bad_variable",
+                $"{service.Value.Path}.environment replaces the secret {name} of an encrypted env file with no value.",
+                $"Remove {name} from `environment`."
+            );
+    }
+
+    private static void ReportCutValues(ServiceDeclaration service, DotenvParseResult parsed)
+    {
+        foreach (var cut in parsed.CutValues)
+        {
+            var position = new SourcePosition(cut.File, cut.Line, 1);
+            if (service.FileSecrets.ContainsKey(cut.Missing))
+                service.Scope.Log.AddError(
+                    position,
+                    "bad_variable",
+                    $"{cut.Name} refers to {cut.Missing}, which is encrypted.",
+                    $"Move {cut.Name} to the encrypted file."
+                );
+            else
+                service.Scope.Log.Warn(position, "variable_not_set", cut.Describe());
+        }
+    }
+
     private static void ReadFile(
         ServiceDeclaration service,
         YamlValue item,
@@ -91,6 +134,7 @@ internal static class EnvironmentVariableMapper
             ? DotenvParser.ParseRaw(file.Path, file.Content, FindVariable)
             : DotenvParser.Parse(file.Path, file.Content, FindVariable, service.FileEnvironment);
         item.Log.AddErrors(parsed.Problems);
+        ReportCutValues(service, parsed);
         foreach (var (name, text) in parsed.Values)
         {
             service.FileEnvironment[name] = text;
@@ -114,7 +158,14 @@ internal static class EnvironmentVariableMapper
                     $"Two encrypted env files would be stored as the secret {secret}.",
                     "Rename one of them."
                 );
-            service.Scope.EnvFileSecrets.Add(new SecretSpec(secret) { File = path, Variable = name });
+            service.Scope.EnvFileSecrets.Add(
+                new SecretSpec(secret)
+                {
+                    File = path,
+                    Variable = name,
+                    IsUnchecked = true,
+                }
+            );
             service.FileSecrets[name] = secret;
             service.FileEnvironment.Remove(name);
         }

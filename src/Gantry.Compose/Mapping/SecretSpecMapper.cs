@@ -12,6 +12,7 @@ internal static class SecretSpecMapper
         "secrets.*.x-gantry",
         new Dictionary<string, Action<ImmutableRecordBuilder<SecretSpec>, YamlValue>>
         {
+            ["unchecked"] = static (d, v) => d.Value = d.Value with { IsUnchecked = v.ReadBool() ?? false },
             ["variable"] = static (d, v) => d.Value = d.Value with { Variable = v.ReadNonEmptyString() },
         }
     );

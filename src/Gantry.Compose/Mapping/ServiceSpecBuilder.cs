@@ -49,15 +49,14 @@ internal sealed class ServiceSpecBuilder(
             Secrets = MarkTemplates(
                 [
                     .. declaration
-                        .Container.Secrets.Concat(
-                            declaration.GetSecretVariables().OrderBy(s => s.Target, StringComparer.Ordinal)
-                        )
+                        .Container.Secrets.Select(WithSecretPermissions)
+                        .Concat(declaration.GetSecretVariables().OrderBy(s => s.Target, StringComparer.Ordinal))
                         .Select(WithDriver),
                 ],
                 declaration.Scope.DeclaredSecrets.Values.Where(s => s.TemplateDriver is not null).Select(s => s.Name)
             ),
             Configs = MarkTemplates(
-                declaration.Container.Configs,
+                [.. declaration.Container.Configs.Select(WithConfigPermissions)],
                 declaration.Scope.DeclaredConfigs.Values.Where(c => c.TemplateDriver is not null).Select(c => c.Name)
             ),
             Networks = BuildNetworks(),
@@ -65,6 +64,7 @@ internal sealed class ServiceSpecBuilder(
             Reservation = reservation,
             HostPorts = [.. BuildPorts().Where(p => p.Mode is PublishMode.Host)],
         };
+        EnvironmentVariableMapper.CheckSecrets(declaration, container);
         new SidecarMapper(declaration, active).Check(container, _unnamedFrom?.At);
         var spec = new ServiceSpec(declaration.Name, WithDefaultImage(container), Mode, ResolveReplicas())
         {
@@ -209,6 +209,22 @@ internal sealed class ServiceSpecBuilder(
             CollectMounts(other, readOnly || onlyRead, taken, seen);
         }
     }
+
+    private SecretOrConfigMount WithSecretPermissions(SecretOrConfigMount mount) =>
+        SecretFilePermissions.Apply(
+            mount,
+            declaration
+                .Scope.DeclaredSecrets.Values.FirstOrDefault(s => s.Name == mount.Source && s.Variable is null)
+                ?.File,
+            declaration
+        );
+
+    private SecretOrConfigMount WithConfigPermissions(SecretOrConfigMount mount) =>
+        SecretFilePermissions.Apply(
+            mount,
+            declaration.Scope.DeclaredConfigs.Values.FirstOrDefault(c => c.Name == mount.Source)?.File,
+            declaration
+        );
 
     private SecretOrConfigMount WithDriver(SecretOrConfigMount mount)
     {

@@ -37,7 +37,11 @@ internal sealed class ComposeProjectMerger
     /// </returns>
     public YamlNode.Mapping? Read(IReadOnlyList<YamlNode.Mapping> documents, ComposeReadSettings scope)
     {
-        var interpolation = new InterpolationStage(scope.Variables, _problems, _budget) { IsOff = !_interpolates };
+        var interpolation = new InterpolationStage(scope.Variables, _problems, _budget)
+        {
+            IsOff = !_interpolates,
+            Files = _bundle.Files,
+        };
         var bases = new ExtendsFileLoader(_bundle, interpolation, _longForms, _merge, _problems);
         var extends = new ExtendsStage(bases.Load, _merge, scope.Folder, _budget, _problems);
 

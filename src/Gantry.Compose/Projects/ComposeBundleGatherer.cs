@@ -19,6 +19,8 @@ public sealed class ComposeBundleGatherer(ProjectEnvironment environment)
     private const string NoEnvFileVariable = "COMPOSE_DISABLE_ENV_FILE";
 
     private readonly Dictionary<string, string> _dotenv = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, string> _encryptedIn = new(StringComparer.Ordinal);
+    private readonly Dictionary<string, CutValue> _cut = new(StringComparer.Ordinal);
     private readonly List<string> _envFiles = [];
     private readonly List<string> _notes = [];
 
@@ -38,8 +40,7 @@ public sealed class ComposeBundleGatherer(ProjectEnvironment environment)
         var files = new List<BundleFile>();
         foreach (var path in paths)
             files.Add(new BundleFile(path, await ReadComposeAsync(path, ct)));
-        var boundary = new ProjectBoundary(folder, Find("HOME")) { Root = environment.Root };
-        var needed = new ReferencedFileReader(folder, source.AllowsOutside ? null : boundary, Find, _envFiles);
+        var needed = new ReferencedFileReader(folder, CreateBoundary(source, folder), Find, _envFiles);
         await needed.GatherAsync(files, ct);
         var bundle = new Bundle(files, needed.Files, needed.Variables, ResolveProfiles(source))
         {
@@ -72,7 +73,10 @@ public sealed class ComposeBundleGatherer(ProjectEnvironment environment)
             : [];
 
     private SecretFileReader CreateSecretReader(ComposeFileOptions source, GatheredComposeBundle gathered) =>
-        new(gathered.Bundle, source.AllowsOutside, Find);
+        new(gathered.Bundle, CreateBoundary(source, gathered.Bundle.ProjectDirectory!), FindSecret);
+
+    private ProjectBoundary? CreateBoundary(ComposeFileOptions source, string folder) =>
+        source.AllowsOutside ? null : new(folder, FindPlain("HOME")) { Root = environment.Root };
 
     private IReadOnlyList<string> ResolvePaths(ComposeFileOptions source, string folder)
     {
@@ -143,13 +147,26 @@ public sealed class ComposeBundleGatherer(ProjectEnvironment environment)
         // An interpolated value becomes part of the stack's definition, which every viewer can read.
         if (SopsFile.FindFormat(new BundleFile(displayText, text)) is not null)
         {
-            _notes.Add(
-                $"{displayText} is encrypted, so it sets no variables of the compose file. Use it as the env_file of a service."
-            );
+            foreach (var name in SopsFile.ListVariables(new BundleFile(displayText, text)))
+            {
+                _encryptedIn[name] = displayText;
+                _dotenv.Remove(name);
+            }
+
             return ReadOnlyDictionary<string, string>.Empty;
         }
 
         var result = DotenvParser.Parse(displayText, text, find, _dotenv);
+        foreach (var name in result.Values.Keys)
+            _cut.Remove(name);
+        foreach (var cut in result.CutValues)
+        {
+            if (_encryptedIn.TryGetValue(cut.Missing, out var encrypted))
+                throw new ProjectException(ProjectFailure.Invalid, SopsFile.DescribeUnusable(cut.Missing, encrypted));
+            _cut[cut.Name] = cut;
+            _notes.Add(cut.Describe());
+        }
+
         if (result.Problems.Count == 0)
             return result.Values;
         throw new ProjectException(
@@ -177,7 +194,21 @@ public sealed class ComposeBundleGatherer(ProjectEnvironment environment)
     private static List<string> Split(string? text, string separator) =>
         [.. (text ?? "").Split(separator, StringSplitOptions.RemoveEmptyEntries)];
 
-    private string? Find(string name) => environment.FindVariable(name) ?? _dotenv.GetValueOrDefault(name);
+    private string? FindPlain(string name) => environment.FindVariable(name) ?? _dotenv.GetValueOrDefault(name);
+
+    /// <exception cref="ProjectException">Only an encrypted file has the value.</exception>
+    private string? Find(string name) =>
+        FindPlain(name)
+        ?? (
+            _encryptedIn.TryGetValue(name, out var file)
+                ? throw new ProjectException(ProjectFailure.Invalid, SopsFile.DescribeUnusable(name, file))
+                : null
+        );
+
+    private string? FindSecret(string name) =>
+        environment.Variable(name) is null && _cut.TryGetValue(name, out var cut)
+            ? throw new ProjectException(ProjectFailure.Invalid, cut.Describe())
+            : Find(name);
 
     private string? NameFromVariables => Find(ProjectNameVariable) is { Length: > 0 } name ? name : null;
 

@@ -1,3 +1,4 @@
+using Gantry.Compose.Mapping;
 using Gantry.Host.Files;
 using Gantry.Model.Stacks;
 
@@ -8,8 +9,9 @@ namespace Gantry.Compose.Projects;
 /// no local paths.
 /// </summary>
 /// <param name="bundle">The files that were read already.</param>
+/// <param name="boundary">No file may lie outside it. Null allows that.</param>
 /// <param name="find">Looks up a variable in the environment and the project's env files.</param>
-internal sealed class SecretFileReader(Bundle bundle, bool allowsOutside, Func<string, string?> find)
+internal sealed class SecretFileReader(Bundle bundle, ProjectBoundary? boundary, Func<string, string?> find)
 {
     private string Folder => bundle.ProjectDirectory!;
 
@@ -26,9 +28,11 @@ internal sealed class SecretFileReader(Bundle bundle, bool allowsOutside, Func<s
                     "Create the file inside the project directory, or allow other locations with --allow-outside."
                 );
             files.Add(
-                BundleFile.FromBytes(
-                    path,
-                    await ComposeProjectFileReader.ReadBytesAsync(kind, path, GetFullPath(path), ct)
+                AddPermissions(
+                    BundleFile.FromBytes(
+                        path,
+                        await ComposeProjectFileReader.ReadBytesAsync(kind, path, GetFullPath(path), ct)
+                    )
                 )
             );
         }
@@ -63,10 +67,31 @@ internal sealed class SecretFileReader(Bundle bundle, bool allowsOutside, Func<s
             .DistinctBy(f => f.Item2)
             .Select(f => (f.Item1, f.Item2!));
 
+    private BundleFile AddPermissions(BundleFile file)
+    {
+        if (!OperatingSystem.IsLinux())
+            return file;
+
+        // The links of a pipe such as /dev/stdin lead to no file.
+        var path = SymbolicLinkResolver.Resolve(GetFullPath(file.Path));
+        if (!File.Exists(path) || !Directory.Exists(Folder))
+            return file;
+        var (own, checkout) = (
+            UnixFileSystem.GetLinkStatus(path),
+            UnixFileSystem.GetLinkStatus(SymbolicLinkResolver.Resolve(Folder))
+        );
+        return SecretFilePermissions.Describe(
+            file,
+            own.Mode,
+            new(own.User, own.Group),
+            new(checkout.User, checkout.Group)
+        );
+    }
+
     private string? ValidateFile(string kind, string path)
     {
         var full = GetFullPath(path);
-        if (!allowsOutside && !SymbolicLinkResolver.IsInside(Folder, full))
+        if (boundary?.Contains(full) == false)
             return $"The {kind} {path} is outside the project directory {Folder}.";
         return File.Exists(full) ? null : $"The {kind} {path} does not exist.";
     }

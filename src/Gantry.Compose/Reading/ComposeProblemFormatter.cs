@@ -15,8 +15,7 @@ public static class ComposeProblemFormatter
     /// <param name="bundle">The bundle with the files from which lines are quoted.</param>
     public static string Write(IEnumerable<ComposeProblem> problems, Bundle bundle)
     {
-        var files = bundle
-            .ComposeFiles.Concat(bundle.Files)
+        var files = ListQuotable(bundle)
             .GroupBy(f => f.Path)
             .ToDictionary(g => g.Key, g => g.First().Content.Split('\n'));
         var text = new StringBuilder();
@@ -49,14 +48,19 @@ public static class ComposeProblemFormatter
     /// Returns the line of a problem without control characters; null if the bundle does not have it.
     /// </summary>
     public static string? GetSourceLine(ComposeProblem problem, Bundle bundle) =>
-        bundle
-            .ComposeFiles.Concat(bundle.Files)
+        ListQuotable(bundle)
             .FirstOrDefault(f => f.Path == problem.File)
             ?.Content.Split('\n')
             .ElementAtOrDefault(problem.Line - 1)
             is { } line
             ? ReplaceControlCharacters(line.TrimEnd('\r'))
             : null;
+
+    // The line of an env file often has a password.
+    private static IEnumerable<BundleFile> ListQuotable(Bundle bundle) =>
+        bundle.ComposeFiles.Concat(
+            bundle.Files.Where(file => Path.GetExtension(file.Path) is ".yaml" or ".yml" or ".json")
+        );
 
     private static void AppendQuote(StringBuilder text, ComposeProblem problem, string line)
     {

@@ -137,8 +137,10 @@ internal static class ComposeDocumentBuilder
                 .Add("file", secret.File is not null, () => WriteText(secret.File!))
                 .Add("labels", secret.Labels.Count > 0, () => WriteTexts(secret.Labels))
                 .Add("template_driver", secret.TemplateDriver is not null, () => WriteText(secret.TemplateDriver!))
-                .Add("x-gantry", secret.Variable is not null, () =>
-                    new JsonObject { ["variable"] = WriteText(secret.Variable!) }
+                .Add("x-gantry", secret.Variable is not null || secret.IsUnchecked, () =>
+                    new JsonObject()
+                        .Add("unchecked", secret.IsUnchecked, () => true)
+                        .Add("variable", secret.Variable is not null, () => WriteText(secret.Variable!))
                 );
 
     private static JsonObject WriteConfig(ConfigSpec config) =>

@@ -1,4 +1,5 @@
 using System.Threading.Channels;
+using Gantry.Manager.Crypto;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Events;
@@ -14,8 +15,12 @@ namespace Gantry.Manager.Dispatch;
 /// Collects status reports from workers and writes them to the store. Reports that arrive during a commit are prepared
 /// for the next one.
 /// </summary>
-internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider time, ILogger<TaskStatusInbox> log)
-    : BackgroundService
+internal sealed partial class TaskStatusInbox(
+    StateStore store,
+    TimeProvider time,
+    ILogger<TaskStatusInbox> log,
+    DataKeyCipher cipher
+) : BackgroundService
 {
     private readonly Channel<PendingReport> _reports = Channel.CreateBounded<PendingReport>(
         new BoundedChannelOptions(capacity: 1_000) { SingleReader = true, FullMode = BoundedChannelFullMode.Wait }
@@ -32,7 +37,10 @@ internal sealed partial class TaskStatusInbox(StateStore store, TimeProvider tim
     public async Task PostAsync(TaskStatusReport report, CancellationToken ct)
     {
         var posted = new PendingReport(
-            report,
+            report with
+            {
+                Tasks = [.. report.Tasks.Select(task => TaskStatusRedactor.Redact(store.Current, cipher, task))],
+            },
             new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
         );
         await _reports.Writer.WriteAsync(posted, ct);

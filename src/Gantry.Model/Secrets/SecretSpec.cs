@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Secrets;
 
@@ -33,4 +34,8 @@ public sealed record SecretSpec(string Name, bool External = false)
         get;
         init => field = value ?? ReadOnlyDictionary<string, string>.Empty;
     } = ReadOnlyDictionary<string, string>.Empty;
+
+    /// <summary>Whether its value may be empty, or encrypted by a program that Gantry does not run.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsUnchecked { get; init; }
 }

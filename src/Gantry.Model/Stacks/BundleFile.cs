@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json.Serialization;
+using Gantry.Model.Users;
 
 namespace Gantry.Model.Stacks;
 
@@ -16,6 +17,14 @@ public sealed record BundleFile(string Path, string Content)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public bool IsBase64 { get; init; }
 
+    /// <summary>The permission bits of a secret's or config's file, if it is private or executable.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public int? Mode { get; init; }
+
+    /// <summary>The owner of a private file, if that was set for a container and is not just that of the checkout.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public FileOwner? Owner { get; init; }
+
     public static BundleFile FromBytes(string path, byte[] bytes)
     {
         try
@@ -30,3 +39,6 @@ public sealed record BundleFile(string Path, string Content)
 
     public byte[] GetBytes() => IsBase64 ? Convert.FromBase64String(Content) : StrictUtf8.GetBytes(Content);
 }
+
+/// <summary>The numeric owner of a file.</summary>
+public sealed record FileOwner(uint User, uint Group);

@@ -43,8 +43,11 @@ internal static class ContainerOutputTailReader
         }
 
         var text = string.Join('\n', lines.OrderBy(l => l.At).TakeLast(TailLines).Select(l => l.Text));
+
+        // The manager could not recognize a secret that is cut in the middle.
         return text.Length == 0 ? null
-            : text.Length > MaxOutputLength ? text[^MaxOutputLength..]
+            : text.Length > MaxOutputLength
+                ? string.Concat(text[^MaxOutputLength..].SkipWhile(c => !char.IsWhiteSpace(c))).TrimStart()
             : text;
     }
 }

@@ -1,3 +1,4 @@
+using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
@@ -16,7 +17,7 @@ internal sealed class ScenarioManager : IDisposable
     {
         _store = store;
         Clock = MonotonicClock.FromSnapshot(store.Current, systemClock);
-        Inbox = new TaskStatusInbox(store, Clock, NullLogger<TaskStatusInbox>.Instance);
+        Inbox = new TaskStatusInbox(store, Clock, NullLogger<TaskStatusInbox>.Instance, DataKeyCipher.CreateLocked());
         Rounds = new ScenarioRounds(store, ids, Clock);
         _heartbeats = new NodeHeartbeatTracker(Clock);
         _monitor = new HeartbeatMonitor(_heartbeats);

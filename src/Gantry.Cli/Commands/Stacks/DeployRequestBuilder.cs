@@ -117,7 +117,10 @@ internal sealed class DeployRequestBuilder(
             folder,
             [.. read.FileAnswers ?? [], .. context.FileAnswers]
         );
-        return await reader.ReadAsync(read, ct) is [_, ..] sources ? sources : null;
+        var sources = await reader.ReadAsync(read, ct);
+        if (EncryptedMountCheck.FindProblem(read, sources, folder) is { } encrypted)
+            throw new CliException(ExitCode.Validation, encrypted);
+        return sources.Count > 0 ? sources : null;
     }
 
     /// <inheritdoc cref="ProjectSourceScanner.ReadChunk"/>

@@ -15,7 +15,7 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher, SopsDecryp
     private const int MaxSecretBytes = 500 * 1024;
     private const int MaxConfigBytes = 1000 * 1024;
 
-    /// <param name="problems">Gets one sentence for each value that is missing or too large.</param>
+    /// <param name="problems">Gets one sentence for each value that is missing, unusable or too large.</param>
     /// <exception cref="Transport.ApiProblemException">A file cannot be decrypted.</exception>
     public async Task<IReadOnlyList<EncryptedSecretValue>> ReadAsync(
         StackSpec stack,
@@ -31,7 +31,18 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher, SopsDecryp
                 s is { External: false, Driver: null } && SecretVersionSelector.IsUsed(stack, SecretKind.Secret, s.Name)
             )
         )
-            Add(SecretKind.Secret, secret.Name, await ReadSecretAsync(secret), secret.Labels);
+        {
+            if (await ReadSecretAsync(secret) is not { } found)
+                continue;
+            if (
+                !secret.IsUnchecked
+                && found.Value is { } value
+                && SecretValueChecks.Validate(secret.Name, value) is { } unusable
+            )
+                problems.Add(unusable);
+            Add(SecretKind.Secret, secret.Name, found, secret.Labels);
+        }
+
         foreach (
             var config in stack.Configs.Where(c =>
                 !c.External && SecretVersionSelector.IsUsed(stack, SecretKind.Config, c.Name)
@@ -62,15 +73,16 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher, SopsDecryp
                 pendingValues.Add(Encrypt(cipher, kind, name, found.Value) with { Labels = labels });
         }
 
-        async Task<(byte[]?, string)> ReadSecretAsync(SecretSpec secret)
+        async Task<(byte[]? Value, string Source)?> ReadSecretAsync(SecretSpec secret)
         {
             if (FindFile(bundle, secret.File) is not { } file)
                 return ReadValue(bundle, secret.File, secret.Environment, content: null);
             if (!decrypted.TryGetValue(file, out var content))
                 content = decrypted[file] = await sops.DecryptAsync(stack.Name, file, ct);
-            return secret.Variable is { } name
-                ? (FindVariable(content, name), $"{file.Path} does not set {name}")
-                : (content, "");
+            var value = secret.Variable is { } name
+                ? SecretValueChecks.ReadVariable(file, content, name, problems)
+                : content;
+            return value is null ? null : (value, "");
         }
     }
 
@@ -99,13 +111,6 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher, SopsDecryp
             );
         return (FindFile(bundle, file)?.GetBytes(), $"the file {file} was not uploaded");
     }
-
-    // The parser's problems are dropped, because they can quote a value.
-    private static byte[]? FindVariable(byte[] envFile, string name) =>
-        DotenvParser.Parse("", Encoding.UTF8.GetString(envFile), _ => null) is { Problems: [], Values: var values }
-        && values.TryGetValue(name, out var value)
-            ? Encoding.UTF8.GetBytes(value)
-            : null;
 
     private static BundleFile? FindFile(Bundle bundle, string? path) =>
         path is null

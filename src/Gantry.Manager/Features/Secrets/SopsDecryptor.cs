@@ -67,13 +67,27 @@ internal sealed class SopsDecryptor(StateStore store, DataKeyCipher cipher, Time
                 ? Encoding.Latin1.GetBytes(result.Output)
                 : throw CreateError(
                     file,
-                    $"sops exited with code {result.ExitCode}: {result.Errors.Split('\n')[0].TrimEnd('.')}. Check the file with: sops decrypt {file.Path}"
+                    $"sops exited with code {result.ExitCode}: {DescribeFailure(result.Errors)}. Check the file with: sops decrypt {file.Path}"
                 );
         }
         catch (TimeoutException)
         {
             throw CreateError(file, $"sops did not finish within {Timeout.TotalSeconds:0} s.");
         }
+    }
+
+    // sops quotes the lines and the decrypted values that it cannot parse, so its own text is never passed on.
+    private static string DescribeFailure(string errors)
+    {
+        return errors switch
+        {
+            _ when Has("MAC mismatch") => "MAC mismatch, so the file was changed without sops",
+            _ when Has("Failed to get the data key") => "the key of the stack does not open it",
+            _ when Has("unshare failed") => "the manager may not create a network namespace for it",
+            _ => "the file is damaged, or has a line that was added without sops",
+        };
+
+        bool Has(string part) => errors.Contains(part, StringComparison.Ordinal);
     }
 
     private static ApiProblemException CreateError(BundleFile file, string reason) =>

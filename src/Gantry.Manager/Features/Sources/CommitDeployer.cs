@@ -201,6 +201,8 @@ internal sealed class CommitDeployer(
                     Problem = found.Problem?.Replace(root, ShownRoot, StringComparison.Ordinal),
                 }
             );
+        if (EncryptedMountCheck.FindProblem(stack, sources, folder) is { } encrypted)
+            throw ApiProblemFactory.CreateRefused(encrypted);
         if (sources.Count == 0)
             return (request, notes);
         if (!isDryRun)

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Text;
 using Gantry.Host.Files;
 using Gantry.Host.Processes;
+using Gantry.Manager.Crypto;
 using Gantry.Model.Services;
 using Gantry.Model.Sources;
 
@@ -229,6 +230,10 @@ internal sealed class GitClient(GitUrl origin, GitCredentials credentials, strin
         var isDenied = Has("could not read Username") || Has("could not read Password") || Has("Authentication failed");
         if ((isDenied || Has("not found")) && FindMissingRule(url) is { } missingRule)
             return missingRule;
+
+        // The server's own message may repeat the credentials.
+        if (credentials.Token is { } token)
+            text = new SecretRedactor([token, $"{origin.User ?? "git"}:{token}"]).Redact(text);
         var reason = text switch
         {
             _ when isDenied =>

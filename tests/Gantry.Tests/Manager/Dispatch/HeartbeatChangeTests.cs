@@ -51,7 +51,7 @@ public sealed class HeartbeatChangeTests : IAsyncLifetime
             _time.GetUtcNow()
         );
         folder.Delete(recursive: true);
-        _inbox = new TaskStatusInbox(_store, _time, NullLogger<TaskStatusInbox>.Instance);
+        _inbox = new TaskStatusInbox(_store, _time, NullLogger<TaskStatusInbox>.Instance, DataKeyCipher.CreateLocked());
         _managerClient = new InProcessManagerClient(
             new WorkerSessions(
                 _store,

@@ -1,3 +1,4 @@
+using Gantry.Manager.Crypto;
 using Gantry.Manager.Dispatch;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Memory;
@@ -24,7 +25,7 @@ internal sealed class InboxRig : IAsyncDisposable
     {
         Store = store;
         Time = time;
-        _inbox = new TaskStatusInbox(store, time, NullLogger<TaskStatusInbox>.Instance);
+        _inbox = new TaskStatusInbox(store, time, NullLogger<TaskStatusInbox>.Instance, DataKeyCipher.CreateLocked());
         Service = _samples.Service("web");
         (Here, There) = (_samples.Node("n1"), _samples.Node("n2"));
     }
