@@ -4,6 +4,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.State;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
+using Gantry.Model.Images;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Images;
@@ -53,6 +54,8 @@ internal sealed class ImageRoutes(
                 var image = addresses.Normalize(
                     http.GetQueryText("name") ?? throw ApiProblemFactory.CreateInvalidRequest("name is missing.")
                 );
+                if (ClusterRegistry.Contains(image))
+                    http.Caller.RequireAccess(ClusterRegistry.Parse(image).Repository, isChange: false);
                 ApiProblemFactory.ThrowIfForbidden(
                     http.Caller.CheckHostAccess(
                         StackHostPrivilegeDetector.InspectImage(store.Current, $"image {image}", image)

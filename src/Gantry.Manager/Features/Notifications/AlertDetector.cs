@@ -94,6 +94,31 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
             _ => false,
         };
 
+    /// <summary>Returns the alert for a receiver who may know only of these stacks. Empty stands for all.</summary>
+    public Alert Narrow(Alert alert, IReadOnlyList<string> stacks)
+    {
+        if (stacks.Count == 0)
+            return alert;
+
+        var narrowed = alert with { Stacks = [.. alert.Stacks.Intersect(stacks)] };
+        if (
+            alert.Kind == ConditionType.NodeDown
+            && state.FindNode(alert.Subject) is { } node
+            && ToNodeAlert(node, alert, stacks.Contains) is { } own
+        )
+            return narrowed with { Reason = own.Alert.Reason };
+
+        // The problem of a node can quote the network or the container of any stack.
+        var isOfNode = alert.Kind is ConditionType.NodeDown or ConditionType.NetworkUnavailable;
+        return isOfNode || narrowed.Stacks.Count < alert.Stacks.Count
+            ? narrowed with
+            {
+                Reason = $"It affects {string.Join(", ", narrowed.Stacks)}.",
+                Fix = "An operator sees the cause with: gantry conditions",
+            }
+            : narrowed;
+    }
+
     private Service? FindService(Condition condition) =>
         condition is { Kind: Condition.OfService, Stack: { } stack }
             ? state.GetServices(stack).First(service => service.FullName == condition.Subject)
@@ -123,7 +148,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
             );
         return condition.Type switch
         {
-            ConditionType.NodeDown => ToNodeAlert(state.FindNode(condition.Subject)!, alert),
+            ConditionType.NodeDown => ToNodeAlert(state.FindNode(condition.Subject)!, alert, _ => true),
 
             ConditionType.CommitRefused => new(
                 alert with
@@ -186,11 +211,13 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         };
 
     // A drained node is switched off on purpose.
-    private DetectedAlert? ToNodeAlert(Node node, Alert alert)
+    private DetectedAlert? ToNodeAlert(Node node, Alert alert, Func<string?, bool> isVisible)
     {
         if (node.Availability == NodeAvailability.Drain)
             return null;
-        var services = state.Services.Where(s => state.GetTasks(s.Id).Any(task => IsAffected(task, node))).ToList();
+        var services = state
+            .Services.Where(s => isVisible(s.Stack) && state.GetTasks(s.Id).Any(task => IsAffected(task, node)))
+            .ToList();
         var names = string.Join(
             ", ",
             services.Select(s => s.FullName).Order(StringComparer.Ordinal).Take(MaxListedServices)
@@ -198,7 +225,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         var more = services.Count > MaxListedServices ? $" and {services.Count - MaxListedServices} more" : "";
         var cause = node.State == NodeState.EngineDown ? "Its Docker Engine does not respond." : "It does not respond.";
         var failovers = state
-            .Volumes.Where(volume => volume.FindHome(node.Id) is not null)
+            .Volumes.Where(volume => isVisible(volume.Stack) && volume.FindHome(node.Id) is not null)
             .Select(state.FindFailoverCommand)
             .OfType<string>()
             .Take(MaxListedServices)

@@ -29,6 +29,7 @@ internal static class NotificationPlanner
                     (alert.GetKey(), alert.Occurrence)
                 )
                 .Take(MaxOpen - channel.Open.Count)
+                .Select(alert => new AlertDetector(tx.State, now).Narrow(alert, channel.Stacks))
                 .ToList();
             if (ended.Count + begun.Count > 0)
                 tx.Put(

@@ -8,6 +8,7 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Events;
+using Gantry.Model.Images;
 using Gantry.Model.Users;
 using Gantry.Tests.Manager.Features.Users;
 using Gantry.Tests.Testing;
@@ -581,6 +582,66 @@ public sealed class AttackTests
                 text = text.Replace("planted.test", "", StringComparison.Ordinal);
             if (text.Contains("planted", StringComparison.OrdinalIgnoreCase))
                 leaks.Add($"{method} {path}: {text}");
+        }
+    }
+
+    /// <summary>
+    /// A route can also leak without repeating a name: by a digest, or by telling what exists. So each query parameter
+    /// gets the names of another stack, and the answer must be the same as for names that do not exist.
+    /// </summary>
+    [Fact]
+    public async Task No_query_tells_a_role_in_one_stack_whether_an_object_of_another_exists()
+    {
+        await using var rig = await DryRunTests.PrepareRigAsync();
+        (await rig.DeployAsync("planted", "services: {app: {image: web:1, volumes: ['app:/d']}}\nvolumes: {app: {}}"))
+            .EnsureSuccessStatusCode()
+            .Dispose();
+        await rig.WhenInServiceAsync("planted", 1);
+        var image = new RegistryManifest(
+            "planted/app",
+            new("application/vnd.oci.image.manifest.v1+json", $"sha256:{new string('a', 64)}", 1),
+            default
+        )
+        {
+            Tags = ["1"],
+        };
+        await rig.Store.UpdateAsync(tx => tx.Put(image), Ct);
+        var eve = ("Authorization", await UserTests.CreateTokenAsync(rig, "eve", "deployer:shop"));
+        var questions =
+            from route in ApiRoute.ListAll(rig)
+            where route.Method == HttpMethod.Get && route.Rule.Access > AccessLevel.Self
+            from parameter in route.Rule.Query
+            from name in (string[])["STACK", "STACK_app", "STACK_app.1", "gantry.internal/STACK/app:1"]
+            select $"{route.Path}?{parameter.Name}={name}";
+
+        List<string> leaks = [];
+        foreach (var question in questions)
+        {
+            // The caller's own stack may change between two answers.
+            var (before, found, after) = (
+                await AskAsync(question, "missing"),
+                await AskAsync(question, "planted"),
+                await AskAsync(question, "missing")
+            );
+            if (before == after && found != before)
+                leaks.Add($"{question}: {found} instead of {before}");
+        }
+
+        Assert.True(leaks.Count == 0, string.Join('\n', leaks));
+
+        async Task<string> AskAsync(string question, string stack)
+        {
+            using var response = await rig.SendAsync(
+                HttpMethod.Get,
+                question.Replace("STACK", stack, StringComparison.Ordinal),
+                null,
+                eve
+            );
+            return $"{response.StatusCode} {await response.Content.ReadAsStringAsync(Ct)}".Replace(
+                stack,
+                "STACK",
+                StringComparison.Ordinal
+            );
         }
     }
 

@@ -13,6 +13,7 @@ using Gantry.Model.Notifications;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Tests.Manager.Transport;
+using Gantry.Wire;
 
 namespace Gantry.Tests.Manager.Features.Notifications;
 
@@ -55,6 +56,33 @@ public sealed class AlertTests : IAsyncLifetime
         _tx.Put(task);
         Assert.Equal(["node_down n1"], Advance(TimeSpan.Zero));
         Assert.Equal(["node_down n1", "over node_down n1"], Advance(AlertTimer.Recovery));
+    }
+
+    [Fact]
+    public async Task The_channel_of_a_stack_learns_nothing_of_another_stack_on_the_same_node()
+    {
+        (await _rig.DeployAsync("planted", "services: {web: {image: web:1}}")).EnsureSuccessStatusCode().Dispose();
+        await _rig.WhenInServiceAsync("planted", 1);
+        _tx = new Transaction(_rig.Store.Current, _rig.Store.Limits, static () => { });
+
+        _tx.Put(Node with { State = NodeState.Down });
+        Advance(TimeSpan.Zero);
+        _tx.Put(Node with { State = NodeState.Ready });
+        Advance(TimeSpan.Zero);
+        Advance(AlertTimer.Recovery);
+        var shared = new Alert("any_kind", "n1", "Title", "planted_default", "Check planted.")
+        {
+            Stacks = ["planted", "shop"],
+        };
+        NotificationPlanner.Apply(_tx, [shared], [], _ids, _now);
+
+        Assert.Equal(3, GetQueue("shop").Count);
+        Assert.All(GetQueue("shop"), message =>
+            Assert.DoesNotContain("planted", JsonWithoutDefaults.Write(message), StringComparison.Ordinal)
+        );
+        Assert.All(GetQueue("all"), message =>
+            Assert.Contains("planted", message.Alert.Reason, StringComparison.Ordinal)
+        );
     }
 
     [Fact]
