@@ -15,6 +15,7 @@ internal sealed partial class NodeOperationLoop(
     StateStore store,
     IEnumerable<INodeOperationHandler> handlers,
     NodeClient client,
+    DataKeyCipher cipher,
     IdGenerator ids,
     TimeProvider time,
     ILogger<NodeOperationLoop> log
@@ -133,12 +134,29 @@ internal sealed partial class NodeOperationLoop(
             if ((failure = ToFailure(ex)) is null)
                 LogFailed(operation.Id, ex);
             failure ??= new NodeOperationException($"Internal error: {ex.Message}") { IsTransient = true };
+            failure = Redact(operation, failure);
         }
 
         await Store.UpdateAsync(
             tx => NodeOperationTransitions.RecordAttempt(tx, operation.Id, failure, Time.GetUtcNow()),
             ct
         );
+    }
+
+    // The failure of a backup or a drill quotes the command that has run in a container.
+    private NodeOperationException Redact(NodeOperation operation, NodeOperationException failure)
+    {
+        var state = Store.Current;
+        var containers = state
+            .Services.Where(service =>
+                $"/{operation.Subject}_".Contains($"/{service.Stack}_", StringComparison.Ordinal)
+            )
+            .Select(service => service.Container);
+        return
+            SecretRedactor.TryCreate(state, cipher, containers)?.Redact(failure.Message) is { } text
+            && text != failure.Message
+            ? new NodeOperationException(text) { IsTransient = failure.IsTransient }
+            : failure;
     }
 
     [LoggerMessage(LogLevel.Error, "Operation {Id} failed unexpectedly")]

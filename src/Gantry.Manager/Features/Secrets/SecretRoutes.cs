@@ -74,7 +74,7 @@ internal sealed class SecretRoutes(
                     setSecret.RunAsync(
                         kind,
                         request.Http.GetRouteText("name"),
-                        request.ReadBody(),
+                        ReadUsableValue(kind, request),
                         GetPrecondition(request),
                         request.Context,
                         request.Aborted
@@ -180,4 +180,15 @@ internal sealed class SecretRoutes(
 
     private static SecretEtagPrecondition GetPrecondition(MutatingApiRequest request) =>
         new(request.IfMatch, request.MustBeNew);
+
+    // Not in the operation, because an import takes over what already runs.
+    private static PutSecretRequest ReadUsableValue(SecretKind kind, MutatingApiRequest<PutSecretRequest> request)
+    {
+        var body = request.ReadBody();
+        return
+            kind == SecretKind.Secret
+            && SecretValueChecks.Validate(request.Http.GetRouteText("name"), body.Value) is { } problem
+            ? throw ApiProblemFactory.CreateRefused(problem)
+            : body;
+    }
 }
