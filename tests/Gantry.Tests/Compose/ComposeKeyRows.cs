@@ -8,6 +8,9 @@ internal static class ComposeKeyRows
     public static readonly (string Key, string Written, string Held)[] All =
     [
         (".name", "FILE name: other", "\"name\":\"s\""),
+        (".x-gantry", "FILE x-gantry: {node: a}", "\"node\":\"a\""),
+        ("x-gantry.node", "FILE x-gantry: {node: b}", "node.name==b"),
+        ("x-gantry.keep_encrypted", "FILE x-gantry: {keep_encrypted: [./vault]}", "\"encryptedPaths\":[\"./vault\"]"),
         (".services", "FILE services: {more: {image: m}}", "\"name\":\"more\""),
         (".networks", "FILE networks: {default: {internal: true}}", "\"internal\":true"),
         (".volumes", "volumes: ['v:/v']\nFILE volumes: {v: }", "\"volumes\":[{\"name\":\"s_v\""),
@@ -1325,6 +1328,11 @@ internal static class ComposeKeyRows
             "secrets.*.x-gantry",
             "secrets: [k]\nFILE secrets: {k: {file: ./k, x-gantry: {variable: A}}}",
             "\"variable\":\"A\""
+        ),
+        (
+            "secrets.*.x-gantry.unchecked",
+            "secrets: [k]\nFILE secrets: {k: {file: ./k, x-gantry: {unchecked: true}}}",
+            "\"isUnchecked\":true"
         ),
         (
             "secrets.*.x-gantry.variable",

@@ -22,7 +22,7 @@ internal sealed class KeyDocument(IReadOnlyDictionary<string, string> texts)
 
     private static readonly (string Title, string[] Begins, string Shortened)[] Sections =
     [
-        ("The whole file", [".", "include[]"], "."),
+        ("The whole file", [".", "include[]", "x-gantry"], "."),
         ("A service", [Service], Service),
         ("A service's deploy", [$"{Service}deploy"], Service),
         ("A service's build", [$"{Service}build"], Service),

@@ -284,6 +284,16 @@ public sealed class NameTableTests
         Assert.Equal(expected, Format(table.FindView(IPAddress.Parse(client))!.Find(name)));
     }
 
+    [Fact]
+    public void A_name_with_its_network_resolves_for_the_clients_on_that_network()
+    {
+        Assert.Equal("10.1.0.99", Find(InShop, "api.shop_default"));
+        Assert.Equal("10.1.0.2,10.1.0.3", Find(InShop, "www.SHOP_default"));
+        Assert.Equal("10.2.0.2", Find(InBoth, "web.blog_default"));
+        Assert.Null(Find(InShop, "web.blog_default"));
+        Assert.Null(Find(InBoth, "api.blog_default"));
+    }
+
     private static string? Find(IPAddress source, string name) => Format(Shop().FindView(source)!.Find(name));
 
     private static string? Format(IReadOnlyList<NameTarget>? targets) =>

@@ -87,6 +87,18 @@ public sealed class SopsTests
         await shop.Git.CommitAsync("merged badly", [("a.env", encrypted.Split('\n')[0])]);
         await shop.Cluster.RunAsync(shop.Follow, ExitCode.Error);
 
+        foreach (
+            var text in (string[])
+                [$"B=hunter2\n{encrypted}", $"hunter2\n{encrypted}", await EncryptAsync(key, "a.env", "A=x$hunter2\n")]
+        )
+        {
+            await shop.Git.CommitAsync("mistake", [("a.env", text)]);
+            var refusal = await shop.Cluster.TryRunAsync(shop.Follow);
+            Assert.NotEqual(ExitCode.Ok, refusal.ExitCode);
+            Assert.Contains("a.env", refusal.Error, StringComparison.Ordinal);
+            Assert.DoesNotContain("hunter2", refusal.Error, StringComparison.Ordinal);
+        }
+
         await shop.Git.CommitAsync("own", [("a.env", encrypted)]);
         await shop.Cluster.RunAsync(shop.Follow);
         await shop.Git.CommitAsync("new", [("a.env", await EncryptAsync(key, "a.env", "A=2\n"))]);

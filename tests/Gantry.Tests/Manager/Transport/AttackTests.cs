@@ -619,9 +619,9 @@ public sealed class AttackTests
         {
             // The caller's own stack may change between two answers.
             var (before, found, after) = (
-                await AskAsync(question, "missing"),
+                await AskAsync(question, "unmade"),
                 await AskAsync(question, "planted"),
-                await AskAsync(question, "missing")
+                await AskAsync(question, "unmade")
             );
             if (before == after && found != before)
                 leaks.Add($"{question}: {found} instead of {before}");

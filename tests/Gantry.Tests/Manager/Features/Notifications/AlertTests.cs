@@ -77,8 +77,10 @@ public sealed class AlertTests : IAsyncLifetime
         NotificationPlanner.Apply(_tx, [shared], [], _ids, _now);
 
         Assert.Equal(3, GetQueue("shop").Count);
-        Assert.All(GetQueue("shop"), message =>
-            Assert.DoesNotContain("planted", JsonWithoutDefaults.Write(message), StringComparison.Ordinal)
+        Assert.DoesNotContain(
+            "planted",
+            JsonWithoutDefaults.Write(_tx.State.FindByName<NotificationChannel>("shop")!),
+            StringComparison.Ordinal
         );
         Assert.All(GetQueue("all"), message =>
             Assert.Contains("planted", message.Alert.Reason, StringComparison.Ordinal)
