@@ -57,6 +57,9 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
         new LinkAliasValidator(services, problems).Run(active);
         if (bundle.Selection is null)
             WarnOfUnused(top, scope, all.Values);
+        var mounts = services
+            .SelectMany(service => service.Container.Mounts)
+            .Where(mount => mount.ProjectPath is not null);
         services = selector.Select(services, new YamlValue(root, "", problems));
         return new StackSpec(
             stackName,
@@ -65,6 +68,7 @@ internal sealed class StackSpecMapper(string stackName, Bundle bundle, ComposePr
             GetUsedVolumes(scope, services, active.Values)
         )
         {
+            WholeFileMounts = bundle.Selection is null ? null : [.. mounts],
             FileAnswers = FileAnswerMapper.Read(top.Files, all.Values),
             Node = top.Node,
             EncryptedPaths = top.EncryptedPaths,

@@ -21,7 +21,7 @@ public static class EncryptedMountCheck
             .ToList();
         var found = (
             from source in sources
-            from file in source.Tree?.Files ?? []
+            from file in (source.Tree ?? source.Part?.Tree)?.Files ?? []
             where file.Chunks.Count > 0
             let path = $"{source.Path}/{file.Path}".TrimEnd('/')
             let full = GetFullPath(path)

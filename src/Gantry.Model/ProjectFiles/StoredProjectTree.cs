@@ -10,6 +10,9 @@ public sealed record StoredProjectTree(string Stack, string Digest, IReadOnlyLis
     /// <summary>The <see cref="ProjectFile.IsTracked"/> of each entry at its last deploy, as bits in Base64. Null: none is set.</summary>
     public string? TrackedBits { get; init; }
 
+    /// <summary>The volume that it was last sent for, if any. It also stays while that exists and no revision mounts it.</summary>
+    public string? Volume { get; init; }
+
     public static string EncodeTracked(ProjectTree tree)
     {
         var bytes = new byte[(tree.Files.Count + 7) / 8];

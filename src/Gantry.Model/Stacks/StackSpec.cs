@@ -42,6 +42,10 @@ public sealed record StackSpec(
     [JsonIgnore]
     public IReadOnlyList<string>? OmittedServices { get; init; }
 
+    /// <summary>With a selection: the relative mounts that a deploy of the whole file would have.</summary>
+    [JsonIgnore]
+    public IReadOnlyList<Mount>? WholeFileMounts { get; init; }
+
     /// <summary>The node of <c>x-gantry.node</c>, for which each service has a constraint. Null: none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Node { get; init; }

@@ -119,7 +119,7 @@ internal abstract partial class ProjectSequence(GitServer git, int seed)
     protected async Task RecordReleaseAsync()
     {
         await PullAsync(_head);
-        var revision = await RunGantryAsync("stack inspect shop --format {{.Revision}}");
+        var revision = await RunGantryAsync("stack ls --format {{.Revision}}");
         _releases.RemoveAll(release => release.Revision == revision);
         _releases.Add((revision, _head));
     }

@@ -119,7 +119,7 @@ internal sealed class FileCommandSubmitter(CommandContext context, StackFileOpti
 
     private async Task<StackChangeResponse> SendAsync(string stack, DeployRequest request, CancellationToken ct)
     {
-        var call = StackApi.Deploy.Bind(stack, request).Accept(context.AcceptedDangers);
+        var call = context.WithAnswers(StackApi.Deploy.Bind(stack, request));
         if (request.Sources is not null)
             await ChunkUploader.RunAsync(
                 context,

@@ -22,7 +22,7 @@ internal static class RunCommand
             "run",
             "Run a command in a new container of a service, and exit with the exit code of the command. SERVICE is taken from the compose file, and STACK_SERVICE as it is deployed. STACK_SERVICE.N mounts the volumes of replica N"
         );
-        List<Option> fileOptions = [.. files.AddToDeploy(command).With(build).Options];
+        List<Option> fileOptions = [.. files.AddToDeploy(command).With(build).With(shared.Common.FileAnswers).Options];
         return command
             .With(service)
             .With(options.All)

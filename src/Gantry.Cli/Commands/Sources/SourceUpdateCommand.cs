@@ -34,6 +34,7 @@ internal static class SourceUpdateCommand
         )
             .With(stack)
             .With(git.Settings)
+            .With(shared.Common.FileAnswers)
             .With(allowRemove, files, envFiles, profiles, folder, prune, strict, acceptImages, shared.Common.Accept)
             .WithChangeOptions(shared)
             .WithAction(shared, async (context, ct) =>

@@ -37,6 +37,7 @@ internal sealed class FileRules
         [
             .. services
                 .SelectMany(service => service.Container.Mounts)
+                .Concat(stack.WholeFileMounts ?? [])
                 .Where(mount => !mount.ReadOnly)
                 .Select(mount => mount.ProjectPath)
                 .OfType<string>()

@@ -21,6 +21,10 @@ internal sealed record MountResolution(
 {
     public List<(string Service, Mount Mount)> Deployed { get; } = ListDeployed(State, Stack.Name);
 
+    /// <summary>The volume mounts of the deployed services that this deploy leaves as they are.</summary>
+    public IEnumerable<(string Service, Mount Mount)> Kept =>
+        Deployed.Where(use => use.Mount.IsProjectVolume() && Stack.OmittedServices?.Contains(use.Service) == true);
+
     /// <summary>What each mount of the compose file becomes.</summary>
     public Dictionary<(string Service, Mount Mount), Mount> Resolved { get; } = [];
 

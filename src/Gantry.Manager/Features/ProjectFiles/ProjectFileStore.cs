@@ -89,6 +89,10 @@ internal sealed class ProjectFileStore(StateStore store, BlobStore blobs, PushLe
                 new StoredProjectTree(stack, digest, [.. used.Distinct()])
                 {
                     TrackedBits = StoredProjectTree.EncodeTracked(tree),
+                    Volume = project
+                        .Stack.Services.SelectMany(service => service.Container.Mounts)
+                        .FirstOrDefault(mount => mount.IsProjectVolume() && mount.GetTrees().Contains(digest))
+                        ?.Source,
                 }
             );
             leases.Hold(GetTreeLease(stack), [digest]);

@@ -26,6 +26,7 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
         foreach (var same in groups.ConvertAll(Place).OfType<VolumeMounts>().GroupBy(mounts => mounts.Volume))
             await DeliverAsync(same.First() with { Groups = [.. same.SelectMany(mounts => mounts.Groups)] }, ct);
 
+        resolution.Problems.AddRange(FindSplitMounts());
         var added = resolution
             .Resolved.Values.Where(mount => mount.Type == MountType.Volume)
             .Select(mount => new VolumeSpec(mount.Source!));
@@ -83,13 +84,15 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
         {
             if (TryUseNodeFolder(group, isNew: current is null && resolution.FindDeployed(group.Root) is null))
                 return null;
-            resolution.Problems.AddRange(FindUnreachableData(group.Root, current));
+            resolution.Problems.AddRange(
+                FindUnreachableData(current is null ? FindWritableRoot(group) ?? group.Root : group.Root, current)
+            );
             if (current is not null && MustKeep(group, current, root))
                 return new(current, root, [group]);
         }
 
-        if (group.IsWritable)
-            return new(CreateVolumeName(group.Root), group.Root, [group]);
+        if (FindWritableRoot(group) is { } writable)
+            return new(CreateVolumeName(writable), writable, [group]);
         MountFiles(group);
         return null;
     }
@@ -201,7 +204,34 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
     }
 
     private bool MustKeep(ProjectMountGroup group, ProjectVolumeName volume, string root) =>
-        (group.IsWritable && root == group.Root) || MayHaveData(volume, root);
+        root == FindWritableRoot(group) || MayHaveData(volume, root);
+
+    /// <summary>Also counts the services that the deploy leaves out, so that it chooses the volume that they share.</summary>
+    /// <returns>The outermost mounted path around the group; null if nothing in it is writable.</returns>
+    private string? FindWritableRoot(ProjectMountGroup group)
+    {
+        var mounts = group
+            .Uses.Select(use => use.Mount)
+            .Concat(Stack.WholeFileMounts ?? [])
+            .Concat(resolution.Kept.Select(use => use.Mount))
+            .ToList();
+        var root = ProjectPath
+            .GetSelfAndParents(group.Root)
+            .Last(path => mounts.Exists(mount => mount.ProjectPath == path));
+        return mounts.Exists(mount => !mount.ReadOnly && ProjectPath.Contains(root, mount.ProjectPath!)) ? root : null;
+    }
+
+    private IEnumerable<string> FindSplitMounts() =>
+        from kept in resolution.Kept
+        from mount in resolution.Resolved.Values
+        where
+            mount.ProjectPath is { } path
+            && mount.Source != kept.Mount.Source
+            && (
+                ProjectPath.Contains(path, kept.Mount.ProjectPath!)
+                || ProjectPath.Contains(kept.Mount.ProjectPath!, path)
+            )
+        select $"Cannot mount {mount.ProjectPath}: service '{kept.Service}' would keep another copy of it in volume {kept.Mount.Source}. Deploy that service too.";
 
     private void DescribeVolume(VolumeMounts mounts)
     {
@@ -210,11 +240,11 @@ internal sealed class ProjectMountResolver(MountResolution resolution, FileCompa
         if (!resolution.Volumes.ContainsKey(volume) && !IsMounted(volume))
             resolution.Warn(
                 "mount_volume",
-                tree is null
+                resolution.FindSource(root) is { Tree: null }
                     ? $"{root} does not exist, so its tasks start with the empty volume {volume}."
                     : $"{root} is writable, so it is copied to volume {volume}, and its tasks stay on the node of that volume. If they only read it, mount it with :ro, so that they can run on any node."
             );
-        if (!mounts.IsWritable)
+        if (mounts.Groups.All(group => FindWritableRoot(group) is null))
             resolution.Warn(
                 "mount_volume",
                 $"The tasks that mount {root} stay with volume {volume}, because it may have data. To mount only the project's files, deploy with --replace-files {mounts.Groups[0].Root}. The volume is kept."

@@ -51,8 +51,15 @@ internal sealed class ProjectTreeExpiryLoop(
                     trees.ExceptBy(state.GetStoredMounts(trees.Key).SelectMany(mount => mount.GetTrees()), tree =>
                         tree.Digest
                     )
-                ),
+                )
+                .Where(tree => !IsOfIdleVolume(state, tree)),
         ];
+
+    // Such as that of a service that only 'gantry run' starts.
+    private static bool IsOfIdleVolume(Snapshot state, StoredProjectTree tree) =>
+        tree.Volume is { } volume
+        && state.FindCopies(volume).Count > 0
+        && state.GetStoredMounts(tree.Stack).All(mount => mount.Source != volume);
 
     // The next deploy of a removed stack must know which files its volumes have.
     private static bool HasLeftVolumes(Snapshot state, string stack) =>

@@ -158,13 +158,12 @@ internal sealed class VolumeDeliveryPlanner(MountResolution resolution, VolumeMo
         }
 
         var affected = uses.FindAll(use => changed.Exists(path => ProjectFile.IsVisible(use.Mount.Subpath, path)));
+        var remaining = uses.Select(use => FindKept(use.Service, use.Mount))
+            .Concat(resolution.Kept.Select(use => use.Mount).Where(mount => mount.Source == $"{mounts.Volume}"));
         // Some mount must name the files of the volume, also if the last one that did is removed.
         if (
             affected.Count == 0
-            && (
-                next is not null
-                || !uses.Exists(use => GetNumber(FindKept(use.Service, use.Mount)) == GetNumber(_current))
-            )
+            && (next is not null || !remaining.Any(mount => GetNumber(mount) == GetNumber(_current)))
         )
             affected = uses;
         var (tree, delivery) = next ?? (_current?.Tree!, _current?.Delivery!);

@@ -56,6 +56,8 @@ internal sealed class CommitInputHasher(string root, Bundle bundle, StackSpec st
                 {
                     Bundle = values,
                     Strict = false,
+                    // A new pattern in .gitignore changes no mounted file.
+                    Sources = request.Sources?.Select(source => source with { Git = null }).ToList(),
                 },
                 ApiJsonContext.Default.DeployRequest
             ),

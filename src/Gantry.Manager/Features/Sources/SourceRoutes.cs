@@ -51,7 +51,8 @@ internal sealed class SourceRoutes(StateStore store, SourceOperations sources, S
                     request.Context,
                     request.Aborted
                 ),
-            ApiRouteTable.CreationHeaders
+            ApiRouteTable.CreationHeaders,
+            ApiRouteTable.FilesQuery
         );
         routes.MapChange(
             SourceApi.Sync,

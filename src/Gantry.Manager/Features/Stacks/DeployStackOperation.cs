@@ -367,7 +367,7 @@ internal sealed class DeployStackOperation(
         foreach (var tree in request.Trees)
         {
             var stored = context.Tx.State.FindTree(tree.Stack, tree.Digest);
-            if (stored is null || !stored.Packs.SequenceEqual(tree.Packs) || stored.TrackedBits != tree.TrackedBits)
+            if (stored is null || !stored.Packs.SequenceEqual(tree.Packs) || stored with { Packs = tree.Packs } != tree)
                 context.Tx.Put(tree);
         }
 

@@ -3,6 +3,7 @@ using Gantry.Manager.Features.Jobs;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Orchestration.Dangers;
 using Gantry.Manager.Orchestration.Reconcile.Stacks;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.Services;
@@ -113,8 +114,10 @@ internal static class FileCommandStarter
         return (
             from mount in job.Container.Mounts
             where mount.IsProjectVolume()
+            let current = ProjectVolumeRules.FindCurrent(stack.State, stack.Name, mount.Source)
+            where mount.Delivery?.Number > (current?.Delivery?.Number ?? 0)
             from other in stack.Services
-            where other.Container.Mounts.Any(used => used.Source == mount.Source && used.Tree != mount.Tree)
+            where other.Container.MountsVolume(mount.Source!)
             select $"{mount.ProjectPath} has changed, and {other.FullName} uses the same writable copy of it. Deploy the change first: gantry deploy --service {other.Name}"
         ).FirstOrDefault();
     }

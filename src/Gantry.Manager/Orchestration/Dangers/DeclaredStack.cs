@@ -65,7 +65,9 @@ internal sealed record DeclaredStack(
         {
             Services =
             [
-                .. part.Services.Select(spec => Derive(State, Name, spec)).UnionBy(Services, service => service.Name),
+                .. part
+                    .Services.Select(spec => MountCoverage.ToService(State, Name, spec))
+                    .UnionBy(Services, service => service.Name),
             ],
             Volumes = [.. part.Volumes.UnionBy(Volumes, volume => volume.Name)],
         };

@@ -268,7 +268,19 @@ public sealed class FileMergeTests : IAsyncDisposable
         Assert.Equal("conf:c lib/a:a main:v1", await RunInMountAsync(ListFiles));
     }
 
-    private async Task StartAsync(string compose = App, string script = "")
+    [Fact]
+    public async Task Services_that_are_deployed_one_by_one_share_their_files()
+    {
+        await StartAsync(App + "  backup: {image: 'sim:runs', volumes: ['.:/backup:ro']}", options: "--service app");
+        await RunInMountAsync("echo row >rows");
+
+        await DeployAsync(options: "--service backup");
+
+        Assert.Equal("row\n", Cluster.RunningContainers("shop_backup").Single().ReadFile("/backup/app/rows"));
+        await Cluster.RunAsync("plan shop --service app --detailed-exitcode");
+    }
+
+    private async Task StartAsync(string compose = App, string script = "", string options = "")
     {
         _shop = await FollowedShop.StartAsync();
         await Cluster["one"].StopAsync();
@@ -280,7 +292,7 @@ public sealed class FileMergeTests : IAsyncDisposable
             [("compose.yaml", compose), ("app/main", "v1\n"), ("app/conf", "c\n"), ("app/lib/a", "a\n")]
         );
         Cluster.Client.WorkingDirectory = _shop.Git.GetPath("").TrimEnd('/');
-        await DeployAsync($"chmod -R a+r app; {script}");
+        await DeployAsync($"chmod -R a+r app; {script}", options);
     }
 
     /// <summary>Runs a script in the checkout, and deploys that.</summary>
