@@ -2,7 +2,6 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.Features.Jobs;
 using Gantry.Manager.Features.Secrets;
 using Gantry.Manager.Orchestration.Dangers;
-using Gantry.Manager.Orchestration.Reconcile.Stacks;
 using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
@@ -74,12 +73,8 @@ internal static class FileCommandStarter
                 tx.State.FindNetwork(network.Name) is not { IsRemoved: false }
             )
         )
-            StackReconciler.DeriveNetwork(tx, spec.Name, network);
-        StackReconciler.DeriveVolumes(
-            tx,
-            spec.Name,
-            [.. spec.Volumes.Where(volume => tx.State.FindVolume(volume.Name) is null)]
-        );
+            tx.DeriveNetwork(spec.Name, network);
+        tx.DeriveVolumes(spec.Name, [.. spec.Volumes.Where(volume => tx.State.FindVolume(volume.Name) is null)]);
 
         // With the identity of the deployed service, the command gets the very image that it runs.
         var service =

@@ -43,7 +43,7 @@ internal static class StackReconciler
         if (context.Tx.IsFull)
             return touched;
         DeriveNetworks(context.Tx, name, revision.Networks);
-        DeriveVolumes(context.Tx, name, revision.Volumes);
+        context.Tx.DeriveVolumes(name, revision.Volumes);
         if (context.Tx.IsFull)
             return touched;
         context.Tx.Put(stack with { AppliedRevision = stack.Revision });
@@ -254,7 +254,7 @@ internal static class StackReconciler
     private static void DeriveNetworks(Transaction tx, string stack, IReadOnlyList<NetworkSpec> specs)
     {
         foreach (var spec in specs.TakeWhile(_ => !tx.IsFull))
-            DeriveNetwork(tx, stack, spec);
+            tx.DeriveNetwork(stack, spec);
 
         var named = specs.Select(s => s.Name).ToHashSet();
         foreach (
@@ -265,53 +265,6 @@ internal static class StackReconciler
                 .TakeWhile(_ => !tx.IsFull)
         )
             tx.Put(removed with { IsRemoved = true });
-    }
-
-    /// <summary>Creates the network, or gives it this spec.</summary>
-    public static void DeriveNetwork(Transaction tx, string stack, NetworkSpec spec)
-    {
-        var existing = tx.State.FindNetwork(spec.Name);
-
-        // A network that this stack only shares keeps its spec.
-        if (spec.External && existing is { Spec.External: false } && existing.Stack != stack)
-            return;
-        var network = new Network(spec.External ? null : stack, spec, new Dictionary<NodeId, string>());
-        tx.Put(existing is null ? network : WithKnownAddresses(existing, network));
-    }
-
-    private static Network WithKnownAddresses(Network existing, Network network) =>
-        network with
-        {
-            Subnets = existing.Subnets,
-            Blocks = network.Spec.HasOneSubnet ? existing.Blocks : network.Blocks,
-            Ipv6Blocks =
-                network.Spec.EnableIpv6 && network.Spec.Ipv6Subnet == existing.Spec.Ipv6Subnet
-                    ? existing.Ipv6Blocks
-                    : network.Ipv6Blocks,
-        };
-
-    /// <summary>Creates the volumes, or gives them these specs.</summary>
-    public static void DeriveVolumes(Transaction tx, string stack, IReadOnlyList<VolumeSpec> specs)
-    {
-        foreach (var spec in specs.TakeWhile(_ => !tx.IsFull))
-        {
-            var existing = tx.State.FindVolume(spec.Name);
-
-            // As with networks, using a volume as external does not change its owner.
-            if (
-                existing is { IsStandalone: true }
-                || (spec.External && existing is { Stack: { } owner } && owner != stack)
-            )
-                continue;
-            tx.Put(
-                (existing ?? new Volume(null, spec, [])) with
-                {
-                    Stack = spec.External ? null : stack,
-                    Spec = spec,
-                    IsRemoved = false,
-                }
-            );
-        }
     }
 
     private static List<ServiceId> TearDown(ReconcileContext context, Stack stack)

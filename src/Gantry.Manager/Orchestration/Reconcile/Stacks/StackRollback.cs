@@ -181,7 +181,7 @@ internal static class StackRollback
                     is { } spec
             )
             {
-                StackReconciler.DeriveNetwork(tx, stack.Name, spec);
+                tx.DeriveNetwork(stack.Name, spec);
             }
         }
     }
