@@ -109,7 +109,7 @@ public sealed class ComposeReaderTests
     [InlineData("models: {a: {model: x}}\nservices: {web: {image: a}}\n", "unsupported_key")]
     [InlineData("services: {'a b': {image: a}}\n", "bad_name")]
     [InlineData("services: {web: {image: a, x-gantry: {stragety: epvm}}}\n", "unknown_key")]
-    [InlineData("x-gantry: {}\nservices: {web: {image: a}}\n", "unknown_key")]
+    [InlineData("x-gantry: {nonsense: 1}\nservices: {web: {image: a}}\n", "unknown_key")]
     public void Invalid_input_is_refused_by_name(string text, string code) =>
         Assert.Contains(Assert.IsType<ComposeReadResult.ValidationFailure>(ComposeText.Read(text)).Problems, p =>
             p.Code == code && p.Severity is ProblemSeverity.Error

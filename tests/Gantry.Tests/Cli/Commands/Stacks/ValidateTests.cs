@@ -32,7 +32,7 @@ public sealed class ValidateTests : IDisposable
         );
         Assert.Contains("    4 |     ports: [a]\n", result.Error);
         Assert.Contains("bad.env:1:1: error:", result.Error);
-        Assert.Contains("    1 | A B=c\n", result.Error);
+        Assert.DoesNotContain("B=c", result.Error);
     }
 
     [Fact]

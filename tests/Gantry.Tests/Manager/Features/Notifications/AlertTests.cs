@@ -13,7 +13,6 @@ using Gantry.Model.Notifications;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Tests.Manager.Transport;
-using Gantry.Wire;
 
 namespace Gantry.Tests.Manager.Features.Notifications;
 
@@ -79,7 +78,7 @@ public sealed class AlertTests : IAsyncLifetime
         Assert.Equal(3, GetQueue("shop").Count);
         Assert.DoesNotContain(
             "planted",
-            JsonWithoutDefaults.Write(_tx.State.FindByName<NotificationChannel>("shop")!),
+            string.Concat(GetQueue("shop").Select(message => $"{message} {string.Join(' ', message.Alert.Stacks)}")),
             StringComparison.Ordinal
         );
         Assert.All(GetQueue("all"), message =>
