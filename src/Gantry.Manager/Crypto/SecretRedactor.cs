@@ -9,7 +9,7 @@ using Gantry.Model.Services;
 namespace Gantry.Manager.Crypto;
 
 /// <summary>Removes the values of secrets from a text that another program has written.</summary>
-internal sealed partial class SecretRedactor
+internal sealed partial class SecretRedactor(IEnumerable<string> values)
 {
     private const string Mask = "***";
 
@@ -19,18 +19,16 @@ internal sealed partial class SecretRedactor
     // No text that is stored is longer.
     private const int MaxLength = 4096;
 
-    private readonly List<string> _forms;
-
-    public SecretRedactor(IEnumerable<string> values) =>
-        _forms = [
-            .. values
-                .SelectMany(Split)
-                .Where(part => part.Length is >= MinLength and <= MaxLength)
-                .Distinct()
-                .SelectMany(Encode)
-                .Distinct()
-                .OrderByDescending(form => form.Length),
-        ];
+    private readonly List<string> _forms =
+    [
+        .. values
+            .SelectMany(Split)
+            .Where(part => part.Length is >= MinLength and <= MaxLength)
+            .Distinct()
+            .SelectMany(Encode)
+            .Distinct()
+            .OrderByDescending(form => form.Length),
+    ];
 
     /// <summary>Creates one for the secrets that the containers get.</summary>
     /// <returns>Null if their values cannot be read, for example while the secrets are locked.</returns>

@@ -1,7 +1,6 @@
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
 using Gantry.Model.Services;
-using Gantry.Model.Users;
 
 namespace Gantry.Model.Api;
 

@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
-using Gantry.Model.Users;
 
 namespace Gantry.Model.ProjectFiles;
 

@@ -1,5 +1,3 @@
-using Gantry.Model.Stacks;
-
 namespace Gantry.Model.ProjectFiles;
 
 /// <summary>The paths that users have declared configuration or data. Like its volumes, they outlive a removed stack.</summary>

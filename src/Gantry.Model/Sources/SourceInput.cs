@@ -1,5 +1,3 @@
-using Gantry.Model.Services;
-
 namespace Gantry.Model.Sources;
 
 /// <summary>What a commit gives to a stack. A later commit with the same input deploys nothing. See decision 0075.</summary>

@@ -1,6 +1,5 @@
 using System.Text;
 using System.Text.Json.Serialization;
-using Gantry.Model.Users;
 
 namespace Gantry.Model.Stacks;
 

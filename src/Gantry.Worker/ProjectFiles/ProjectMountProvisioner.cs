@@ -1,7 +1,6 @@
 using System.Collections.Concurrent;
 using Gantry.Model.Ids;
 using Gantry.Model.Services;
-using Gantry.Model.Tasks;
 using Gantry.Wire;
 using Gantry.Worker.Concurrency;
 using Gantry.Worker.Docker;

@@ -51,7 +51,7 @@ internal sealed class ProjectTreeCache(string folder, Func<CancellationToken, Ta
         if (await RequestAsync(manager, stack, digest, ct) is not null)
             return null;
         var tree = ProjectTree.FromBytes(await manager.ReadFrameAsync(ct));
-        await manager.WriteFrameAsync(Array.Empty<byte>(), ct);
+        await manager.WriteFrameAsync([], ct);
         return tree;
     }
 

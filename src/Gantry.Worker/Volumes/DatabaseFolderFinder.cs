@@ -1,4 +1,3 @@
-using System.Text;
 using Gantry.Worker.Volumes.Files;
 
 namespace Gantry.Worker.Volumes;

@@ -1,7 +1,5 @@
-using System.Globalization;
 using System.Security.Cryptography;
 using Gantry.Host.Files;
-using Gantry.Model.Ids;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Volumes;
 using Gantry.Worker.Volumes.Files;

@@ -41,6 +41,7 @@ public sealed class ProjectSequenceTests
                     working_dir: /app
                     healthcheck: {test: "[ ${VERSION} != bad1 ]", interval: 1s, retries: 1}
                     volumes: ["./app:/app"]
+                    x-gantry: {release: {progress_deadline: 30s}}
                 """;
 
         protected override async Task<(int ExitCode, string Text)> TryRunGantryAsync(string command)

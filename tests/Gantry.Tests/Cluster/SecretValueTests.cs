@@ -1,7 +1,6 @@
 using Gantry.Cli.Output;
 using Gantry.Compose;
 using Gantry.Compose.Mapping;
-using Gantry.Model.Services;
 using Gantry.Tests.Cluster.Simulation;
 using Gantry.Tests.Compose;
 using Gantry.Tests.Worker.Docker.Simulated;

@@ -1,6 +1,4 @@
 using System.Text.RegularExpressions;
-using Gantry.Cli.Output;
-using Gantry.Tests.Cluster.Faults;
 
 namespace Gantry.Tests.Testing;
 
@@ -175,8 +173,8 @@ internal abstract partial class ProjectSequence(GitServer git, int seed)
 
     private Task ChownAsync() => WriteAsync($"chown -R {1000 + Count} .");
 
-    private Task<string[]> WriteAsync(string script) =>
-        Task.WhenAll(RunInContainerAsync(script), RunInOracleAsync(script));
+    private async Task WriteAsync(string script) =>
+        await Task.WhenAll(RunInContainerAsync(script), RunInOracleAsync(script));
 
     private async Task DeployCloneAsync()
     {

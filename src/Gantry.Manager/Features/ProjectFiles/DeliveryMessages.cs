@@ -3,7 +3,6 @@ using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
-using Gantry.Model.Volumes;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.ProjectFiles;

@@ -5,7 +5,6 @@ using Gantry.Manager.Transport;
 using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.ProjectFiles;
-using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.ProjectFiles;
 

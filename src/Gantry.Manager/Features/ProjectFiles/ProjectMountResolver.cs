@@ -1,5 +1,4 @@
 using Gantry.Manager.Orchestration.Dangers;
-using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
 using Gantry.Model.ProjectFiles;

@@ -1,6 +1,5 @@
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
-using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Features.ProjectFiles;
 

@@ -1,6 +1,5 @@
 using System.Text;
 using Gantry.Compose;
-using Gantry.Compose.Interpolation;
 using Gantry.Compose.Values;
 using Gantry.Manager.Crypto;
 using Gantry.Model.Secrets;
@@ -26,19 +25,11 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher, SopsDecryp
     {
         var decrypted = new Dictionary<BundleFile, byte[]>();
         var pendingValues = new List<EncryptedSecretValue>();
-        foreach (
-            var secret in stack.Secrets.Where(s =>
-                s is { External: false, Driver: null } && SecretVersionSelector.IsUsed(stack, SecretKind.Secret, s.Name)
-            )
-        )
+        foreach (var secret in GetOwnSecrets(stack))
         {
             if (await ReadSecretAsync(secret) is not { } found)
                 continue;
-            if (
-                !secret.IsUnchecked
-                && found.Value is { } value
-                && SecretValueChecks.Validate(secret.Name, value) is { } unusable
-            )
+            if (Validate(secret, found.Value) is { } unusable)
                 problems.Add(unusable);
             Add(SecretKind.Secret, secret.Name, found, secret.Labels);
         }
@@ -85,6 +76,14 @@ internal sealed class ComposeBundleSecretReader(DataKeyCipher cipher, SopsDecryp
             return value is null ? null : (value, "");
         }
     }
+
+    private static IEnumerable<SecretSpec> GetOwnSecrets(StackSpec stack) =>
+        stack.Secrets.Where(s =>
+            s is { External: false, Driver: null } && SecretVersionSelector.IsUsed(stack, SecretKind.Secret, s.Name)
+        );
+
+    private static string? Validate(SecretSpec secret, byte[]? value) =>
+        secret.IsUnchecked || value is null ? null : SecretValueChecks.Validate(secret.Name, value);
 
     /// <returns>An error message; null when the value is small enough.</returns>
     public static string? ValidateSize(SecretKind kind, string name, byte[] value) =>

@@ -72,10 +72,7 @@ internal sealed class DeployStackOperation(
         Func<Task<ResolvedImages>>? resolveImages = null
     )
     {
-        if (
-            (StackAdmissionChecks.ValidateName(name) ?? ValidateRequest(request) ?? ValidateSelection(name, request)) is
-            { } problem
-        )
+        if (Validate(name, request) is { } problem)
             return CreateRejectionReport(new StackChangeOutcome.Rejected(problem), call.IsDryRun);
         var retained = FindBaseRevision(name, request);
         if (retained is not null)
@@ -374,6 +371,9 @@ internal sealed class DeployStackOperation(
         foreach (var hook in hooks)
             hook.Apply(context, spec, request.Access);
     }
+
+    private string? Validate(string name, DeployRequest request) =>
+        StackAdmissionChecks.ValidateName(name) ?? ValidateRequest(request) ?? ValidateSelection(name, request);
 
     private static string? ValidateRequest(DeployRequest request)
     {

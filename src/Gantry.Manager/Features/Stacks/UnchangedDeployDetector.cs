@@ -1,7 +1,6 @@
 using Gantry.Manager.Orchestration.Planning.Conditions;
 using Gantry.Manager.State;
 using Gantry.Model.Deployments;
-using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Wire;
 

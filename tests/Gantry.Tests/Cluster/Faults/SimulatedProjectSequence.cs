@@ -1,4 +1,3 @@
-using Gantry.Cli.Output;
 using Gantry.Tests.Cluster.Sources;
 using Gantry.Tests.Testing;
 
@@ -18,6 +17,7 @@ internal sealed class SimulatedProjectSequence(FollowedShop shop, int seed) : Pr
                 environment: {VERSION: "${VERSION}", SLOT: "1"}
                 healthcheck: &check {test: check, interval: 1s, retries: 1}
                 volumes: ["./app:/app"]
+                x-gantry: {release: {progress_deadline: 10s} }
               api: {image: "api:{{{_tag}}}"}
               web: {image: "web:main", healthcheck: *check, x-gantry: {image_update: {action: deploy, schedule: "* * * * *"}} }
             """;

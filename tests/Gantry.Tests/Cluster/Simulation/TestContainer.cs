@@ -1,5 +1,4 @@
 using System.Net;
-using Gantry.Model.Nodes;
 using Gantry.Tests.Worker.Docker.Simulated;
 using Gantry.Worker.Docker.Mapping;
 using Gantry.Worker.Docker.Wire;

@@ -1,5 +1,4 @@
 using Gantry.Cli.Output;
-using Gantry.Model.Volumes;
 using Gantry.Tests.Cluster.Simulation;
 using Gantry.Tests.Testing;
 using Gantry.Worker.Docker;

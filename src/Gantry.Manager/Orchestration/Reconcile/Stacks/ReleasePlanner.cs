@@ -26,7 +26,8 @@ internal static class ReleasePlanner
 
         // What worked at the time of a backup may be too old for the data.
         var endsRestore = revision.CreatedAt <= state.Settings.Restore?.ConfirmedAt;
-        var failing = present.Where(s => changes.Count > 0 && !changes.ContainsKey(s.Name) && IsFailing(state, s, now));
+        var unchanged = present.FindAll(s => !changes.ContainsKey(s.Name));
+        var failing = unchanged.Where(s => changes.Count > 0 && IsFailing(state, s, now));
         return stack with
         {
             Release = new StackRelease(revision.Number, revision.CreatedAt)
@@ -38,7 +39,7 @@ internal static class ReleasePlanner
                     .. revision
                         .Services.Where(s => s.Release?.Rollback == RollbackScope.Service)
                         .SelectMany(s => new[] { s.Name, PreDeployJob.GetName(s.Name) }),
-                    .. present.Where(s => revision.LeavesAlone(s) && !changes.ContainsKey(s.Name)).Select(s => s.Name),
+                    .. unchanged.Where(revision.LeavesAlone).Select(s => s.Name),
                 ],
                 AlreadyFailing = [.. failing.Select(s => s.Name)],
             },

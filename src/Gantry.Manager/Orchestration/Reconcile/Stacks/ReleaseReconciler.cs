@@ -4,7 +4,6 @@ using Gantry.Manager.State;
 using Gantry.Model.Deployments;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
-using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Orchestration.Reconcile.Stacks;
 

@@ -10,7 +10,6 @@ using Gantry.Model.Registries;
 using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
-using Gantry.Model.Volumes;
 
 namespace Gantry.Manager.Orchestration.Reconcile.Stacks;
 
