@@ -174,7 +174,7 @@ internal sealed class TreeMerge
     private bool TryMakeRoom(ProjectFile? old, string path)
     {
         if (Find(path) is not { } found)
-            return true;
+            return _delivery.ReplacedConfig?.Contains(path) != true || TryResolve(path);
         if (old is null && IsPlaceholder(found) && _volume.List(path).Count == 0)
             TakeOut(path, MergeAction.Remove);
         else if (old is null || !IsUntouched(old, found))

@@ -30,6 +30,7 @@ internal static class RunCommand
             .WithAction(shared, async (context, ct) =>
             {
                 var (name, request) = (context.Get(service), options.CreateRequest(context));
+                await options.CheckInputAsync(context, ct);
                 var fromFile = new FileCommandSubmitter(context, files, name, context.Get(build));
                 var project = await fromFile.FindProjectAsync(isRequired: fileOptions.Exists(context.IsGiven), ct);
                 request = RunOptions.ResolveProgram(request, project?.Service.Container);

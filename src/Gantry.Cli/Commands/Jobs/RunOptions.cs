@@ -9,6 +9,8 @@ namespace Gantry.Cli.Commands.Jobs;
 /// <summary>The options of <c>gantry run</c> that describe the command.</summary>
 internal sealed class RunOptions
 {
+    private static readonly TimeSpan InputTimeout = TimeSpan.FromSeconds(1);
+
     private readonly Argument<string[]> _words = new("CMD")
     {
         Description = "Command and arguments (default: the command of the service)",
@@ -86,6 +88,20 @@ internal sealed class RunOptions
             User = context.Get(_user),
             WorkingDir = context.Get(_folder),
         };
+    }
+
+    /// <summary>Compose passes its input on without -i. Otherwise <c>run -T db psql &lt;dump</c> would succeed and do nothing.</summary>
+    /// <exception cref="CliException">There is input that the command would not get.</exception>
+    public async Task CheckInputAsync(CommandContext context, CancellationToken ct)
+    {
+        if (!context.Get(_noTty) || context.Get(_interactive) || context.Environment.InIsTerminal)
+            return;
+        var read = context.Environment.In.ReadAsync(new byte[1], ct).AsTask();
+        if (await Task.WhenAny(read, Task.Delay(InputTimeout, context.Time, ct)) == read && await read > 0)
+            throw CliException.CreateUsageError(
+                "The command would not get the data on standard input.",
+                "Add -i to pass it on, or </dev/null."
+            );
     }
 
     /// <summary>Gives an open container's request the whole command line, which the client then starts by exec.</summary>

@@ -93,7 +93,7 @@ internal sealed class DeliveryMessages(
                 new(
                     "files_spared",
                     [
-                        $"The project lacks {mounts.FormatPaths(builder.Spared)}. A deploy removes only files that git tracks. To change that, add {new FileAnswer(FileAnswer.Config, Format(builder.GetDataSet(first))).ToOption()}.",
+                        $"The project lacks {mounts.FormatPaths(builder.Spared)}. A deploy removes only files that git tracks. If they are no data, add {new FileAnswer(FileAnswer.Config, Format(builder.GetDataSet(first))).ToOption()}.",
                     ]
                 )
             );
@@ -116,6 +116,11 @@ internal sealed class DeliveryMessages(
         if (DisruptionBudget.IsExceededBy(state, users.SelectMany(service => state.GetTasks(service.Id))))
             resolution.Problems.Add(
                 $"All members of a clustered store would stop at the same time to get the new files of {mounts.Root}. Mount it with :ro everywhere, or run 'gantry stack stop {stack}' first."
+            );
+        else if (services.Count > 1 && services.Find(service => service is { Mode.IsJob: true, Cron: null }) is { } job)
+            resolution.Warn(
+                "mount_restart",
+                $"The services that see the changed files of {mounts.Root} are down while job {job.Name} runs. To keep them running, mount it with :ro everywhere."
             );
         else if (services.Exists(service => service.Replicas > 1))
             resolution.Warn(

@@ -151,7 +151,7 @@ internal sealed class VolumeTreeBuilder
 
     private void Spare(ProjectFile old)
     {
-        Add(old with { IsTracked = false });
+        Add(old with { IsTracked = old.IsTracked && !_sent.IsFromGit });
         if (!old.IsFolder)
             Spared.Add(old.Path);
     }

@@ -1,4 +1,5 @@
 using Gantry.Manager.Changes;
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Manager.State.Tables;
 using Gantry.Model.Deployments;
@@ -36,6 +37,10 @@ internal sealed class RollBackServiceOperation(ControlOperationExecutor executor
                     $"The earlier version of {service.FullName} does not get {mount.ProjectPath} from volume {mount.Source}, which may have data. Roll back the whole stack instead: gantry stack rollback {service.Stack}"
                 );
 
+            if (FindSharer(context.Tx.State, service, earlier.Container) is { } other)
+                return new StackChangeOutcome.Rejected(
+                    $"The rollback of {service.FullName} would also undo changes to the files of {other.FullName}, which shares its volume. Roll back the whole stack instead: gantry stack rollback {service.Stack}"
+                );
             var privileges = StackHostPrivilegeDetector
                 .Detect(context.Tx.State, service.Stack, service.Name, earlier.Container)
                 .Concat(StackHostPrivilegeDetector.InspectCreation(context.Tx.State, service.Name, earlier.Container));
@@ -101,6 +106,19 @@ internal sealed class RollBackServiceOperation(ControlOperationExecutor executor
             tx.Put(stack with { Claims = [.. stack.Claims, .. released] });
         return holder;
     }
+
+    // A volume has the files of one delivery.
+    private static Service? FindSharer(Snapshot state, Service service, ContainerSpec earlier) =>
+        (
+            from mount in ProjectVolumeRules.FindChanged(earlier, service.Container)
+            from other in state.GetServices(service.Stack)
+            where other.Id != service.Id && !other.FileSpec.Mode.IsJob
+            where
+                other.Container.Mounts.Any(used =>
+                    used.Source == mount.Source && used.Delivery?.Number > (mount.Delivery?.Number ?? 0)
+                )
+            select other
+        ).FirstOrDefault();
 
     // Other services may share the volume, and only its node knows whether it has data.
     private static Mount? FindLeftVolume(ContainerSpec current, ContainerSpec earlier) =>

@@ -149,7 +149,13 @@ internal sealed class CommitDeployer(
         var tx = context.Tx;
         if (outcome is StackChangeOutcome.DeploymentStarted started)
             tx.Put(tx.State.Find(started.DeploymentId)! with { Commit = commit.Id, Message = commit.Subject });
-        tx.Put(source with { Revision = tx.State.FindStack(source.Stack)?.Revision, Warnings = null });
+        tx.Put(
+            source with
+            {
+                Revision = tx.State.FindStack(source.Stack)?.Revision,
+                Warnings = SourcePoller.Summarize(outcome.WarningGroups),
+            }
+        );
         return outcome;
     }
 

@@ -133,10 +133,7 @@ internal sealed class SourcePoller(
             }
 
             ChangeResponseMapper.ThrowIfRefused(report);
-            List<string> warnings =
-            [
-                .. report.GroupWarnings().Select(group => group.Summarize()).Take(MaxWarnings).Select(Truncate),
-            ];
+            List<string> warnings = Summarize(report.GroupWarnings());
             if (warnings.Count > 0)
                 await UpdateAsync(source, (_, current) => current with { Warnings = warnings }, ct);
         }
@@ -269,6 +266,10 @@ internal sealed class SourcePoller(
         state.FindByName<GitSource>(source.Stack) is { } current && current.UpdatedAt == source.UpdatedAt
             ? current
             : null;
+
+    /// <summary>Returns the warnings that a source stores.</summary>
+    public static List<string> Summarize(IEnumerable<WarningGroup> groups) =>
+        [.. groups.Select(group => group.Summarize()).Take(MaxWarnings).Select(Truncate)];
 
     private static string Truncate(string text) => string.Concat(text.EnumerateRunes().Take(MaxProblemLength));
 }

@@ -5,7 +5,7 @@ namespace Gantry.Manager.Orchestration.Reconcile;
 /// <summary>Lets the tasks that share the volume of a writable relative mount change to new project files together.</summary>
 internal static class ProjectVolumeReconciler
 {
-    /// <summary>Stops the tasks that a task of this service waits for. Their slots are filled again. Jobs may finish.</summary>
+    /// <summary>Stops the tasks that a task of this service waits for. Their slots are filled again. Jobs finish first.</summary>
     public static void Apply(ReconcileContext context, Service service)
     {
         if (!service.FileSpec.Container.Mounts.Any(mount => mount.IsProjectVolume()))
@@ -14,7 +14,11 @@ internal static class ProjectVolumeReconciler
         var state = context.Tx.State;
         var awaited =
             from task in state.GetTasks(service.Id)
-            where task.IsLive
+            where
+                task.IsLive
+                && !(task.Observed.AwaitedTasks ?? []).Any(other =>
+                    state.Find(other) is { IsLive: true, Run: not null }
+                )
             from id in task.Observed.AwaitedTasks ?? []
             let other = state.Find(id)
             where other is { IsLive: true, Run: null } && (other.Stack, other.NodeId) == (task.Stack, task.NodeId)

@@ -17,6 +17,8 @@ internal static class ServiceStartPrerequisiteCheck
     {
         if (service.PortProblem is { } problem)
             return $"waiting for a port: {problem.TrimEnd('.')}";
+        if (ProjectVolumeRules.DescribeBlockingJob(state, service) is { } blocker)
+            return blocker;
 
         foreach (var dependency in service.StartDependencies)
         {

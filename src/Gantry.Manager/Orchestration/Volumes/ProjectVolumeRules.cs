@@ -1,5 +1,7 @@
 using Gantry.Manager.State;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
+using Gantry.Model.Tasks;
 
 namespace Gantry.Manager.Orchestration.Volumes;
 
@@ -28,6 +30,43 @@ internal static class ProjectVolumeRules
                 ],
             }
             : container;
+
+    /// <summary>Returns the mounts of a version that see other files in their volume than those of another version.</summary>
+    public static IEnumerable<Mount> FindChanged(ContainerSpec container, ContainerSpec other) =>
+        container.Mounts.Where(mount =>
+            mount.IsProjectVolume()
+            && other.Mounts.Any(old =>
+                (old.Source, old.Subpath) == (mount.Source, mount.Subpath)
+                && old.Delivery?.Number != mount.Delivery?.Number
+            )
+        );
+
+    /// <summary>Files do not change under a running job, so an update must not stop its old tasks before that has ended.</summary>
+    /// <returns>Null if the update of the service need not wait.</returns>
+    public static string? DescribeBlockingJob(Snapshot state, Service service) =>
+        !service.FileSpec.Container.Mounts.Any(mount => mount.IsProjectVolume())
+            ? null
+            : (
+                from old in state.GetTasks(service.Id)
+                where old.IsLive && old.Revision != service.Revision
+                from mount in FindChanged(
+                    service.Container,
+                    state.FindRevision(service.Id, old.Revision)?.Container ?? service.Container
+                )
+                from job in state.GetServices(service.Stack)
+                where
+                    job.Container.Mounts.Any(other =>
+                        other.Source == mount.Source && ProjectFile.IsVisible(other.Subpath, mount.Subpath ?? "")
+                    )
+                where
+                    state
+                        .GetTasks(job.Id)
+                        .Any(task =>
+                            task is { IsLive: true, Run: not null, State: TaskState.Running }
+                            && task.CreatedAt < service.UpdatedAt
+                        )
+                select $"waiting for {job.FullName} to end, because it uses the files of {mount.ProjectPath}"
+            ).FirstOrDefault();
 
     /// <summary>Keeps the volumes that may have data, where the target of a rollback mounts the project's files instead.</summary>
     public static ServiceSpec KeepData(

@@ -195,6 +195,7 @@ public sealed class FileMergeTests : IAsyncDisposable
 
         await DeployAsync("echo 2 >site/page");
         Assert.Equal("2\n", Cluster.RunningContainers("shop_web").Single().ReadFile("/site/page"));
+        await Cluster.RunAsync("service rollback shop_app", ExitCode.Error);
         await Cluster.RunAsync("stack rollback shop");
 
         Assert.Equal("1\n", Cluster.RunningContainers("shop_web").Single().ReadFile("/site/page"));
@@ -277,6 +278,55 @@ public sealed class FileMergeTests : IAsyncDisposable
 
         Assert.Equal("row\n", Cluster.RunningContainers("shop_backup").Single().ReadFile("/backup/app/rows"));
         await Cluster.RunAsync("plan shop --service app --detailed-exitcode");
+    }
+
+    [Fact]
+    public async Task New_code_runs_neither_before_its_migration_nor_after_that_has_failed()
+    {
+        await StartAsync(App + "  worker: {image: 'sim:runs', volumes: ['./app:/app']}");
+        await DeployAsync(
+            $"{Edit}; sed -i '/app: /s/}}$/, x-gantry: {{release: {{pre_deploy: migrate}} }} }}/' compose.yaml",
+            "--detach"
+        );
+        await Cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
+
+        Assert.Single(Cluster.RunningContainers()).Exit(1);
+        await Cluster.AdvanceAsync(TimeSpan.FromSeconds(15));
+
+        Assert.Equal(
+            ["v1\n", "v1\n"],
+            Cluster.RunningContainers().Select(container => container.ReadFile("/app/main"))
+        );
+    }
+
+    [Fact]
+    public async Task A_service_keeps_running_until_a_command_has_left_its_files()
+    {
+        await StartAsync();
+        var name = (await Cluster.RunAsync("run -d app import")).Out.Trim();
+        await Cluster.AdvanceAsync(TimeSpan.FromSeconds(3));
+
+        Assert.Contains(name, await DeployAsync(Edit, "--timeout 10s", ExitCode.TimedOut), StringComparison.Ordinal);
+        Assert.Equal("v1", await RunInMountAsync("cat main"));
+
+        Cluster.RunningContainers(name).Single().Exit(0);
+        await Cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        Assert.Equal("v2", await RunInMountAsync("cat main"));
+
+        Cluster.Client.Input = "dump";
+        await Cluster.RunAsync("run -d -T app import", ExitCode.Usage);
+    }
+
+    [Fact]
+    public async Task A_deleted_file_returns_on_request_and_a_copy_without_git_does_not_keep_a_removed_one()
+    {
+        await StartAsync();
+        await RunInMountAsync("rm main");
+
+        await DeployAsync("git rm -qf app/conf; mv .git hidden", "--replace-files app/main");
+        await DeployAsync("mv hidden .git");
+
+        Assert.Equal("lib/a:a main:v1", await RunInMountAsync(ListFiles));
     }
 
     private async Task StartAsync(string compose = App, string script = "", string options = "")

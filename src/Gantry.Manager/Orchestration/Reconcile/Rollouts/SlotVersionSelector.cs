@@ -1,3 +1,4 @@
+using Gantry.Manager.Orchestration.Volumes;
 using Gantry.Manager.State;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
@@ -80,9 +81,11 @@ internal sealed class SlotVersionSelector
     }
 
     // A version that holds a port or an address which the new file gives to another service must not be started.
+    // Neither must one whose files are replaced: it would run the new code, before its migration and beyond a rollback.
     private static bool CanRun(Snapshot state, Service service, ServiceRevision previous) =>
         previous.FileSpec?.Mode == service.Spec.Mode
         && previous.Container.SidecarOf == service.Container.SidecarOf
+        && !ProjectVolumeRules.FindChanged(service.Container, previous.Container).Any()
         && !ExclusiveResourceHandover.IsHeldBy(state, service, previous.Container);
 
     // A sidecar's slots follow those of its host service, so their index does not identify the canaries.
