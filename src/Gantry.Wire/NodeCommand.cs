@@ -6,6 +6,7 @@ using Gantry.Model.Importing;
 using Gantry.Model.Networks;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Provisioning;
+using Gantry.Model.Services;
 using Gantry.Model.Stacks;
 using Gantry.Model.Tasks;
 using Gantry.Model.Volumes;

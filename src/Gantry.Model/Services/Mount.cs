@@ -1,6 +1,5 @@
 using System.Collections.ObjectModel;
 using System.Text.Json.Serialization;
-using Gantry.Model.ProjectFiles;
 
 namespace Gantry.Model.Services;
 

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using Gantry.Model.Ids;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Wire;
 using Gantry.Worker.Concurrency;

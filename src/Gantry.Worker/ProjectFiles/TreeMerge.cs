@@ -1,5 +1,6 @@
 using System.Text;
 using Gantry.Model.ProjectFiles;
+using Gantry.Model.Services;
 using Gantry.Wire;
 using Gantry.Worker.Volumes;
 

@@ -1,4 +1,5 @@
 using Gantry.Model.NodeOperations;
+using Gantry.Model.ProjectFiles;
 using Gantry.Model.Volumes;
 using Gantry.Wire;
 using Gantry.Worker.Commands;

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using Gantry.Model.ProjectFiles;
+using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 
 namespace Gantry.Worker.Volumes;

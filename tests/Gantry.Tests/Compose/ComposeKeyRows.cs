@@ -10,6 +10,17 @@ internal static class ComposeKeyRows
         (".name", "FILE name: other", "\"name\":\"s\""),
         (".x-gantry", "FILE x-gantry: {node: a}", "\"node\":\"a\""),
         ("x-gantry.node", "FILE x-gantry: {node: b}", "node.name==b"),
+        ("x-gantry.files", "volumes: ['./a:/a']\nFILE x-gantry: {files: {data: [a]}}", "\"fileAnswers\""),
+        (
+            "x-gantry.files.config",
+            "volumes: ['./a:/a']\nFILE x-gantry: {files: {config: [a/]}}",
+            "{\"kind\":\"config\",\"path\":\"./a\"}"
+        ),
+        (
+            "x-gantry.files.data",
+            "volumes: ['./a:/a']\nFILE x-gantry: {files: {data: [./a/b]}}",
+            "{\"kind\":\"data\",\"path\":\"./a/b\"}"
+        ),
         ("x-gantry.keep_encrypted", "FILE x-gantry: {keep_encrypted: [./vault]}", "\"encryptedPaths\":[\"./vault\"]"),
         (".services", "FILE services: {more: {image: m}}", "\"name\":\"more\""),
         (".networks", "FILE networks: {default: {internal: true}}", "\"internal\":true"),

@@ -1,4 +1,5 @@
 using Gantry.Model.ProjectFiles;
+using Gantry.Model.Services;
 
 namespace Gantry.Manager.Features.ProjectFiles;
 

@@ -108,6 +108,7 @@ internal sealed record Elsewhere(string Key, string Where, string Test)
         new("secrets.*.driver_opts", "in the request to the plug-in", "SecretPluginTests.cs"),
         new(".x-gantry", Placed, "SingleHostTests.cs"),
         new("x-gantry.node", Placed, "SingleHostTests.cs"),
+        new("x-gantry.files", "in the container", "FileMergeTests.cs"),
         new("x-gantry.keep_encrypted", "in the container", "SecretValueTests.cs"),
         new("secrets.*.x-gantry.unchecked", "in the container", "SecretValueTests.cs"),
         new("secrets.*.x-gantry", "in the container", "SopsTests.cs"),

@@ -29,8 +29,8 @@ public sealed class StrictRequestTests
     [InlineData(
         "PUT",
         "/v1/stacks/shop",
-        """{"bundle":{"composeFiles":[{"path":"a","content":"b","mode":1}]}}""",
-        "bundle.composeFiles[0].mode|bundle, prune, strict, message, resolveImage"
+        """{"bundle":{"composeFiles":[{"path":"a","content":"b","size":1}]}}""",
+        "bundle.composeFiles[0].size|bundle, prune, strict, message, resolveImage"
     )]
     [InlineData("POST", "/v1/services/web/update", """{"envRemove":[null]}""", "envRemove[0]")]
     [InlineData("POST", "/v1/services/web/update", """{"envAdd":{"A":"1","B":null}}""", "envAdd.B")]

@@ -1,4 +1,4 @@
-namespace Gantry.Wire;
+namespace Gantry.Model.ProjectFiles;
 
 /// <summary>What a delivery would do in a volume. Paths are relative to its root.</summary>
 /// <param name="Changed">The entries that would be written or removed.</param>

@@ -1,4 +1,4 @@
-namespace Gantry.Model.ProjectFiles;
+namespace Gantry.Model.Services;
 
 /// <summary>What a deploy has decided about bringing its files into the volume of a writable relative mount.</summary>
 /// <param name="Number">Rises with each deploy that changes the files. A node takes a step to a lower one as a rollback.</param>
