@@ -89,6 +89,7 @@ namespace Gantry.Wire;
 [JsonSerializable(typeof(RepositoryAccess))]
 [JsonSerializable(typeof(VolumeBackup))]
 [JsonSerializable(typeof(FileComparison))]
+[JsonSerializable(typeof(IReadOnlyList<BackendTraffic>))]
 [JsonSerializable(typeof(IReadOnlyList<VolumeDiskUsage>))]
 [JsonSerializable(typeof(NodeNetworkStatus))]
 [JsonSerializable(typeof(StoredIngressCertificate))]

@@ -3,6 +3,7 @@ using Gantry.Model.Api;
 using Gantry.Model.Backups;
 using Gantry.Model.Ids;
 using Gantry.Model.Importing;
+using Gantry.Model.Ingress;
 using Gantry.Model.Networks;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Provisioning;
@@ -25,6 +26,7 @@ namespace Gantry.Wire;
 [JsonDerivedType(typeof(ReceiveFiles), "receiveFiles")]
 [JsonDerivedType(typeof(ReadTaskUsage), "readTaskUsage")]
 [JsonDerivedType(typeof(ReadNetworkStatus), "readNetworkStatus")]
+[JsonDerivedType(typeof(ReadBackendTraffic), "readBackendTraffic")]
 [JsonDerivedType(typeof(CheckLogin), "checkLogin")]
 [JsonDerivedType(typeof(ResolveImage), "resolveImage")]
 [JsonDerivedType(typeof(PrepareImage), "prepareImage")]
@@ -109,6 +111,14 @@ public abstract record NodeCommand
     }
 
     public sealed record ReadNetworkStatus : NodeCommand<NodeNetworkStatus>;
+
+    /// <summary>Returns what the node's ingress has sent to these addresses; nothing if it has no ingress.</summary>
+    public sealed record ReadBackendTraffic(IReadOnlyList<string> Addresses)
+        : NodeCommand<IReadOnlyList<BackendTraffic>>
+    {
+        // An update goes on meanwhile, so one silent node must not delay the counts of the others.
+        public override TimeSpan GetTimeout() => TimeSpan.FromSeconds(1);
+    }
 
     /// <summary>Fails for good if the registry does not accept the login.</summary>
     public sealed record CheckLogin(RegistryLogin Login) : NodeCommand<NoResult>;

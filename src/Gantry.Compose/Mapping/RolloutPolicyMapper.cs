@@ -1,3 +1,5 @@
+using System.Globalization;
+using Gantry.Compose.Reading;
 using Gantry.Compose.Values;
 using Gantry.Model.Services;
 
@@ -36,6 +38,7 @@ internal static class RolloutPolicyMapper
         {
             ["drain"] = static (d, v) => d.Value = d.Value with { Drain = v.ReadDuration() },
             ["keep_old"] = static (d, v) => d.Value = d.Value with { KeepOld = v.ReadDuration() ?? default },
+            ["max_error_rate"] = static (d, v) => d.Value = d.Value with { MaxErrorRate = ReadErrorRate(v) },
             ["pre_deploy"] = static (d, v) => d.PreDeploy = GantryExtensionMapper.ReadCommand(v),
             ["progress_deadline"] = static (d, v) => d.Value = d.Value with { ProgressDeadline = v.ReadDuration() },
             ["quorum_group"] = static (d, v) => d.Value = d.Value with { QuorumGroup = v.ReadNonEmptyString() },
@@ -44,6 +47,7 @@ internal static class RolloutPolicyMapper
             ["steps"] = static (d, v) => d.Value = d.Value with { Steps = [.. v.ReadItems().Select(ReadStep)] },
             ["strategy"] = static (d, v) =>
                 d.Value = v.TryChoice(Strategies, out var strategy) ? d.Value with { Strategy = strategy } : d.Value,
+            ["watch"] = static (d, v) => d.Value = d.Value with { Watch = v.ReadDuration() },
         }
     );
 
@@ -78,6 +82,13 @@ internal static class RolloutPolicyMapper
             );
         }
 
+        if (policy is { Watch: not null, MaxErrorRate: not < 1 })
+            value.ReportError(
+                "bad_release",
+                $"{value.Path}.watch only works with a `max_error_rate`.",
+                "For example: {max_error_rate: 5%, watch: 2m}."
+            );
+
         // On its own, pre_deploy does not change the default policy.
         service.Release = policy == RolloutPolicy.Default ? null : policy;
         service.PreDeploy = declaration.PreDeploy;
@@ -92,6 +103,28 @@ internal static class RolloutPolicyMapper
         if (builder.Value.Percent == 0)
             value.ReportError("bad_release", $"{value.Path} needs a percentage.", "Add `percent:` with 1 to 100.");
         return builder.Value;
+    }
+
+    private static double? ReadErrorRate(YamlValue value)
+    {
+        var text = (value.Node as YamlNode.Scalar)?.Text ?? "";
+        if (text is "off" or "false")
+            return 1;
+        if (
+            decimal.TryParse(
+                text.TrimEnd('%'),
+                NumberStyles.AllowDecimalPoint,
+                CultureInfo.InvariantCulture,
+                out var number
+            ) && number / (text.EndsWith('%') ? 100 : 1) is < 1 and var rate
+        )
+            return (double)rate;
+        value.ReportError(
+            "bad_number",
+            $"{value.Path} must be a share below 100%, or off, but it is {value.Shown}.",
+            "For example 5% or 0.05."
+        );
+        return null;
     }
 
     private static int ReadPercent(YamlValue value)

@@ -134,6 +134,10 @@ internal static class GantryExtensionWriter
         new JsonObject()
             .Add("drain", policy.Drain is not null, () => WriteDuration(policy.Drain!.Value))
             .Add("keep_old", policy.KeepOld > TimeSpan.Zero, () => WriteDuration(policy.KeepOld))
+            .Add("max_error_rate", policy.MaxErrorRate is not null, () =>
+                policy.MaxErrorRate < 1 ? $"{(decimal)policy.MaxErrorRate:0.##########%}" : "off"
+            )
+            .Add("watch", policy.Watch is not null, () => WriteDuration(policy.Watch!.Value))
             .Add("quorum_group", policy.QuorumGroup is not null, () => WriteText(policy.QuorumGroup!))
             .Add("progress_deadline", policy.ProgressDeadline is not null, () =>
                 WriteDuration(policy.ProgressDeadline!.Value)

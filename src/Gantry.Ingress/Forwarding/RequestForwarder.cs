@@ -46,6 +46,7 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
             if (!destination.TryBegin())
                 continue;
             var failure = await TrySendAsync(http, route, destination);
+            Count(http, destination, failure);
             if (failure == Failure.None || http.Response.HasStarted || http.RequestAborted.IsCancellationRequested)
                 return null;
             if (ToErrorResponse(failure, http.Response.StatusCode, route) is { } rejection)
@@ -103,6 +104,19 @@ internal sealed class RequestForwarder(IHttpForwarder forwarder, TimeProvider ti
         {
             destination.End();
         }
+    }
+
+    // A task that does not listen yet, and a client that has left, say nothing about the task's version.
+    private static void Count(HttpContext http, Destination destination, Failure failure)
+    {
+        if (
+            failure == Failure.None
+            || (failure is Failure.Late or Failure.Other && !http.RequestAborted.IsCancellationRequested)
+        )
+            destination.Counters.Count(
+                ClientAddress.FromContext(http),
+                isFailure: http.Response.StatusCode >= 500 || failure == Failure.Late
+            );
     }
 
     /// <param name="status">The status set by the forwarder: the body may be too large, too slow or malformed.</param>

@@ -34,23 +34,30 @@ internal sealed class RequestHandler(
     public async Task HandleAsync(HttpContext http)
     {
         var startedAt = time.GetTimestamp();
-        var service = "-";
+        ServiceRoute? route = null;
         _current.Proxies?.Apply(http);
         try
         {
-            (var rejection, service) = await TryHandleAsync(http);
+            (var rejection, route) = await TryHandleAsync(http);
             if (rejection is not null)
                 await WriteAsync(http, rejection);
         }
         finally
         {
             var elapsed = time.GetElapsedTime(startedAt);
-            counters.Count(service, http.Response.StatusCode, elapsed);
+            var service = route?.Upstream.Service ?? "-";
+            counters.Count(service, IsFailure(http, route), elapsed);
             log.Write(http, service, elapsed);
         }
     }
 
-    private async Task<(DirectResponse? Refusal, string Service)> TryHandleAsync(HttpContext http)
+    // The forwarder also sets 502 for a client that has left.
+    private static bool IsFailure(HttpContext http, ServiceRoute? route) =>
+        http.Response.StatusCode >= 500
+        && route is { Rule.Maintenance: null, Upstream.IsPaused: false }
+        && (http.Response.HasStarted || !http.RequestAborted.IsCancellationRequested);
+
+    private async Task<(DirectResponse? Refusal, ServiceRoute? Route)> TryHandleAsync(HttpContext http)
     {
         var request = http.Request;
         var path = request.Path.Value ?? "/";
@@ -58,11 +65,11 @@ internal sealed class RequestHandler(
             path.StartsWith(ChallengePath, StringComparison.Ordinal)
             && _current.Config.Challenges.FirstOrDefault(c => c.Token == path[ChallengePath.Length..]) is { } challenge
         )
-            return (new DirectResponse(StatusCodes.Status200OK, challenge.Answer), "-");
+            return (new DirectResponse(StatusCodes.Status200OK, challenge.Answer), null);
         if (await FindAsync(GetHostName(request), path, http.RequestAborted) is not { } route)
             return (
                 new DirectResponse(StatusCodes.Status404NotFound, "No service is configured for this host and path."),
-                "-"
+                null
             );
         var rejection = route.Upstream.IsPaused
             ? new DirectResponse(
@@ -75,7 +82,7 @@ internal sealed class RequestHandler(
                 ?? RejectAmbiguousPath(http, route)
                 ?? await route.Gate.CheckAsync(http)
                 ?? await ProxyAsync(http, route);
-        return (rejection, route.Upstream.Service);
+        return (rejection, route);
     }
 
     // HttpRequest.Host would decode an international name, which routes have in its ASCII form.

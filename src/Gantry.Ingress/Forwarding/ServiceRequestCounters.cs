@@ -15,10 +15,8 @@ internal sealed class ServiceRequestCounters(TimeProvider time)
         [.. _services.OrderBy(s => s.Key, StringComparer.Ordinal).Select(s => s.Value.GetTotals(s.Key))];
 
     /// <param name="service">The service's full name, or <c>-</c> for requests without a route.</param>
-    public void Count(string service, int status, TimeSpan elapsed) =>
-        _services
-            .GetOrAdd(service, static (_, time) => new Counter(time), time)
-            .Add(isFailure: status >= 500, elapsed.TotalSeconds);
+    public void Count(string service, bool isFailure, TimeSpan elapsed) =>
+        _services.GetOrAdd(service, static (_, time) => new Counter(time), time).Add(isFailure, elapsed.TotalSeconds);
 
     private sealed class Counter(TimeProvider time)
     {

@@ -238,9 +238,30 @@ public sealed partial class IngressServer(
         }
 
         await context.Response.Body.WriteAsync(
-            JsonWithoutDefaults.WriteBytes(_status with { Traffic = _counters.Totals }),
+            JsonWithoutDefaults.WriteBytes(
+                _status with
+                {
+                    Traffic = _counters.Totals,
+                    Backends = context.Request.Query.ContainsKey(IngressStatus.BackendsParameter)
+                        ? await ReadBackendsAsync(context.RequestAborted)
+                        : null,
+                }
+            ),
             context.RequestAborted
         );
+    }
+
+    private async Task<List<BackendTraffic>> ReadBackendsAsync(CancellationToken ct)
+    {
+        await _applyLock.WaitAsync(ct);
+        try
+        {
+            return _tables.ReadTraffic();
+        }
+        finally
+        {
+            _applyLock.Release();
+        }
     }
 
     /// <exception cref="JsonException">The configuration is invalid; the previous one stays active.</exception>

@@ -50,6 +50,8 @@ internal sealed class Destination : IDisposable
     /// <summary>Identifies the destination in cookies without revealing its address.</summary>
     public string Id { get; }
 
+    public VisitorCounters Counters { get; } = new();
+
     public HttpMessageInvoker Client { get; }
 
     /// <summary>Cancelled when requests that still run after the destination left the configuration must end.</summary>

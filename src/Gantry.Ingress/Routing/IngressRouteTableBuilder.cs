@@ -73,6 +73,16 @@ internal sealed class IngressRouteTableBuilder(TimeSpan drain, TimeProvider time
         }
     }
 
+    /// <summary>Returns the counts of each destination of the last table.</summary>
+    public List<BackendTraffic> ReadTraffic() =>
+        [
+            .. _destinations.Select(entry => new BackendTraffic(
+                entry.Key.Address,
+                entry.Key.Port,
+                entry.Value.Counters.Read()
+            )),
+        ];
+
     public void Dispose()
     {
         foreach (var check in _checks.Values)

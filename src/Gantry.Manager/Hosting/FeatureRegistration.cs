@@ -20,6 +20,7 @@ using Gantry.Manager.Features.ProjectFiles;
 using Gantry.Manager.Features.Provisioning;
 using Gantry.Manager.Features.RegistryApi;
 using Gantry.Manager.Features.RegistryLogins;
+using Gantry.Manager.Features.Requests;
 using Gantry.Manager.Features.RestoreReview;
 using Gantry.Manager.Features.S3;
 using Gantry.Manager.Features.Secrets;
@@ -64,6 +65,7 @@ internal static class FeatureRegistration
             .AddNodes()
             .AddNotifications()
             .AddProjectFiles()
+            .AddRequests()
             .AddProvisioning()
             .AddRegistries()
             .AddRestore()

@@ -21,6 +21,7 @@ internal sealed class IngressTrafficTracker
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, Dictionary<string, Reading>> _nodes = [];
     private readonly Dictionary<string, (long Requests, long Failures)> _totals = [];
+    private Dictionary<string, RequestSample> _unread = [];
     private long _replayBudget;
 
     public void Record(NodeId node, IReadOnlyList<ServiceIngressTraffic> reported)
@@ -52,6 +53,13 @@ internal sealed class IngressTrafficTracker
             return _totals.GetValueOrDefault(service);
     }
 
+    /// <summary>Returns the requests that were reported since the last call, by the full name of their service.</summary>
+    public Dictionary<string, RequestSample> TakeSamples()
+    {
+        lock (_lock)
+            return Interlocked.Exchange(ref _unread, []);
+    }
+
     private Reading Advance(Reading? earlier, ServiceIngressTraffic traffic)
     {
         var before = earlier?.Traffic;
@@ -78,6 +86,28 @@ internal sealed class IngressTrafficTracker
             requests + after.Requests - before.Requests,
             failures + after.Failures - before.Failures
         );
+
+        long[] counts =
+        [
+            .. after.Buckets.Select(
+                (bucket, index) =>
+                    Math.Clamp(
+                        bucket.Requests - (before.Buckets.ElementAtOrDefault(index)?.Requests ?? 0),
+                        0,
+                        MaxReplayedRequests
+                    )
+            ),
+        ];
+        if (counts.Sum() is > 0 and var sum)
+            _unread[after.Service] = _unread
+                .GetValueOrDefault(after.Service, RequestSample.None)
+                .Add(
+                    RequestSample.None with
+                    {
+                        Failures = Math.Clamp(after.Failures - before.Failures, 0, sum),
+                        Buckets = counts,
+                    }
+                );
 
         // A histogram only accepts single values. The mean of a bucket lies in that bucket, and keeps the sum exact.
         var label = new KeyValuePair<string, object?>("service", after.Service);

@@ -14,14 +14,19 @@ internal sealed class ResourceUsageSeries
     /// <summary>The time span that the series covers.</summary>
     public static readonly TimeSpan MaxWindow = TimeSpan.FromHours(24);
 
+    public static readonly IReadOnlyList<(TimeSpan Step, TimeSpan Reach)> Resolutions =
+    [
+        (SampleInterval, TimeSpan.FromHours(1)),
+        (TimeSpan.FromMinutes(1), TimeSpan.FromHours(6)),
+        (TimeSpan.FromMinutes(5), MaxWindow),
+    ];
+
     /// <summary>The series of an object without samples. Never modified.</summary>
     public static readonly ResourceUsageSeries Empty = new();
 
     private readonly ResourceUsageRingBuffer[] _rings =
     [
-        new(SampleInterval, TimeSpan.FromHours(1)),
-        new(TimeSpan.FromMinutes(1), TimeSpan.FromHours(6)),
-        new(TimeSpan.FromMinutes(5), MaxWindow),
+        .. Resolutions.Select(level => new ResourceUsageRingBuffer(level.Step, level.Reach)),
     ];
 
     public void Add(DateTimeOffset now, ResourceUsageSample sample)

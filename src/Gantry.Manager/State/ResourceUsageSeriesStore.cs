@@ -13,6 +13,7 @@ internal sealed class ResourceUsageSeriesStore
     private readonly Lock _lock = new();
     private readonly Dictionary<NodeId, ResourceUsageSeries> _nodes = [];
     private readonly Dictionary<ServiceId, ResourceUsageSeries> _services = [];
+    private readonly Dictionary<ServiceId, RequestSeries> _requests = [];
     private readonly ResourceUsageSeries _cluster = new();
     private DateTimeOffset _recordedAt;
 
@@ -54,6 +55,7 @@ internal sealed class ResourceUsageSeriesStore
                 _cluster.Add(now, sum);
             foreach (var (service, sample) in services)
                 GetOrAddSeries(_services, service).Add(now, sample);
+            RecordRequests(state, usages.Ingress.TakeSamples(), now);
             Forget(_nodes, id => state.Find(id) is null);
             Forget(_services, id => state.Find(id) is null);
         }
@@ -70,7 +72,22 @@ internal sealed class ResourceUsageSeriesStore
         Read(_nodes, node, series => series.Read(_recordedAt, last));
 
     public ResourceUsageHistory GetHistory(ServiceId service, TimeSpan last) =>
-        Read(_services, service, series => series.Read(_recordedAt, last));
+        Read(_services, service, series => series.Read(_recordedAt, last)) with
+        {
+            Requests = FindRequests(service, last)?.ConvertAll(sample => sample.ToPoint()),
+        };
+
+    /// <returns>Oldest first; null if the service is not behind the ingress.</returns>
+    public List<RequestSample>? FindRequests(ServiceId service, TimeSpan last)
+    {
+        lock (_lock)
+            return _requests.GetValueOrDefault(service)?.Read(_recordedAt, last);
+    }
+
+    public RequestPoint? FindRequestsOfLastMinute(ServiceId service) =>
+        FindRequests(service, TimeSpan.FromMinutes(1)) is [_, ..] samples
+            ? samples.Aggregate((sum, sample) => sum.Add(sample)).ToPoint()
+            : null;
 
     /// <returns>Null if no task of the service runs.</returns>
     public ResourceUsagePoint? GetLatest(ServiceId service) =>
@@ -85,6 +102,14 @@ internal sealed class ResourceUsageSeriesStore
     public IReadOnlyList<double?> GetCpuLastHour(ServiceId service) =>
         Read(_services, service, series => series.GetCpuLastHour(_recordedAt));
 
+    private void RecordRequests(Snapshot state, Dictionary<string, RequestSample> samples, DateTimeOffset now)
+    {
+        foreach (var service in state.Services.Where(service => service.FileSpec.Ingress.Count > 0))
+            GetOrAddSeries(_requests, service.Id)
+                .Add(now, samples.GetValueOrDefault(service.FullName, RequestSample.None));
+        Forget(_requests, id => state.Find(id) is not { FileSpec.Ingress.Count: > 0 });
+    }
+
     private TResult Read<TId, TResult>(
         Dictionary<TId, ResourceUsageSeries> all,
         TId id,
@@ -96,15 +121,16 @@ internal sealed class ResourceUsageSeriesStore
             return read(all.GetValueOrDefault(id) ?? ResourceUsageSeries.Empty);
     }
 
-    private static ResourceUsageSeries GetOrAddSeries<TId>(Dictionary<TId, ResourceUsageSeries> all, TId id)
+    private static TSeries GetOrAddSeries<TId, TSeries>(Dictionary<TId, TSeries> all, TId id)
         where TId : notnull
+        where TSeries : new()
     {
         if (!all.TryGetValue(id, out var series))
-            all[id] = series = new ResourceUsageSeries();
+            all[id] = series = new TSeries();
         return series;
     }
 
-    private static void Forget<TId>(Dictionary<TId, ResourceUsageSeries> all, Func<TId, bool> isGone)
+    private static void Forget<TId, TSeries>(Dictionary<TId, TSeries> all, Func<TId, bool> isGone)
         where TId : notnull
     {
         foreach (var id in all.Keys.Where(isGone).ToList())

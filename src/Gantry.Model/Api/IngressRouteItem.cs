@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 using Gantry.Model.Ingress;
 
 namespace Gantry.Model.Api;
@@ -19,6 +20,10 @@ public sealed record IngressRouteItem(
 {
     /// <summary>The stack of the service; null from an older server.</summary>
     public string? Stack { get; init; }
+
+    /// <summary>The requests to the service through the ingress in the last minute; null if they are not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RequestPoint? Requests { get; init; }
 
     /// <summary>Those of its service.</summary>
     public IReadOnlyDictionary<string, string> Labels

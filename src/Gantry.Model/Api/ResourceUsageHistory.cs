@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization;
 using Gantry.Model.Ids;
 
 namespace Gantry.Model.Api;
@@ -5,7 +6,12 @@ namespace Gantry.Model.Api;
 /// <summary>Resource usage over time. Kept in memory since the manager started, for at most 24 hours.</summary>
 /// <param name="StepSeconds">Length of the steps: 10 for up to an hour, 60 for up to six hours, otherwise 300.</param>
 /// <param name="Points">Oldest first. A step without data is left out; the last one may still be running.</param>
-public sealed record ResourceUsageHistory(int StepSeconds, IReadOnlyList<ResourceUsagePoint> Points);
+public sealed record ResourceUsageHistory(int StepSeconds, IReadOnlyList<ResourceUsagePoint> Points)
+{
+    /// <summary>For a service behind the ingress, in the same steps; otherwise null.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyList<RequestPoint>? Requests { get; init; }
+}
 
 /// <summary>Mean usage during one step, exact to 0.1 %.</summary>
 /// <param name="At">When the step began: a multiple of its length since 1970.</param>
@@ -31,6 +37,10 @@ public sealed record ResourceUsagePoint(
 /// <param name="Latest">In the last ten seconds; null if nothing was reported.</param>
 public sealed record ServiceResourceUsage(ServiceId Id, string Service, int Tasks, ResourceUsagePoint? Latest)
 {
+    /// <summary>The requests to the service through the ingress in the last minute; null if they are not known.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RequestPoint? Requests { get; init; }
+
     /// <summary>
     /// Cores in use in each five minutes of the last hour, oldest first; null where nothing was reported.
     /// </summary>

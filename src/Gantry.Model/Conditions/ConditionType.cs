@@ -29,6 +29,7 @@ public static class ConditionType
     public const string ReconcileFailed = "reconcile_failed";
     public const string ReleaseFailed = "release_failed";
     public const string ReplicasNotSpread = "replicas_not_spread";
+    public const string RequestsFailing = "requests_failing";
     public const string RestorePending = "restore_pending";
     public const string SecretsLocked = "secrets_locked";
     public const string ServiceDegraded = "service_degraded";

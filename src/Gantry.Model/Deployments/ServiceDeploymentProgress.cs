@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.Deployments;
 
 /// <summary>The progress of one service within a deployment.</summary>
@@ -12,6 +14,10 @@ public sealed record ServiceDeploymentProgress(
     string? Blocked = null
 )
 {
+    /// <summary>Whether enough requests came to judge the update by them; null if that does not apply.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public bool? IsJudgedByRequests { get; init; }
+
     /// <summary>Tasks of earlier revisions that are still running.</summary>
     public int Old { get; init; }
 

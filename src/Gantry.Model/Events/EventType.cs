@@ -76,6 +76,8 @@ public static class EventType
     public const string ServicePortHeld = "service.port_held";
     public const string ServicePortReleased = "service.port_released";
     public const string ServiceRemoving = "service.removing";
+    public const string ServiceRequestsFailing = "service.requests_failing";
+    public const string ServiceRequestsRecovered = "service.requests_recovered";
     public const string ServiceRestarted = "service.restarted";
     public const string ServiceRolledBack = "service.rolled_back";
     public const string ServiceScaled = "service.scaled";

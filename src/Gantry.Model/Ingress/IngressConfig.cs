@@ -129,11 +129,17 @@ public sealed record IngressPortConflict(int Port, string Service);
 /// <param name="Program"><see cref="GetProgramIdentity"/> its executable.</param>
 public sealed record IngressStatus(string Config, string Program)
 {
+    /// <summary>The query parameter that asks for <see cref="Backends"/>.</summary>
+    public const string BackendsParameter = "backends";
+
     public IReadOnlyList<ServiceIngressTraffic> Traffic
     {
         get;
         init => field = value ?? [];
     } = [];
+
+    /// <summary>Only if they were asked for; otherwise null.</summary>
+    public IReadOnlyList<BackendTraffic>? Backends { get; init; }
 
     /// <param name="config">The serialized configuration, exactly as it was sent.</param>
     public static string ComputeHash(ReadOnlySpan<byte> config) => Convert.ToHexStringLower(SHA256.HashData(config));

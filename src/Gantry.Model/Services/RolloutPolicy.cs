@@ -46,6 +46,17 @@ public sealed record RolloutPolicy
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? QuorumGroup { get; init; }
 
+    /// <summary>
+    /// The share of failed requests, from 0 to 1, above which an update fails; so 1 turns that off. Null: nearly all, and only
+    /// for a service without writable storage whose old and new tasks serve side by side.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public double? MaxErrorRate { get; init; }
+
+    /// <summary>With <see cref="MaxErrorRate"/>: how long the first new tasks are watched. Null: one minute.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public TimeSpan? Watch { get; init; }
+
     public TimeSpan EffectiveDrain => Drain ?? TimeSpan.FromSeconds(5);
 
     public TimeSpan EffectiveDeadline => ProgressDeadline ?? TimeSpan.FromMinutes(10);
@@ -54,7 +65,8 @@ public sealed record RolloutPolicy
         other is not null
         && (Strategy, Drain, KeepOld, ProgressDeadline)
             == (other.Strategy, other.Drain, other.KeepOld, other.ProgressDeadline)
-        && (Rollback, QuorumGroup) == (other.Rollback, other.QuorumGroup)
+        && (Rollback, QuorumGroup, MaxErrorRate, Watch)
+            == (other.Rollback, other.QuorumGroup, other.MaxErrorRate, other.Watch)
         && Steps.SequenceEqual(other.Steps);
 
     public override int GetHashCode() => HashCode.Combine(Strategy, Drain, KeepOld, ProgressDeadline, Steps.Count);

@@ -45,6 +45,14 @@ public sealed record Service(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public DateTimeOffset? RestartsOftenSince { get; init; }
 
+    /// <summary>Null while few requests fail.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public FailingRequests? FailingRequests { get; init; }
+
+    /// <summary>Of the last update that was judged by its requests; null if none was.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public RequestCheck? RequestCheck { get; init; }
+
     /// <summary>The update that is under way; null while all tasks are of the current revision.</summary>
     public Rollout? Rollout { get; init; }
 

@@ -2,6 +2,7 @@ using System.Net;
 using Gantry.Host.Files;
 using Gantry.Model.Api;
 using Gantry.Model.Ids;
+using Gantry.Model.Ingress;
 using Gantry.Model.Networks;
 using Gantry.Nodes.Platform;
 using Gantry.Nodes.Settings;
@@ -223,6 +224,9 @@ internal sealed class WorkerComponents : IDisposable
         commands.AddStream<NodeCommand.Exec>(new ExecStream(_context, Tasks).RunAsync);
         commands.Add<NodeCommand.ReadTaskUsage, IReadOnlyList<TaskResourceUsage>>(
             (_, _) => Task.FromResult(usage.Read(Identity.Name))
+        );
+        commands.Add<NodeCommand.ReadBackendTraffic, IReadOnlyList<BackendTraffic>>(
+            (read, call) => Ingress.ReadBackendsAsync(read.Addresses, call.Aborted)
         );
         commands.Add<NodeCommand.ReadNetworkStatus, NodeNetworkStatus>(
             (_, call) => networkStatus.ReadAsync(call.Aborted)

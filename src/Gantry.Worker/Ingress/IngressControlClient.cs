@@ -31,6 +31,10 @@ internal sealed class IngressControlClient(IngressRuntimeFolder folder) : IDispo
     public Task<IngressStatus?> TryStatusAsync(CancellationToken ct) =>
         TrySendAsync(new HttpRequestMessage(HttpMethod.Get, ""), ct);
 
+    /// <summary>Like <see cref="TryStatusAsync"/>, with <see cref="IngressStatus.Backends"/>.</summary>
+    public Task<IngressStatus?> TryReadBackendsAsync(CancellationToken ct) =>
+        TrySendAsync(new HttpRequestMessage(HttpMethod.Get, $"?{IngressStatus.BackendsParameter}"), ct);
+
     /// <returns>Null if no process answers. Otherwise the configuration is in effect.</returns>
     public Task<IngressStatus?> TryApplyAsync(byte[] config, CancellationToken ct) =>
         TrySendAsync(new HttpRequestMessage(HttpMethod.Put, "") { Content = new ByteArrayContent(config) }, ct);

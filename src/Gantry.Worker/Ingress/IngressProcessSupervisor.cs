@@ -126,6 +126,15 @@ internal sealed partial class IngressProcessSupervisor(
         };
     }
 
+    /// <inheritdoc cref="NodeCommand.ReadBackendTraffic"/>
+    public async Task<IReadOnlyList<BackendTraffic>> ReadBackendsAsync(
+        IReadOnlyList<string> addresses,
+        CancellationToken ct
+    ) =>
+        settings.IsOn && await _control.TryReadBackendsAsync(ct) is { Backends: { } backends }
+            ? [.. backends.Where(backend => addresses.Contains(backend.Address))]
+            : [];
+
     /// <returns>False while the ingress runs another binary than this worker.</returns>
     public async Task<bool> IsCurrentAsync(CancellationToken ct) =>
         await _control.TryStatusAsync(ct) is not { } status || status.Program == Program;

@@ -137,6 +137,8 @@ internal sealed class ShopCluster(LabCluster cluster) : IAsyncDisposable
         );
     }
 
+    public static string ComposePath => GetComposePath();
+
     private static string GetComposePath([CallerFilePath] string here = "") =>
         Path.GetFullPath(
             Path.Combine(Path.GetDirectoryName(here) ?? "", "..", "..", "..", "samples", "shop", "compose.yaml")

@@ -577,6 +577,16 @@ internal static class ComposeKeyRows
             "\"quorumGroup\":\"kv\""
         ),
         (
+            "services.*.x-gantry.release.max_error_rate",
+            "x-gantry: {release: {max_error_rate: 5%}}",
+            "\"maxErrorRate\":0.05"
+        ),
+        (
+            "services.*.x-gantry.release.watch",
+            "x-gantry: {release: {max_error_rate: 0.1, watch: 2m}}",
+            "\"watch\":\"00:02:00\""
+        ),
+        (
             "services.*.x-gantry.release.progress_deadline",
             "x-gantry: {release: {progress_deadline: 2m}}",
             "\"release\":{\"progressDeadline\":\"00:02:00\"}"

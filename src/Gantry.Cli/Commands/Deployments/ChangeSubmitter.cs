@@ -138,6 +138,10 @@ internal sealed class ChangeSubmitter(CommandContext context)
             var service in last?.Services.Where(s => s is { State: DeploymentState.Succeeded, Blocked: not null }) ?? []
         )
             context.Printer.WriteWarning($"{last!.Stack}_{service.Service}: {service.Blocked}");
+        foreach (var service in last?.Services.Where(s => s.IsJudgedByRequests == false && !context.IsQuiet) ?? [])
+            context.Printer.WriteNote(
+                $"{last!.Stack}_{service.Service} was not judged by its requests, because too few came."
+            );
     }
 
     private int ToExitCode(Deployment deployment) =>

@@ -78,7 +78,11 @@ internal static class IngressCommands
                 new("STATE", (route, _) => route.IsPaused ? "paused"
                     : route.Options.Maintenance is not null ? "maintenance"
                     : route.Backends.Count == 0 ? "no ready task"
+                    : route.Requests?.ErrorRate >= 0.5 ? "failing"
                     : "answering"),
+                new("REQ/S", (route, _) => route.Requests?.FormatRate() ?? "-"),
+                new("ERRORS", (route, _) => route.Requests?.FormatErrors() ?? "-"),
+                new("P50 / P95", (route, _) => route.Requests?.FormatLatency() ?? "-"),
             ],
             new Dictionary<string, FilterKeyDefinition<IngressRouteItem>>
             {

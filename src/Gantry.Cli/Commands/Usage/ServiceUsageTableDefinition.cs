@@ -34,6 +34,9 @@ internal static class ServiceUsageTableDefinition
                         )
                         : "-"
                 ),
+                new("REQ/S", (usage, _) => usage.Requests?.FormatRate() ?? "-"),
+                new("ERRORS", (usage, _) => usage.Requests?.FormatErrors() ?? "-"),
+                new("P50 / P95", (usage, _) => usage.Requests?.FormatLatency() ?? "-"),
                 new("CPU LAST HOUR", (usage, _) => ResourceUsageCellFormatter.FormatTrend(usage.CpuLastHour)),
             ],
             new Dictionary<string, FilterKeyDefinition<ServiceResourceUsage>>

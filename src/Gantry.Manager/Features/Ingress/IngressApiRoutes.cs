@@ -14,6 +14,7 @@ namespace Gantry.Manager.Features.Ingress;
 /// <summary>The API routes for the ingress and its certificates.</summary>
 internal sealed class IngressApiRoutes(
     StateStore store,
+    NodeResourceUsageCache usages,
     StoreCertificateOperation storeCertificate,
     RemoveCertificateOperation removeCertificate,
     PauseServiceIngressOperation pauseIngress
@@ -24,7 +25,8 @@ internal sealed class IngressApiRoutes(
         routes.MapList(
             IngressApi.ListRoutes,
             "Returns the hosts and paths of the ingress, with the services that receive their requests.",
-            _ => CreateRouteList()
+            // A watch sends only changes of the store, so its figures would grow old.
+            http => CreateRouteList(http.WantsEvents ? null : usages.History)
         );
         routes.MapList(IngressApi.ListCertificates, "Returns the TLS certificates of the ingress.", _ =>
             CreateCertificateList()
@@ -114,9 +116,9 @@ internal sealed class IngressApiRoutes(
                     : []
         );
 
-    private static WatchableList<IngressRouteItem> CreateRouteList() =>
+    private static WatchableList<IngressRouteItem> CreateRouteList(ResourceUsageSeriesStore? history) =>
         new(
-            IngressItemMapper.ListRoutes,
+            state => IngressItemMapper.ListRoutes(state, history),
             item => item.Route,
             (state, route) => IngressItemMapper.ListRoutes(state).FirstOrDefault(r => r.Route == route),
             (state, change) =>

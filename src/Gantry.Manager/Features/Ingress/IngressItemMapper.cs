@@ -10,13 +10,17 @@ namespace Gantry.Manager.Features.Ingress;
 internal static class IngressItemMapper
 {
     /// <summary>Lists the routes in sorted order.</summary>
-    public static IEnumerable<IngressRouteItem> ListRoutes(Snapshot state) =>
+    public static IEnumerable<IngressRouteItem> ListRoutes(Snapshot state, ResourceUsageSeriesStore? history = null) =>
         state
             .Services.Where(s => !s.IsRemoved)
-            .SelectMany(s => ListServiceRoutes(state, s))
+            .SelectMany(s => ListServiceRoutes(state, s, history?.FindRequestsOfLastMinute(s.Id)))
             .OrderBy(r => r.Route, StringComparer.Ordinal);
 
-    private static IEnumerable<IngressRouteItem> ListServiceRoutes(Snapshot state, Service service) =>
+    private static IEnumerable<IngressRouteItem> ListServiceRoutes(
+        Snapshot state,
+        Service service,
+        RequestPoint? requests
+    ) =>
         from route in service.Spec.Ingress
         let backends = state
             .GetTasks(service.Id)
@@ -29,6 +33,7 @@ internal static class IngressItemMapper
             Stack = service.Stack,
             IsStandalone = state.FindStack(service.Stack)?.Origin.IsGenerated == true,
             Labels = service.Spec.Labels,
+            Requests = requests,
         };
 
     /// <summary>Lists the certificates, excluding account keys.</summary>

@@ -43,6 +43,7 @@ internal sealed class AlertDetector(Snapshot state, DateTimeOffset now)
         [ConditionType.DrillFailed] = "The backup drill of {0} has failed or is overdue",
         [ConditionType.FolderLeftBehind] = "{0} has moved without its host folder",
         [ConditionType.FrequentRestarts] = "{0} keeps failing",
+        [ConditionType.RequestsFailing] = "Requests to {0} fail",
         [ConditionType.ImageOutdated] = "{0} does not run the newest image",
         [ConditionType.IngressBlocked] = "The ingress of node {0} gets no requests",
         [ConditionType.JobFailed] = "Job {0} failed",

@@ -44,6 +44,7 @@ internal static class DeployWarnings
             new("standby_without_manager", [.. FindStandbyWarnings(after)]),
             new("host_folder", [.. HostFolderMessages.FindWarnings(state, spec)]),
             new("ignored_key", [.. StackEngineCompatibilityCheck.FindIgnoredKeys(state, spec)]),
+            new("no_effect", [.. FindUnusedLimits(spec)]),
             new("drift", NetworkAndVolumeDriftDetector.GetWarnings(state, spec)),
             .. request.Warnings,
             new("update_order", [.. StorageSharing.FindWarnings(spec)]),
@@ -67,6 +68,14 @@ internal static class DeployWarnings
     private static bool NeedsWarning(VolumeSwitch change) =>
         !change.StartsEmpty
         && (change.Replacement?.Type != MountType.Project || ProjectVolumeName.Parse(change.Source) is null);
+
+    private static IEnumerable<string> FindUnusedLimits(StackSpec stack) =>
+        from service in stack.Services
+        where
+            service
+                is { Release.MaxErrorRate: < 1 }
+                    and ({ Ingress.Count: 0 } or { Update.FailureAction: UpdateFailureAction.Continue })
+        select $"Service '{service.Name}': max_error_rate has no effect without a route of the ingress, or with failure_action: continue.";
 
     private static IEnumerable<string> FindStandbyWarnings(DeclaredStack stack) =>
         from service in stack.Services

@@ -42,7 +42,7 @@ internal sealed class ResourceUsageRoutes(StateStore store, NodeClient nodeClien
         );
         routes.MapRead(
             MonitorApi.GetServiceUsage,
-            "Returns the resource usage of a service over time: the sum of its tasks.",
+            "Returns the resource usage of a service over time, which is the sum of its tasks, and its requests through the ingress.",
             http =>
                 history.GetHistory(
                     store.Current.ResolveService(http.GetRouteText("service")).Id,
@@ -86,6 +86,7 @@ internal sealed class ResourceUsageRoutes(StateStore store, NodeClient nodeClien
             )
             {
                 CpuLastHour = history.GetCpuLastHour(service.Id),
+                Requests = history.FindRequestsOfLastMinute(service.Id),
             };
         return new ListResponse<ServiceResourceUsage>([.. items], state.Revision.ToString());
     }

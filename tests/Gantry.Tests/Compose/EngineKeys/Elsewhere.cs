@@ -65,6 +65,8 @@ internal sealed record Elsewhere(string Key, string Where, string Test)
         new("services.*.x-gantry.release.drain", "as the task stops", "ReleaseHookTests.cs"),
         new("services.*.x-gantry.release.pre_deploy", Updated, "ReleaseHookTests.cs"),
         new("services.*.x-gantry.release.quorum_group", Updated, "QuorumTests.cs"),
+        new("services.*.x-gantry.release.max_error_rate", Updated, "RequestReleaseTests.cs"),
+        new("services.*.x-gantry.release.watch", Updated, "RequestReleaseTests.cs"),
         new("services.*.x-gantry.release.progress_deadline", Updated, "ReleaseCommandTests.cs"),
         new("services.*.x-gantry.release.rollback", "as an update is rolled back", "StackReleaseTests.cs"),
         new("services.*.x-gantry.release", Updated, "ReleaseStrategyTests.cs"),

@@ -29,6 +29,7 @@ internal static class ServiceConditions
                 count.InService < count.Wanted
                     ? DescribeMissingReplicas(state, service)
                     : FindUnusableReplicas(state, service, count),
+                FindFailingRequests(service),
                 FindFrequentRestarts(service),
             ];
         found = [.. found, FindLeftFolders(state, service)];
@@ -192,6 +193,15 @@ internal static class ServiceConditions
             ) with
             {
                 Fix = $"To see why: gantry service ps {service.FullName}",
+            };
+
+    private static Condition? FindFailingRequests(Service service) =>
+        service.FailingRequests is not var (since, message)
+            ? null
+            : Create(service, ConditionType.RequestsFailing, ConditionReason.Failed, message, since) with
+            {
+                Fix =
+                    $"Read 'gantry logs {service.FullName}'. If a release is the cause: gantry stack rollback {service.Stack}",
             };
 
     private static Condition? FindLeftFolders(Snapshot state, Service service)

@@ -263,15 +263,31 @@ internal static class DeploymentProgressRecorder
             };
         if (HasFailedUpdate(service))
             return progress with { State = DeploymentState.Failed, Blocked = service.HaltReason };
+        if (RequestGate.HoldsSuccess(context, service))
+            return progress with
+            {
+                Blocked = RequestGate.Holds(context, service) ? "watching the requests to its new tasks" : null,
+            };
         if (RolloutProgressLimit.GetWaitReason(service) is { } stage)
             return progress with { Blocked = stage, NeedsUser = RolloutProgressLimit.NeedsUser(service) };
         return progress.Done >= progress.Wanted && leaving == 0 && IsRolloutComplete(context, service)
-            ? progress with
-            {
-                State = DeploymentState.Succeeded,
-            }
+            ? MarkSucceeded(progress, service, deployment)
             : GetPendingProgress(context, service, current, misplaced, progress, failures);
     }
+
+    private static ServiceDeploymentProgress MarkSucceeded(
+        ServiceDeploymentProgress progress,
+        Service service,
+        Deployment deployment
+    ) =>
+        progress with
+        {
+            State = DeploymentState.Succeeded,
+            IsJudgedByRequests =
+                service is { RequestCheck: { } check, Rollback: null } && check.RolloutStartedAt >= deployment.CreatedAt
+                    ? check.IsJudged
+                    : null,
+        };
 
     // A service that is stopped or scaled to zero has nothing left to update.
     private static bool HasFailedUpdate(Service service) =>

@@ -29,6 +29,11 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
             && slots.SelectMany(s => s.Tasks).LastOrDefault(t => t.IsLive) is { } waiting
         )
             return new RolloutFailure(waiting, job);
+        if (
+            RequestLimit.FindCheck(service)?.Failure is { } errors
+            && slots.Select(s => s.FindCurrent(service.Revision)).OfType<ServiceTask>().FirstOrDefault() is { } first
+        )
+            return new RolloutFailure(first, errors);
         var judge = new StartupFailureJudge(context, service, service.UpdatedAt);
         var failed = slots.Select(s => FindFailedTask(service, s, judge)).OfType<ServiceTask>().ToList();
         return failed.Count > policy.MaxFailureRatio * slots.Count
@@ -135,7 +140,7 @@ internal sealed record RolloutFailure(ServiceTask Task, string Reason)
         var peers = QuorumGroup.Find(context.Tx.State, service).Where(peer => peer.Id != service.Id);
         var lastPeer = peers.SelectMany(peer => context.Tx.State.GetTasks(peer.Id)).Max(t => t.InServiceSince);
         var since = new[] { progressAt, stuck.CreatedAt, last, lastPeer }.Max()!.Value;
-        var end = since + service.Release.EffectiveDeadline;
+        var end = since + service.Release.EffectiveDeadline + (RequestLimit.Find(service)?.Watch ?? TimeSpan.Zero);
         if (end > context.Now)
         {
             context.Schedule.Schedule(service.Id, end);

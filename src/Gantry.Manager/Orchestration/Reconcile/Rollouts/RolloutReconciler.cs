@@ -1,5 +1,6 @@
 using Gantry.Manager.Orchestration.Reconcile.Restarts;
 using Gantry.Manager.Orchestration.Volumes;
+using Gantry.Manager.State;
 using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
@@ -187,6 +188,8 @@ internal static class RolloutReconciler
             RolloutProgressLimit.HasStepsLeft(service, rollout) || (rollout.IsPaused && slots.Count == 0);
         return
             waitsForUser
+            || RequestGate.Holds(context, service)
+            || RequestLimit.FindCheck(service)?.Failure is not null
             || slots.Any(s => s.FindOld(service.Revision) is not null)
             || !slots.All(slot => IsProven(context, service, slot))
             ? rollout
@@ -355,6 +358,8 @@ internal static class RolloutReconciler
 
     private static bool CanStop(ReconcileContext context, Service service, ServiceTask next, bool canStart)
     {
+        if (RequestGate.Holds(context, service))
+            return false;
         if (!StartFirstPolicy.ShouldStartFirst(context.Tx.State, service, next))
             return next.State >= TaskState.Ready && canStart;
         return IsStable(context, next, TaskStabilityCheck.MinStableTime)

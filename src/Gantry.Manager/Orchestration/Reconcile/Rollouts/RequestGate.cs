@@ -1,0 +1,44 @@
+using Gantry.Manager.State;
+using Gantry.Model.Services;
+
+namespace Gantry.Manager.Orchestration.Reconcile.Rollouts;
+
+/// <summary>
+/// Holds an update while its requests are judged (decision 0077). Each wait has an end, so an update goes on also if
+/// nothing counts its requests.
+/// </summary>
+internal static class RequestGate
+{
+    private static readonly TimeSpan MaxErrorWait = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan MaxFirstRequestWait = TimeSpan.FromSeconds(1);
+
+    /// <summary>Whether the old tasks must stay, and the update must not end.</summary>
+    public static bool Holds(ReconcileContext context, Service service)
+    {
+        if (context.IsPlan || RequestLimit.Find(service) is not { } limit)
+            return false;
+        return IsAhead(context, service, RequestLimit.FindCheck(service)?.ErrorsSince + MaxErrorWait)
+            || (
+                limit.Watch is { } watch
+                && IsAhead(context, service, RequestLimit.FindServingSince(context.Tx.State, service) + watch)
+            );
+    }
+
+    /// <summary>Whether the deployment must not report its success yet.</summary>
+    public static bool HoldsSuccess(ReconcileContext context, Service service) =>
+        Holds(context, service)
+        || (
+            !context.IsPlan
+            && RequestLimit.FindCheck(service) is { AwaitsRequests: true }
+            && IsAhead(context, service, RequestLimit.FindServingSince(context.Tx.State, service) + MaxFirstRequestWait)
+        );
+
+    private static bool IsAhead(ReconcileContext context, Service service, DateTimeOffset? end)
+    {
+        if (!(end > context.Now))
+            return false;
+        context.Schedule.Schedule(service.Id, end.Value);
+        context.Schedule.Schedule(service.Stack, end.Value);
+        return true;
+    }
+}

@@ -1,0 +1,22 @@
+namespace Gantry.Model.Services;
+
+/// <summary>What the requests through the ingress say about an update (decision 0077).</summary>
+/// <param name="RolloutStartedAt">Identifies the update.</param>
+public sealed record RequestCheck(DateTimeOffset RolloutStartedAt)
+{
+    /// <summary>Whether the new tasks have had enough requests for a verdict.</summary>
+    public bool IsJudged { get; init; }
+
+    /// <summary>The service has traffic, and none is counted for its new tasks yet. The deployment waits a moment for that.</summary>
+    public bool AwaitsRequests { get; init; }
+
+    /// <summary>Since when the new tasks fail too many requests, without a verdict yet. The old ones stay for a while then.</summary>
+    public DateTimeOffset? ErrorsSince { get; init; }
+
+    /// <summary>Why the update has failed, for display; null if it has not.</summary>
+    public string? Failure { get; init; }
+}
+
+/// <summary>A lasting high share of requests with status 500 or above.</summary>
+/// <param name="Message">The counts, and the release that came before them.</param>
+public sealed record FailingRequests(DateTimeOffset Since, string Message);
