@@ -93,6 +93,12 @@ public sealed record AssignedTask(
     /// </summary>
     public bool NeedsExclusiveStorage { get; init; }
 
+    /// <summary>See <see cref="LogOwner"/>. Null from a manager of an earlier version.</summary>
+    public DateTimeOffset? StackCreatedAt { get; init; }
+
+    /// <inheritdoc cref="ServiceTask.Run"/>
+    public int? Run { get; init; }
+
     /// <summary>12 letters of the id: enough to be unique on a node, and short enough to read.</summary>
     private const int ShortIdLength = 12;
 

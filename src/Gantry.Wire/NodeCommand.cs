@@ -20,6 +20,7 @@ namespace Gantry.Wire;
 /// </summary>
 [JsonPolymorphic(TypeDiscriminatorPropertyName = "type")]
 [JsonDerivedType(typeof(ReadLogs), "readLogs")]
+[JsonDerivedType(typeof(ReadKeptLogs), "readKeptLogs")]
 [JsonDerivedType(typeof(Exec), "exec")]
 [JsonDerivedType(typeof(Connect), "connect")]
 [JsonDerivedType(typeof(SendFiles), "sendFiles")]
@@ -89,6 +90,20 @@ public abstract record NodeCommand
 
     /// <summary>The worker sends <see cref="LogLine"/> objects as JSON, one per line.</summary>
     public sealed record ReadLogs(TaskId TaskId, TaskLogOptions Options) : StreamCommand;
+
+    /// <summary>Like <see cref="ReadLogs"/>, for the containers that the node has removed. Lines are ordered by time.</summary>
+    /// <param name="Except">The tasks that the manager reads with <see cref="ReadLogs"/>.</param>
+    /// <param name="NodeName">The last part of the name of a global service's task.</param>
+    public sealed record ReadKeptLogs(
+        LogSelector Selector,
+        IReadOnlyList<TaskId> Except,
+        string NodeName,
+        TaskLogOptions Options
+    ) : StreamCommand
+    {
+        /// <summary>Short, because every node is asked, and no line is shown until all have answered.</summary>
+        public override TimeSpan GetTimeout() => TimeSpan.FromSeconds(5);
+    }
 
     /// <summary>Both sides send frames of <see cref="ExecFrame"/>.</summary>
     public sealed record Exec(TaskId TaskId) : StreamCommand;

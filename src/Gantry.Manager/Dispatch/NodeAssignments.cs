@@ -90,6 +90,8 @@ internal sealed record NodeAssignments(
                 ExpandVolumeNames(assigned.Container, task)
             ),
             HostContainer = FindHostContainer(state, task),
+            StackCreatedAt = stack?.CreatedAt,
+            Run = task.Run,
             GrantedAccess = stack?.GrantedAccess,
             PlainVolumes = stack?.PlainVolumes,
             PlainNetworks = stack?.PlainNetworks,

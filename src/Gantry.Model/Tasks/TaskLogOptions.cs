@@ -1,3 +1,5 @@
+using System.Text.Json.Serialization;
+
 namespace Gantry.Model.Tasks;
 
 /// <summary>Selects part of a task's output.</summary>
@@ -7,4 +9,12 @@ public sealed record TaskLogOptions(
     DateTimeOffset? Since = null,
     DateTimeOffset? Until = null,
     int? Tail = null
-);
+)
+{
+    /// <summary>The largest <see cref="Tail"/> of a search. A node holds these lines in memory.</summary>
+    public const int MaxBufferedTail = 10_000;
+
+    /// <summary>Null selects all lines. <see cref="Tail"/> counts the lines that the search returns.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public LogSearch? Search { get; init; }
+}

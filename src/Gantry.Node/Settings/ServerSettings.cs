@@ -5,6 +5,7 @@ using Gantry.Manager.Features.SingleSignOn;
 using Gantry.Manager.State.Etcd;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
+using Gantry.Worker.ContainerLogs;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Ingress;
 using Gantry.Worker.Provisioning;
@@ -86,10 +87,13 @@ internal sealed record ServerSettings(
     /// <summary>Null: no single sign-on.</summary>
     public OidcSettings? Oidc { get; init; }
 
+    public LogRetention LogRetention { get; init; } = LogRetention.Default;
+
     public WorkerSettings Worker =>
         new(DataDirectory, Engine, Advertise, Name, DnsListen, MeshPort)
         {
             Ingress = Ingress,
+            LogRetention = LogRetention,
             Provisioning = Provisioning,
             IsAdvertiseDetected = IsAdvertiseDetected,
         };

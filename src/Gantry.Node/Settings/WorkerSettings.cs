@@ -1,4 +1,5 @@
 using System.Net;
+using Gantry.Worker.ContainerLogs;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Ingress;
 using Gantry.Worker.Provisioning;
@@ -19,6 +20,8 @@ internal sealed record WorkerSettings(
 )
 {
     public ProvisioningSettings Provisioning { get; init; } = new(DataDirectory);
+
+    public LogRetention LogRetention { get; init; } = LogRetention.Default;
 
     public IngressListenerSettings Ingress { get; init; } = new(null, null);
 

@@ -9,6 +9,7 @@ using Gantry.Nodes.Settings;
 using Gantry.Wire;
 using Gantry.Worker.Commands;
 using Gantry.Worker.Concurrency;
+using Gantry.Worker.ContainerLogs;
 using Gantry.Worker.Dns;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Docker.Imports;
@@ -133,7 +134,17 @@ internal sealed class WorkerComponents : IDisposable
             logs.CreateLogger<ImageGarbageCollector>()
         );
         var usageReader = new ContainerUsageReader(procFolder);
-        var volumes = new NodeVolumeProvisioner(engine, clusterId);
+        var keptLogs = new KeptLogStore(
+            settings.DataDirectory,
+            settings.LogRetention,
+            time,
+            logs.CreateLogger<KeptLogStore>()
+        );
+        var logSaver = new ContainerLogSaver(engine, keptLogs, time, logs.CreateLogger<ContainerLogSaver>());
+        var volumes = new NodeVolumeProvisioner(engine, clusterId)
+        {
+            SaveLogAsync = (container, ct) => logSaver.SaveAsync(container, task: null, ct),
+        };
         _context = new TaskRunnerContext(
             engine,
             clusterId,
@@ -172,6 +183,7 @@ internal sealed class WorkerComponents : IDisposable
             ),
             Contact = Contact,
             SavedTasks = stateFiles.Tasks,
+            SaveLogAsync = logSaver.SaveAsync,
             AnswersHttpAsync = network.AnswersHttpAsync,
             HostFolders = new HostFolderInspector(platform.Root, time),
             Published = published,
@@ -220,7 +232,9 @@ internal sealed class WorkerComponents : IDisposable
         );
         var networkStatus = new NodeNetworkStatusReader(Routes, ports, mesh, dns, Ingress, Tasks);
         var commands = new NodeCommandTable();
-        commands.AddStream<NodeCommand.ReadLogs>(new TaskLogStream(_context, Tasks, time).RunAsync);
+        var logStream = new TaskLogStream(_context, Tasks, keptLogs, time);
+        commands.AddStream<NodeCommand.ReadLogs>(logStream.RunAsync);
+        commands.AddStream<NodeCommand.ReadKeptLogs>(logStream.RunAsync);
         commands.AddStream<NodeCommand.Exec>(new ExecStream(_context, Tasks).RunAsync);
         commands.Add<NodeCommand.ReadTaskUsage, IReadOnlyList<TaskResourceUsage>>(
             (_, _) => Task.FromResult(usage.Read(Identity.Name))
@@ -273,6 +287,7 @@ internal sealed class WorkerComponents : IDisposable
             host,
             imageCollector,
             imageWatch,
+            keptLogs,
             provisioned,
             secrets,
             new SavedRouteRestorer(stateFiles, Routes, Ingress, Contact, time),

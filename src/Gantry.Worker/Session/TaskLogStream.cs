@@ -2,76 +2,192 @@ using System.Buffers;
 using System.Text.Json;
 using Gantry.Model.Api;
 using Gantry.Model.Tasks;
+using Gantry.Model.Threading;
 using Gantry.Wire;
+using Gantry.Worker.ContainerLogs;
 using Gantry.Worker.Docker;
 using Gantry.Worker.Tasks;
 
 namespace Gantry.Worker.Session;
 
-/// <summary>
-/// Streams a task's logs as JSON lines. Works for dead tasks too, as long as their container is kept.
-/// </summary>
-internal sealed class TaskLogStream(TaskRunnerContext context, NodeTaskReconciler tasks, TimeProvider time)
+/// <summary>Streams logs as JSON lines: from the engine while a container exists, and from its kept log afterwards.</summary>
+internal sealed class TaskLogStream(
+    TaskRunnerContext context,
+    NodeTaskReconciler tasks,
+    KeptLogStore kept,
+    TimeProvider time
+)
 {
-    public async Task RunAsync(NodeCommand.ReadLogs command, Stream stream, CancellationToken ct)
-    {
-        if (tasks.Find(command.TaskId) is not { } runner)
-            return;
+    private const int BatchBytes = 32 << 10;
 
-        var task = runner.Wanted;
-        var name =
-            task.Slot > 0
-                ? $"{task.Stack}_{task.Service}.{task.Slot}"
-                : $"{task.Stack}_{task.Service}.{task.Id.Value.Shown}";
-        var frames = context.Engine.Containers.ReadLogsAsync(
-            runner.Container?.Id ?? task.ContainerName,
-            ToQuery(command.Options),
+    public Task RunAsync(NodeCommand.ReadLogs command, Stream stream, CancellationToken ct)
+    {
+        var runner = tasks.Find(command.TaskId);
+        var name = runner?.Wanted switch
+        {
+            null => $"{command.TaskId}",
+            { Slot: > 0 } task => $"{task.Stack}_{task.Service}.{task.Slot}",
+            var task => $"{task.Stack}_{task.Service}.{task.Id.Value.Shown}",
+        };
+        return SendAsync(name, command.Options, stream, ReadAsync, ct);
+
+        async Task ReadAsync(Func<LogLine, ValueTask> write, CancellationToken token)
+        {
+            var rest = command.Options;
+            try
+            {
+                if (runner is not null)
+                {
+                    await ReadContainerAsync(runner, name, command.Options, WriteAsync, token);
+                    return;
+                }
+            }
+            catch (EngineException) when (runner?.Wanted.Desired == DesiredTaskState.Remove || ListKept().Count > 0)
+            {
+                // The container was removed after the manager had chosen what to read.
+            }
+
+            foreach (var line in new KeptLogReader(kept, context.Self.Name, rest).Read(ListKept(), token))
+                await write(line);
+
+            ValueTask WriteAsync(LogLine line)
+            {
+                rest = rest with { Since = line.At.AddTicks(1) };
+                return write(line);
+            }
+        }
+
+        List<KeptLog> ListKept() => kept.List().FindAll(log => log.Owner.TaskId == command.TaskId);
+    }
+
+    public Task RunAsync(NodeCommand.ReadKeptLogs command, Stream stream, CancellationToken ct)
+    {
+        var (selector, except, node, options) = command;
+        return SendAsync(selector.Stack, options, stream, ReadAsync, ct);
+
+        async Task ReadAsync(Func<LogLine, ValueTask> write, CancellationToken token)
+        {
+            var start = time.GetUtcNow() - kept.Retention.MaxAge;
+            if (kept.Retention.IsEnabled && options.Since < start && selector.StackCreatedAt < start)
+                await write(
+                    LogLine.CreateGap(
+                        selector.Stack,
+                        options.Since.Value,
+                        LogLine.Discarded,
+                        $"Node {node} keeps no logs of containers that it removed before {start:u}. To keep more, raise --keep-logs."
+                    )
+                );
+
+            var logs = kept.List(selector.Stack)
+                .Where(log => selector.Matches(log.Owner) && !except.Contains(log.Owner.TaskId));
+            foreach (var line in new KeptLogReader(kept, node, options).Read(logs, token))
+                await write(line);
+        }
+    }
+
+    private async Task ReadContainerAsync(
+        TaskRunner runner,
+        string name,
+        TaskLogOptions options,
+        Func<LogLine, ValueTask> write,
+        CancellationToken ct
+    )
+    {
+        var container = await context.Engine.Containers.InspectAsync(
+            runner.Container?.Id ?? runner.Wanted.ContainerName,
             ct
         );
+        var matcher = new LogLineMatcher(options.Search?.CreateRegex(), options.Search?.Context ?? 0);
+
+        // The engine would take the last lines first, and select among them afterwards.
+        var buffersTail =
+            options
+            is { Follow: false, Tail: > 0 and <= TaskLogOptions.MaxBufferedTail }
+                and not { Search: null, Until: null };
+        var tail = new Queue<LogLine>();
+        try
+        {
+            await new EngineLogReader(context.Engine, container, name, time, AddAsync).ReadAsync(
+                buffersTail ? options with { Tail = null } : options,
+                ct
+            );
+        }
+        finally
+        {
+            await FlushAsync(tail, write);
+        }
+
+        async ValueTask AddAsync(LogLine line)
+        {
+            foreach (var shown in matcher.Add(line))
+                tail.Enqueue(shown);
+            if (!buffersTail)
+                await FlushAsync(tail, write);
+            while (tail.Count > options.Tail)
+                tail.Dequeue();
+        }
+    }
+
+    private static async ValueTask FlushAsync(Queue<LogLine> lines, Func<LogLine, ValueTask> write)
+    {
+        while (lines.TryDequeue(out var line))
+            await write(line);
+    }
+
+    // Errors are sent as lines; just ending the stream would look like the end of the output.
+    private async Task SendAsync(
+        string name,
+        TaskLogOptions options,
+        Stream stream,
+        Func<Func<LogLine, ValueTask>, CancellationToken, Task> read,
+        CancellationToken ct
+    )
+    {
+        var timeout = options is { Follow: false, Search: { } search }
+            ? TimeSpan.FromSeconds(search.TimeoutSeconds)
+            : Timeout.InfiniteTimeSpan;
         var batch = new ArrayBufferWriter<byte>();
         try
         {
-            await foreach (var lines in LogLineAssembler.ReadAsync(frames, task.Container.Tty, ct))
-            {
-                foreach (var line in lines)
-                    Write(new LogLine(name, GetStreamName(line.Source), line.At, line.Text), batch);
-                await SendAsync(batch, stream, ct);
-            }
+            await TimeoutRunner.RunAsync(
+                timeout,
+                time,
+                async token =>
+                {
+                    await read(WriteAsync, token);
+                    return true;
+                },
+                ct
+            );
         }
-        catch (EngineException) when (runner.Wanted.Desired == DesiredTaskState.Remove)
+        catch (TimeoutException)
         {
-            // The container is being pruned. A moment later, its logs would not have been requested.
+            await ReportAsync(
+                $"The search on node {context.Self.Name} ran out of time. Narrow it with --since and --until, or raise --grep-timeout."
+            );
         }
-        catch (EngineException ex)
+        catch (Exception ex) when (ex is EngineException or IOException or UnauthorizedAccessException)
         {
-            // Report the error as a line; just ending the stream would look like the end of the output.
-            Write(new LogLine(name, LogLine.OwnStream, time.GetUtcNow(), $"Cannot read the logs: {ex.Message}"), batch);
-            await SendAsync(batch, stream, ct);
+            await ReportAsync($"Cannot read the logs: {ex.Message}");
         }
-    }
 
-    private static ContainerLogQuery ToQuery(TaskLogOptions options) =>
-        new(
-            options.Follow,
-            options.Since is { } since ? EngineTimestamp.From(since) : null,
-            options.Until is { } until ? EngineTimestamp.From(until) : null,
-            options.Tail,
-            Timestamps: true
-        );
+        await SendBatchAsync();
 
-    private static string GetStreamName(OutputStreamType source) =>
-        source == OutputStreamType.StandardError ? "stderr" : "stdout";
+        ValueTask ReportAsync(string problem) =>
+            WriteAsync(new LogLine(name, LogLine.OwnStream, time.GetUtcNow(), problem));
 
-    private static void Write(LogLine line, ArrayBufferWriter<byte> batch)
-    {
-        batch.Write(JsonSerializer.SerializeToUtf8Bytes(line, ApiJsonContext.Default.LogLine));
-        batch.Write("\n"u8);
-    }
+        ValueTask WriteAsync(LogLine line)
+        {
+            batch.Write(JsonSerializer.SerializeToUtf8Bytes(line, ApiJsonContext.Default.LogLine));
+            batch.Write("\n"u8);
+            return options.Follow || batch.WrittenCount >= BatchBytes ? SendBatchAsync() : ValueTask.CompletedTask;
+        }
 
-    private static async Task SendAsync(ArrayBufferWriter<byte> batch, Stream stream, CancellationToken ct)
-    {
-        await stream.WriteAsync(batch.WrittenMemory, ct);
-        await stream.FlushAsync(ct);
-        batch.ResetWrittenCount();
+        async ValueTask SendBatchAsync()
+        {
+            await stream.WriteAsync(batch.WrittenMemory, ct);
+            await stream.FlushAsync(ct);
+            batch.ResetWrittenCount();
+        }
     }
 }

@@ -68,6 +68,7 @@ internal sealed class InitContainerRunner(
         )
         {
             await context.Engine.Containers.StopAsync(container.Id, task.Container.EffectiveStopGracePeriod, ct);
+            await context.SaveLogAsync(container.Id, task, ct);
             await context.Engine.Containers.RemoveAsync(container.Id, force: true, volumes: true, ct);
         }
     }

@@ -607,6 +607,7 @@ internal sealed partial class TaskRunner(
         await _init.RemoveAsync(_desired, ct);
         try
         {
+            await context.SaveLogAsync(ContainerKey, _desired, ct);
             await context.Engine.Containers.RemoveAsync(ContainerKey, force: true, volumes: true, ct);
             Failpoint.Hit("worker.after-remove");
         }

@@ -49,6 +49,10 @@ internal sealed record TaskRunnerContext(
     public Func<int, string, IReadOnlyList<int>, CancellationToken, Task<bool>> AnswersHttpAsync { get; init; } =
         static (_, _, _, _) => Task.FromResult(false);
 
+    /// <summary>Saves the log of a container that is about to be removed. The task is null if it is unknown.</summary>
+    public Func<string, AssignedTask?, CancellationToken, Task> SaveLogAsync { get; init; } =
+        static (_, _, _) => Task.CompletedTask;
+
     public HostFolderInspector HostFolders { get; init; } = new("/", TimeProvider.System);
 
     /// <summary>Set by the session. Null until this process has received assignments.</summary>

@@ -30,6 +30,9 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
     /// <summary>Like <see cref="NodeNetworkProvisioner.NextCreation"/>, for volumes.</summary>
     public Task NextCreation => _created.Next;
 
+    /// <summary>Saves the log of a container that is removed to free a volume.</summary>
+    public Func<string, CancellationToken, Task> SaveLogAsync { get; init; } = static (_, _) => Task.CompletedTask;
+
     public VolumeMarkers Markers { get; } = new();
 
     public VolumeTransferLock Transfers { get; } = new();
@@ -263,7 +266,11 @@ internal sealed class NodeVolumeProvisioner(IEngine engine, string clusterId)
 
         // These containers are only kept for their logs.
         foreach (var ended in users)
+        {
+            await SaveLogAsync(ended.Id, ct);
             await engine.Containers.RemoveAsync(ended.Id, force: false, volumes: true, ct);
+        }
+
         await engine.Volumes.RemoveAsync(volume, force: false, ct);
         RequestReport();
     }

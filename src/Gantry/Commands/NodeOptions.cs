@@ -206,6 +206,7 @@ internal sealed class NodeOptions(NodeRole role)
             // GANTRY_TOKEN is also the API token of the command line, which a server may inherit.
             JoinToken = join is null && role == NodeRole.Manager ? null : ParseToken(configuration.FindValue(_token)),
             Ingress = worker.Ingress,
+            LogRetention = worker.LogRetention,
             Provisioning = worker.Provisioning,
             TlsSans =
             [

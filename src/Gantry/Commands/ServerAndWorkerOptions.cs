@@ -81,6 +81,7 @@ internal sealed class ServerAndWorkerOptions
         "DIR"
     );
     private readonly IngressLimitOptions _ingressLimits = new();
+    private readonly LogRetentionOptions _logRetention = new();
 
     public IEnumerable<string> Names => All.Select(GetSettingName);
 
@@ -99,6 +100,7 @@ internal sealed class ServerAndWorkerOptions
             _meshPort,
             _operations,
             _sharedDir,
+            .. _logRetention.All,
         ];
 
     public static Option<string?> CreateConfigOption() =>
@@ -130,6 +132,7 @@ internal sealed class ServerAndWorkerOptions
         )
         {
             Provisioning = ReadProvisioning(configuration),
+            LogRetention = _logRetention.Read(configuration),
             IsAdvertiseDetected = configuration.FindValue(_advertise) is null,
             Ingress = new IngressListenerSettings(
                 ParseListener(configuration, _ingress, $"[::]:{HttpPort}"),

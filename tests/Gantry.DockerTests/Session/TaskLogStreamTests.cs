@@ -5,7 +5,9 @@ using Gantry.Model.Api;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Wire;
+using Gantry.Worker.ContainerLogs;
 using Gantry.Worker.Session;
+using Microsoft.Extensions.Logging.Abstractions;
 
 namespace Gantry.DockerTests.Session;
 
@@ -130,7 +132,13 @@ public sealed class TaskLogStreamTests(LocalEngine local) : IAsyncDisposable
     private async Task<List<LogLine>> ReadAsync(AssignedTask task, TaskLogOptions options)
     {
         using var stream = new MemoryStream();
-        await new TaskLogStream(_worker.Node, _worker.Tasks, TimeProvider.System).RunAsync(
+        using var kept = new KeptLogStore(
+            $"/run/gantry/{task.Stack}",
+            LogRetention.Default,
+            TimeProvider.System,
+            NullLogger.Instance
+        );
+        await new TaskLogStream(_worker.Node, _worker.Tasks, kept, TimeProvider.System).RunAsync(
             new NodeCommand.ReadLogs(task.Id, options),
             stream,
             Ct

@@ -1,5 +1,3 @@
-using System.Runtime.CompilerServices;
-using System.Threading.Channels;
 using Gantry.Cli.Output;
 using Gantry.Client;
 using Gantry.Client.Routes;
@@ -29,20 +27,9 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
 
     public async Task<int> RunAsync(string subject, bool isOfTask, CancellationToken ct)
     {
-        var sources = isOfTask ? [LogSource.FromTask(subject)] : await ResolveSourcesAsync(subject, ct);
-        if (sources.Count == 1)
-        {
-            await foreach (var line in ReadLines(sources[0], ct))
-                Print(line, sources[0].IsOneTask);
-        }
-        else if (query.Follow)
-        {
-            await FollowAllAsync(sources, ct);
-        }
-        else
-        {
-            await MergeAsync(sources, ct);
-        }
+        var source = isOfTask ? LogSource.FromTask(subject) : await ResolveSourceAsync(subject, ct);
+        await foreach (var line in ReadLines(source, ct))
+            Print(line, source.IsOneTask);
 
         return (_isAnyMissing, _isAnyShown) switch
         {
@@ -52,22 +39,23 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
         };
     }
 
-    private async Task<IReadOnlyList<LogSource>> ResolveSourcesAsync(string subject, CancellationToken ct)
+    private async Task<LogSource> ResolveSourceAsync(string subject, CancellationToken ct)
     {
         // Names of stacks have no dot; those of services and tasks may. Tasks are tried last.
         if (
-            !subject.Contains('.')
-            && await FindAsync(StackApi.ListServices.Bind(subject), ct) is { Items.Count: > 0 } services
+            query.Run is null
+            && !subject.Contains('.')
+            && await FindAsync(StackApi.ListServices.Bind(subject), ct) is not null
         )
-            return [.. services.Items.Select(s => LogSource.FromService(s))];
+            return new LogSource(StackApi.ReadLogs.Bind(subject), IsOneTask: false);
         try
         {
             var service = await context.Api.CallAsync(ServiceApi.Get.Bind(subject), ct);
-            return [LogSource.FromService(service)];
+            return LogSource.FromService(service);
         }
         catch (CliException ex) when (ex.ExitCode == ExitCode.NotFound)
         {
-            return [LogSource.FromTask(subject)];
+            return LogSource.FromTask(subject);
         }
     }
 
@@ -91,105 +79,17 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
             ? new LogFollower(context.Api, query, context.Time).ReadAsync(source.Request, ct)
             : context.Api.ReadLinesAsync(query.AddTo(source.Request), ct);
 
-    /// <summary>
-    /// Reads one of several sources. If it fails, a line reports that in its place and the others continue, as on the
-    /// server.
-    /// </summary>
-    private async IAsyncEnumerable<LogLine> ReadOrReportFailureAsync(
-        LogSource source,
-        [EnumeratorCancellation] CancellationToken ct
-    )
-    {
-        await using var lines = ReadLines(source, ct).GetAsyncEnumerator(ct);
-        while (true)
-        {
-            string? problem = null;
-            try
-            {
-                if (!await lines.MoveNextAsync())
-                    yield break;
-            }
-            catch (CliException ex)
-            {
-                problem = ex.Message;
-            }
-
-            yield return problem is null
-                ? lines.Current
-                : new LogLine(source.Name, LogLine.OwnStream, context.Time.GetUtcNow(), problem);
-            if (problem is not null)
-                yield break;
-        }
-    }
-
-    /// <summary>Merges the sources by time; each is already sorted.</summary>
-    private async Task MergeAsync(IReadOnlyList<LogSource> sources, CancellationToken ct)
-    {
-        var readers = sources.Select(s => ReadOrReportFailureAsync(s, ct).GetAsyncEnumerator(ct)).ToList();
-        try
-        {
-            var next = new PriorityQueue<IAsyncEnumerator<LogLine>, DateTimeOffset>();
-            foreach (var reader in readers)
-            {
-                if (await reader.MoveNextAsync())
-                    next.Enqueue(reader, reader.Current.At);
-            }
-
-            while (next.TryDequeue(out var reader, out _))
-            {
-                Print(reader.Current, isOneTask: false);
-                if (await reader.MoveNextAsync())
-                    next.Enqueue(reader, reader.Current.At);
-            }
-        }
-        finally
-        {
-            foreach (var reader in readers)
-                await reader.DisposeAsync();
-        }
-    }
-
-    /// <summary>Prints lines as they arrive: sorting them would have to wait for silent services.</summary>
-    private async Task FollowAllAsync(IReadOnlyList<LogSource> sources, CancellationToken ct)
-    {
-        var lines = Channel.CreateBounded<LogLine>(new BoundedChannelOptions(1000) { SingleReader = true });
-        var reading = ReadAllAsync(sources, lines.Writer, ct);
-        await foreach (var line in lines.Reader.ReadAllAsync(ct))
-            Print(line, isOneTask: false);
-        await reading;
-    }
-
-    private async Task ReadAllAsync(
-        IReadOnlyList<LogSource> sources,
-        ChannelWriter<LogLine> lines,
-        CancellationToken ct
-    )
-    {
-        try
-        {
-            await Task.WhenAll(
-                sources.Select(async source =>
-                {
-                    await foreach (var line in ReadOrReportFailureAsync(source, ct))
-                        await lines.WriteAsync(line, ct);
-                })
-            );
-            lines.Complete();
-        }
-        catch (Exception ex)
-        {
-            // The loop that reads the channel reports the error.
-            lines.Complete(ex);
-        }
-    }
-
     private void Print(LogLine line, bool isOneTask)
     {
         var isMissing = line.Stream == LogLine.OwnStream;
-        _isAnyMissing |= isMissing;
+        // Every busy service reaches the limits of its log. That fails only a request for lines of that time.
+        var isExpected = line.Kind == LogLine.Discarded && query.Since is null;
+        _isAnyMissing |= isMissing && !isExpected;
         _isAnyShown |= !isMissing;
         if (style.IsJson)
             context.Printer.WriteLine(JsonFormatter.Format(line, ApiJsonContext.Default.LogLine, isIndented: false));
+        else if (isExpected)
+            context.Printer.WriteNote(TerminalTextSanitizer.Sanitize($"note: {line.Task}: {line.Text}"));
         else if (isMissing)
             context.Printer.WriteError(
                 new CliException(ExitCode.Error, $"Some logs of {line.Task} are missing: {line.Text}")
@@ -229,11 +129,11 @@ internal sealed class LogReader(CommandContext context, LogQuery query, LogOutpu
         return colour;
     }
 
-    private sealed record LogSource(string Name, ApiRequest<LogLine> Request, bool IsOneTask)
+    private sealed record LogSource(ApiRequest<LogLine> Request, bool IsOneTask)
     {
         public static LogSource FromService(ServiceItem service) =>
-            new(service.FullName, ServiceApi.ReadLogs.Bind(service.Id.ToString()), IsOneTask: false);
+            new(ServiceApi.ReadLogs.Bind(service.Id.ToString()), IsOneTask: false);
 
-        public static LogSource FromTask(string id) => new(id, TaskApi.ReadLogs.Bind(id), IsOneTask: true);
+        public static LogSource FromTask(string id) => new(TaskApi.ReadLogs.Bind(id), IsOneTask: true);
     }
 }

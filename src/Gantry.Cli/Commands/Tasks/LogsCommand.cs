@@ -76,6 +76,12 @@ internal static class LogsCommand
             HelpName = "FORM",
             CompletionSources = { "table", "json" },
         };
+        var task = new Option<string?>("--task")
+        {
+            Description = "Only show the task with this ID, even if it is no longer listed",
+            HelpName = "ID",
+        };
+        var search = new LogSearchOptions();
         var command = new Command("logs", description).With(
             subject,
             follow,
@@ -85,8 +91,10 @@ internal static class LogsCommand
             timestamps,
             noPrefix,
             raw,
-            output
+            output,
+            task
         );
+        search.AddTo(command);
         if (run is not null)
             command.Add(run);
         return command.WithAction(shared, async (context, ct) =>
@@ -97,7 +105,11 @@ internal static class LogsCommand
                 TimeOptionParser.ParsePointInTime("--since", context.Get(since), now),
                 TimeOptionParser.ParsePointInTime("--until", context.Get(until), now),
                 ParseTail(context.Get(tail))
-            );
+            )
+            {
+                TaskId = context.Get(task),
+            };
+            query = search.ApplyTo(query, context);
             var style = new LogOutputOptions(
                 context.Get(timestamps),
                 !context.Get(noPrefix),
@@ -154,13 +166,26 @@ internal sealed record LogQuery(bool Follow, string? Since, string? Until, strin
     /// <summary>Number of a job's run; null for all.</summary>
     public int? Run { get; init; }
 
+    public string? TaskId { get; init; }
+
+    /// <summary>A regular expression; null for all lines.</summary>
+    public string? Pattern { get; init; }
+
+    public int? ContextLines { get; init; }
+
+    public int? SearchSeconds { get; init; }
+
     public ApiRequest<LogLine> AddTo(ApiRequest<LogLine> request) =>
         request
             .WithQuery("follow", Follow)
             .WithQuery("since", Since)
             .WithQuery("until", Until)
             .WithQuery("tail", Tail)
-            .WithQuery("run", Run);
+            .WithQuery("run", Run)
+            .WithQuery("taskId", TaskId)
+            .WithQuery("grep", Pattern)
+            .WithQuery("context", ContextLines)
+            .WithQuery("grepSeconds", SearchSeconds);
 }
 
 /// <summary>Controls how log lines are printed.</summary>

@@ -97,7 +97,7 @@ internal sealed class ServiceRoutes(
             ServiceApi.ReadLogs,
             TaskRoutes.CreateLogsMetadata("The merged logs of all tasks of a service.") with
             {
-                Problems = [404, 409, 503],
+                Problems = [404, 409, 410, 503],
                 Query = [.. TaskLogResponseWriter.Query, ("run", "Only return the logs of this run of a job.")],
             },
             logs.WriteServiceLogsAsync

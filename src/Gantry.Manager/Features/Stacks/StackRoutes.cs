@@ -42,7 +42,7 @@ internal sealed class StackRoutes(
             StackApi.ReadLogs,
             TaskRoutes.CreateLogsMetadata("The merged logs of all tasks of a stack.") with
             {
-                Problems = [404, 503],
+                Problems = [404, 410, 503],
             },
             logs.WriteStackLogsAsync
         );

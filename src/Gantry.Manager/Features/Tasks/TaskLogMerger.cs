@@ -6,6 +6,7 @@ using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Tasks;
 using Gantry.Model.Threading;
+using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Tasks;
 
@@ -21,6 +22,8 @@ internal sealed class TaskLogMerger(
     Func<Snapshot, IReadOnlyList<ServiceTask>?> getTasks
 )
 {
+    private const string RemovedContainers = "removed containers";
+
     private static readonly Backoff RetryBackoff = new(TimeSpan.FromMilliseconds(250), TimeSpan.FromSeconds(10));
 
     /// <summary>
@@ -30,6 +33,9 @@ internal sealed class TaskLogMerger(
 
     private readonly Dictionary<TaskId, LogPosition> _positions = [];
     private readonly HashSet<TaskId> _read = [];
+
+    /// <summary>Which logs of removed containers to include, and the nodes that may have them. Null: none.</summary>
+    public (LogSelector Selector, IReadOnlyList<NodeId> Nodes)? Kept { get; init; }
 
     public async IAsyncEnumerable<LogLine> ReadAsync(
         TaskLogOptions options,
@@ -64,7 +70,7 @@ internal sealed class TaskLogMerger(
         [EnumeratorCancellation] CancellationToken ct
     )
     {
-        var next = new PriorityQueue<(TaskId Id, IAsyncEnumerator<LogLine> Lines), DateTimeOffset>();
+        var next = new PriorityQueue<(LogPosition Position, IAsyncEnumerator<LogLine> Lines), DateTimeOffset>();
         var open = new List<IAsyncEnumerator<LogLine>>();
         try
         {
@@ -73,16 +79,18 @@ internal sealed class TaskLogMerger(
 
             // Open the logs in parallel, so that the timeouts for the tasks of an unresponsive node do not add up.
             open.AddRange(tasks.Select(task => ReadOrReportFailureAsync(task, options, ct).GetAsyncEnumerator(ct)));
+            open.AddRange(ReadKept(tasks, options, ct).Select(lines => lines.GetAsyncEnumerator(ct)));
             var isAny = await Task.WhenAll(open.Select(lines => lines.MoveNextAsync().AsTask()));
-            for (var i = 0; i < tasks.Count; i++)
+            for (var i = 0; i < open.Count; i++)
             {
+                var position = i < tasks.Count ? _positions[tasks[i].Id] : new LogPosition();
                 if (isAny[i])
-                    next.Enqueue((tasks[i].Id, open[i]), open[i].Current.At);
+                    next.Enqueue((position, open[i]), GetSortTime(open[i].Current));
             }
 
             while (next.TryDequeue(out var source, out _))
             {
-                if (_positions[source.Id].IsNew(source.Lines.Current))
+                if (source.Position.IsNew(source.Lines.Current))
                     yield return source.Lines.Current;
                 if (await source.Lines.MoveNextAsync())
                     next.Enqueue(source, source.Lines.Current.At);
@@ -94,6 +102,21 @@ internal sealed class TaskLogMerger(
                 await lines.DisposeAsync();
         }
     }
+
+    // What an absent node may have kept is named after the tasks that it is known to have.
+    private static DateTimeOffset GetSortTime(LogLine line) =>
+        line.Task == RemovedContainers ? DateTimeOffset.MaxValue : line.At;
+
+    private IEnumerable<IAsyncEnumerable<LogLine>> ReadKept(
+        List<ServiceTask> except,
+        TaskLogOptions options,
+        CancellationToken ct
+    ) =>
+        Kept is var (selector, nodes) && options.Tail != 0
+            ? nodes.Select(node =>
+                ReadOrReportFailureAsync(RemovedContainers, logs.ReadKeptAsync(node, selector, except, options, ct), ct)
+            )
+            : [];
 
     private async Task PumpTasksAsync(TaskLogOptions options, ChannelWriter<LogLine> lines, CancellationToken ct)
     {
@@ -175,7 +198,7 @@ internal sealed class TaskLogMerger(
         var (hasNew, hasFailed) = (false, false);
         await foreach (var line in ReadOrReportFailureAsync(task, position.Resume(options), ct))
         {
-            hasFailed = line.Stream == LogLine.OwnStream;
+            hasFailed = line is { Stream: LogLine.OwnStream, Kind: null };
             if (!hasFailed)
                 position.ReadableAt = time.GetTimestamp();
             else if (
@@ -195,14 +218,20 @@ internal sealed class TaskLogMerger(
         return hasNew;
     }
 
-    // An unreachable node must not hide the output of the others: one line reports it instead.
-    private async IAsyncEnumerable<LogLine> ReadOrReportFailureAsync(
+    private IAsyncEnumerable<LogLine> ReadOrReportFailureAsync(
         ServiceTask task,
         TaskLogOptions options,
+        CancellationToken ct
+    ) => ReadOrReportFailureAsync(task.Name, logs.ReadAsync(task, options, ct), ct);
+
+    // An unreachable node must not hide the output of the others: one line reports it instead.
+    private async IAsyncEnumerable<LogLine> ReadOrReportFailureAsync(
+        string name,
+        IAsyncEnumerable<LogLine> source,
         [EnumeratorCancellation] CancellationToken ct
     )
     {
-        await using var lines = logs.ReadAsync(task, options, ct).GetAsyncEnumerator(ct);
+        await using var lines = source.GetAsyncEnumerator(ct);
         while (true)
         {
             LogLine line;
@@ -216,7 +245,7 @@ internal sealed class TaskLogMerger(
             catch (Exception ex) when (ex is NodeOperationException or IOException)
             {
                 problem = ex.Message;
-                line = new LogLine(task.Name, LogLine.OwnStream, time.GetUtcNow(), problem);
+                line = new LogLine(name, LogLine.OwnStream, time.GetUtcNow(), problem);
             }
 
             yield return line;

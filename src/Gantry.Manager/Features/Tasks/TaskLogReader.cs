@@ -4,13 +4,14 @@ using Gantry.Manager.Changes;
 using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Model.Api;
+using Gantry.Model.Ids;
 using Gantry.Model.NodeOperations;
 using Gantry.Model.Tasks;
 using Gantry.Wire;
 
 namespace Gantry.Manager.Features.Tasks;
 
-/// <summary>Reads the output of one task; its worker gets it from the engine.</summary>
+/// <summary>Reads the output of tasks from their workers.</summary>
 internal sealed class TaskLogReader(StateStore store, NodeClient nodeClient)
 {
     /// <summary>Whether there is a container whose output can be read.</summary>
@@ -29,15 +30,53 @@ internal sealed class TaskLogReader(StateStore store, NodeClient nodeClient)
         if (task.NodeId is not { } node)
             yield break;
 
-        await using var stream = await nodeClient.OpenAsync(node, new NodeCommand.ReadLogs(task.Id, options), ct);
+        await foreach (var line in ReadLinesAsync(node, new NodeCommand.ReadLogs(task.Id, options), ct))
+        {
+            // A worker of an earlier version ignores the search, and sends every line.
+            if (options.Search is not null && line is { Kind: null, Stream: not LogLine.OwnStream })
+                throw new NodeOperationException(
+                    $"Node {store.Current.GetNodeName(node)} cannot search logs. Upgrade it."
+                );
+            yield return line with
+            {
+                Task = name,
+            };
+        }
+    }
+
+    /// <summary>Reads the logs that a node has kept of removed containers.</summary>
+    /// <param name="except">The tasks that are read with <see cref="ReadAsync"/>.</param>
+    /// <inheritdoc cref="ReadAsync" path="/exception"/>
+    public IAsyncEnumerable<LogLine> ReadKeptAsync(
+        NodeId node,
+        LogSelector selector,
+        IEnumerable<ServiceTask> except,
+        TaskLogOptions options,
+        CancellationToken ct
+    ) =>
+        ReadLinesAsync(
+            node,
+            new NodeCommand.ReadKeptLogs(
+                selector,
+                [.. except.Where(task => task.NodeId == node).Select(task => task.Id)],
+                store.Current.GetNodeName(node),
+                options
+            ),
+            ct
+        );
+
+    private async IAsyncEnumerable<LogLine> ReadLinesAsync(
+        NodeId node,
+        StreamCommand command,
+        [EnumeratorCancellation] CancellationToken ct
+    )
+    {
+        await using var stream = await nodeClient.OpenAsync(node, command, ct);
         using var reader = new StreamReader(stream);
         while (await reader.ReadLineAsync(ct) is { } text)
         {
             if (text.Length > 0 && Parse(text) is { } line)
-                yield return line with
-                {
-                    Task = name,
-                };
+                yield return line;
         }
     }
 

@@ -28,6 +28,9 @@ internal static class GantryObjectLabels
     /// <summary>The <see cref="FollowedRevision"/> at the creation of a container. See decision 0057.</summary>
     private const string StoreRevision = "dev.gantry.store-revision";
 
+    /// <summary>The <see cref="LogOwner"/>, for a container that is removed after its task's record.</summary>
+    private const string Owner = "dev.gantry.log-owner";
+
     private const string StackNamespace = "com.docker.stack.namespace";
 
     public static Dictionary<string, string> Build(
@@ -52,16 +55,19 @@ internal static class GantryObjectLabels
         labels["com.docker.swarm.service.name"] = $"{task.Stack}_{task.Service}";
         if (followed is not null)
             labels[StoreRevision] = $"{followed.Node} {followed.Epoch} {followed.Number}";
-        return labels;
+        return AddLogOwner(labels, task);
     }
 
     public static Dictionary<string, string> CreateForInitContainer(string clusterId, AssignedTask task) =>
-        new()
-        {
-            [Cluster] = clusterId,
-            [Stack] = task.Stack,
-            [InitForTask] = $"{task.Id}",
-        };
+        AddLogOwner(
+            new()
+            {
+                [Cluster] = clusterId,
+                [Stack] = task.Stack,
+                [InitForTask] = $"{task.Id}",
+            },
+            task
+        );
 
     public static Dictionary<string, string> Build(
         string clusterId,
@@ -115,4 +121,19 @@ internal static class GantryObjectLabels
     /// <summary>Null for a container without a valid task id.</summary>
     public static TaskId? FindTaskId(IReadOnlyDictionary<string, string> labels, string label = Task) =>
         labels.TryGetValue(label, out var text) && RandomId.TryParse(text, out var id) ? new TaskId(id) : null;
+
+    /// <summary>Null for a container that an earlier version has created.</summary>
+    public static LogOwner? FindLogOwner(IReadOnlyDictionary<string, string>? labels) =>
+        labels?.GetValueOrDefault(Owner) is { } text
+        && LogOwner.Parse(text) is { } owner
+        && owner.Stack == labels.GetValueOrDefault(Stack)
+            ? owner
+            : null;
+
+    private static Dictionary<string, string> AddLogOwner(Dictionary<string, string> labels, AssignedTask task)
+    {
+        if (LogOwner.FromTask(task) is { } owner)
+            labels[Owner] = owner.Format();
+        return labels;
+    }
 }

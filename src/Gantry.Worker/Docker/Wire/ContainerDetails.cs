@@ -36,6 +36,9 @@ internal sealed record ContainerDetails
     public string? Platform { get; init; }
 
     public string? LogPath { get; init; }
+
+    /// <summary>A file in the engine's folder for this container, or for the one whose network it shares.</summary>
+    public string? HostnamePath { get; init; }
 }
 
 /// <summary>A mount of a container.</summary>

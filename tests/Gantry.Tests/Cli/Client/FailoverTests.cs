@@ -106,7 +106,7 @@ public sealed class FailoverTests : IAsyncDisposable
     public async Task Stale_responses_cause_one_warning()
     {
         _one.Raw("GET /v1/stacks/shop/services", $"HTTP/1.1 200 OK\r\nGantry-Stale: 7\r\n\r\n{EmptyList}");
-        _one.Raw("GET /v1/tasks/shop/logs", "HTTP/1.1 200 OK\r\nGantry-Stale: 8\r\n\r\n");
+        _one.Raw("GET /v1/stacks/shop/logs", "HTTP/1.1 200 OK\r\nGantry-Stale: 8\r\n\r\n");
 
         var result = await new CliRun(_one).RunAsync("logs", "shop");
 

@@ -67,7 +67,7 @@ internal sealed class ApiRig : IAsyncDisposable
     /// <summary>Which node the caller is; null: none.</summary>
     public NodeId? Node { get; set; }
 
-    /// <summary>Answers commands, see <see cref="ScriptedWorker"/>. The default throws.</summary>
+    /// <summary>Answers commands, see <see cref="ScriptedWorker"/>. The default throws. Nodes have no kept logs.</summary>
     public Func<NodeCommand, object> Worker { get; set; } =
         _ => throw new WorkerConnectionException("No worker is connected.");
 
@@ -266,7 +266,13 @@ internal sealed class ApiRig : IAsyncDisposable
         builder
             .Services.AddManager(options)
             .AddHostedService(provider => provider.GetRequiredService<TaskStatusInbox>())
-            .AddSingleton(ScriptedWorker.CreateClient(Store, (_, command) => Worker(command), TimeProvider.System))
+            .AddSingleton(
+                ScriptedWorker.CreateClient(
+                    Store,
+                    (_, command) => command is NodeCommand.ReadKeptLogs ? Stream.Null : Worker(command),
+                    TimeProvider.System
+                )
+            )
             .AddSingleton(_ => new TelemetryExporter("1.2.3", "n1", otlpEndpoint: null, TimeProvider.System));
         App = builder.Build();
         var authenticator = App.Services.GetRequiredService<RequestAuthenticator>();

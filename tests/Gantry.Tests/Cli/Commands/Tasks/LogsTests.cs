@@ -7,7 +7,7 @@ namespace Gantry.Tests.Cli.Commands.Tasks;
 public sealed class LogsTests
 {
     [Fact]
-    public async Task Stack_logs_are_merged_by_time_and_keep_their_output_stream()
+    public async Task Stack_logs_keep_their_output_stream()
     {
         await using var server = new ScriptedServer();
         server
@@ -17,12 +17,13 @@ public sealed class LogsTests
                 ApiJsonContext.Default.ListResponseServiceItem
             )
             .Raw(
-                "GET /v1/services/ssssssssssssssss/logs",
-                Lines(Line("shop_web.1", 1, "one"), Line("shop_web.1", 4, "four \u001b[31mred\u001b[0m"))
-            )
-            .Raw(
-                "GET /v1/services/tttttttttttttttt/logs",
-                Lines(Line("shop_db.1", 2, "two"), Line("shop_db.1", 3, "three", "stderr"))
+                "GET /v1/stacks/shop/logs",
+                Lines(
+                    Line("shop_web.1", 1, "one"),
+                    Line("shop_db.1", 2, "two"),
+                    Line("shop_db.1", 3, "three", "stderr"),
+                    Line("shop_web.1", 4, "four \u001b[31mred\u001b[0m")
+                )
             );
 
         var result = await new CliRun(server).RunAsync("logs", "shop");
@@ -121,8 +122,10 @@ public sealed class LogsTests
                 Canned.List(Canned.Service(), Canned.Service("db") with { Id = ServiceId.Parse("tttttttttttttttt") }),
                 ApiJsonContext.Default.ListResponseServiceItem
             )
-            .Raw($"GET /v1/services/ssssssssssssssss/logs{query}", Lines(Line("shop_web.1", 1, "one")))
-            .Problem($"GET /v1/services/tttttttttttttttt/logs{query}", 503, "worker_unreachable", "node-2 is away.");
+            .Raw(
+                $"GET /v1/stacks/shop/logs{query}",
+                Lines(Line("shop_db", 0, "node-2 is away.", "gantry"), Line("shop_web.1", 1, "one"))
+            );
 
         var result = await new CliRun(server).RunAsync($"logs shop{follow}".Split(' '));
 
