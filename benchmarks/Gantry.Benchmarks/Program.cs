@@ -39,6 +39,8 @@ Benchmark[] all =
     MassFailureLoss.Benchmark,
     ProjectFileSpeed.Benchmark,
     FileMergeSpeed.Benchmark,
+    KeptLogSpeed.Search,
+    KeptLogSpeed.Update,
     OutageTable.Benchmark,
     GitSourceCost.Push,
     GitSourceCost.AtRest,
