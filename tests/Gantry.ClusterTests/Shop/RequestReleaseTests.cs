@@ -98,5 +98,16 @@ public sealed class RequestReleaseTests
         Assert.Matches(@"· [1-9][\d.]*%", string.Join(' ', values));
         // build/screenshot.sh takes the picture of the README from here.
         Assert.Empty(await browser.InspectAsync("requests"));
+
+        await browser.OpenAsync("events");
+        await browser
+            .Page.GetByRole(AriaRole.Searchbox)
+            .Or(browser.Page.GetByRole(AriaRole.Textbox))
+            .Last.FillAsync("failed and is rolled back");
+        await browser
+            .Page.Locator("tr", new() { HasText = "failed and is rolled back" })
+            .GetByText("Show output")
+            .ClickAsync();
+        await browser.Page.GetByText("RuntimeError: this version fails on every page").Last.WaitForAsync();
     }
 }

@@ -41,6 +41,11 @@ internal static class WireSamples
             new ImageTransferResult("sha256:aa", "the disk is full") { Node = "n1" },
             Nothing
         );
+        yield return (
+            "FileComparison",
+            new FileComparison(["a"], ["a"], [new("db", MergeConflictKind.HasJournal)]),
+            Nothing
+        );
         yield return ("TunnelStatus", new TunnelStatus("it is busy", IsFolder: true), Nothing);
         yield return ("VolumeCopyPass", new VolumeCopyPass(IsFinal: true), Nothing);
         yield return ("VolumeOperationResult", new VolumeOperationResult("the disk is full") { Node = "n1" }, Nothing);

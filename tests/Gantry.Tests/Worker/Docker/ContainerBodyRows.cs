@@ -557,6 +557,11 @@ internal static class ContainerBodyRows
             """{"mounts":[{"type":"tmpfs","target":"/t","tree":"x"}]}""",
             """{"HostConfig":{"Tmpfs":{"/t":""}}}"""
         ),
+        (
+            "mounts.delivery",
+            """{"mounts":[{"type":"tmpfs","target":"/t","delivery":{"number":1}}]}""",
+            """{"HostConfig":{"Tmpfs":{"/t":""}}}"""
+        ),
         ("builtImage", """{"builtImage":"sha256:1"}""", "{}"),
     ];
 }

@@ -1,4 +1,6 @@
-namespace Gantry.Model.ProjectFiles;
+using System.Text.Json.Serialization;
+
+namespace Gantry.Wire;
 
 /// <summary>What a delivery would do in a volume. Paths are relative to its root.</summary>
 /// <param name="Changed">The entries that would be written or removed.</param>
@@ -11,6 +13,7 @@ public sealed record FileComparison(
 
 public sealed record MergeConflict(string Path, MergeConflictKind Kind);
 
+[JsonConverter(typeof(JsonStringEnumConverter<MergeConflictKind>))]
 public enum MergeConflictKind
 {
     /// <summary>The project and a container have changed a file that follows the project.</summary>
