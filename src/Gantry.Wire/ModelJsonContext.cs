@@ -9,7 +9,6 @@ using Gantry.Model.Jobs;
 using Gantry.Model.Managers;
 using Gantry.Model.Networks;
 using Gantry.Model.Nodes;
-using Gantry.Model.ProjectFiles;
 using Gantry.Model.Secrets;
 using Gantry.Model.Services;
 using Gantry.Model.Settings;

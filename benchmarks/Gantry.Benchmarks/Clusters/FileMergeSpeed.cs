@@ -1,5 +1,4 @@
 using Gantry.ClusterTests.Hosts;
-using Gantry.ClusterTests.Testing;
 
 namespace Gantry.Benchmarks.Clusters;
 

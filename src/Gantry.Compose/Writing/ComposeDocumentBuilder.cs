@@ -24,8 +24,15 @@ internal static class ComposeDocumentBuilder
                 stack.Services.Select(s => CreateMember(s.Name, ServiceSectionWriter.ToJson(s, stack)))
             ),
         }
-            .Add("x-gantry", stack is not { Node: null, EncryptedPaths: null }, () =>
+            .Add("x-gantry", stack is not { Node: null, EncryptedPaths: null, FileAnswers: null }, () =>
                 new JsonObject()
+                    .Add("files", stack.FileAnswers is not null, () =>
+                        new JsonObject(
+                            stack
+                                .FileAnswers!.GroupBy(answer => answer.Kind, answer => answer.Path)
+                                .Select(paths => CreateMember(paths.Key, WriteTexts([.. paths])))
+                        )
+                    )
                     .Add("keep_encrypted", stack.EncryptedPaths is not null, () => WriteTexts(stack.EncryptedPaths!))
                     .Add("node", stack.Node is not null, () => WriteText(stack.Node!))
             )

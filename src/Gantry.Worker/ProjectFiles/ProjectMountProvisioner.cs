@@ -1,6 +1,5 @@
 using System.Collections.Concurrent;
 using Gantry.Model.Ids;
-using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Wire;
 using Gantry.Worker.Concurrency;

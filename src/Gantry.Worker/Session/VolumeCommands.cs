@@ -1,5 +1,4 @@
 using Gantry.Model.NodeOperations;
-using Gantry.Model.ProjectFiles;
 using Gantry.Model.Volumes;
 using Gantry.Wire;
 using Gantry.Worker.Commands;

@@ -1,5 +1,4 @@
 using System.Text.Json;
-using Gantry.Model.ProjectFiles;
 using Gantry.Model.Services;
 using Gantry.Model.Volumes;
 

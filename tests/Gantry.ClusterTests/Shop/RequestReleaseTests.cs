@@ -28,8 +28,12 @@ public sealed class RequestReleaseTests
     [Fact]
     public async Task A_commit_that_fails_every_page_is_rolled_back_and_can_be_studied_five_deploys_later()
     {
-        await using var cluster = await LabCluster.StartAsync(workers: 0, Ct);
-        await ShopImages.LoadAsync(ShopImages.All, cluster.Lab.Machines, Ct);
+        await using var cluster = await LabCluster.StartAsync(workers: 1, Ct);
+        await cluster.AllowLateHeartbeatsAsync(Ct);
+        // The worker runs only the ingress.
+        var edge = cluster.Workers[0].Machine;
+        await cluster.Server.RunScriptAsync($"gantry node cordon {edge.Name}", Ct);
+        await ShopImages.LoadAsync(ShopImages.All, [cluster.ServerMachine], Ct);
         await using var ssh = await SshServer.StartAsync(cluster.ServerMachine, Ct);
         var folder = Directory.CreateDirectory($"{ssh.Home}/shop").FullName;
         File.Copy(ShopCluster.ComposePath, $"{folder}/compose.yaml");
@@ -44,8 +48,8 @@ public sealed class RequestReleaseTests
         );
 
         var authority = await RunAsync("gantry certificate inspect internal-ca --pem");
-        await using var first = new OrderWriter(cluster.Lab.Switch.Neighbour, cluster.ServerMachine, authority);
-        await using var second = new OrderWriter(cluster.Lab.Switch.Neighbour, cluster.ServerMachine, authority);
+        await using var first = new OrderWriter(cluster.Lab.Switch.Neighbour, edge, authority);
+        await using var second = new OrderWriter(cluster.Lab.Switch.Neighbour, edge, authority);
         Assert.Contains(
             "The new tasks have failed",
             await RunAsync("commit failing; ! gantry source sync shop 2>&1"),

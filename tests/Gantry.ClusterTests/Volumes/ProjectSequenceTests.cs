@@ -1,4 +1,3 @@
-using Gantry.Cli.Output;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
 using Gantry.DockerTests.Testing;

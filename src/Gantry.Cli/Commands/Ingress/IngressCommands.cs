@@ -64,6 +64,16 @@ internal static class IngressCommands
             .WithListOptions(shared, canWatch: true)
             .WithAction(shared, (context, ct) => context.ListAsync(IngressApi.ListRoutes, DefineRouteTable, ct));
 
+    private static string DescribeState(IngressRouteItem route) =>
+        route switch
+        {
+            { IsPaused: true } => "paused",
+            { Options.Maintenance: not null } => "maintenance",
+            { Backends: [] } => "no ready task",
+            { Requests.ErrorRate: >= 0.5 } => "failing",
+            _ => "answering",
+        };
+
     private static TableDefinition<IngressRouteItem> DefineRouteTable() =>
         new(
             ApiJsonContext.Default.IngressRouteItem,
@@ -75,11 +85,7 @@ internal static class IngressCommands
                 new("PORT", (route, _) => $"{route.Options.Port}"),
                 new("TLS", (route, _) => route.Options.Tls ?? ""),
                 new("READY", (route, _) => $"{route.Backends.Count}"),
-                new("STATE", (route, _) => route.IsPaused ? "paused"
-                    : route.Options.Maintenance is not null ? "maintenance"
-                    : route.Backends.Count == 0 ? "no ready task"
-                    : route.Requests?.ErrorRate >= 0.5 ? "failing"
-                    : "answering"),
+                new("STATE", (route, _) => DescribeState(route)),
                 new("REQ/S", (route, _) => route.Requests?.FormatRate() ?? "-"),
                 new("ERRORS", (route, _) => route.Requests?.FormatErrors() ?? "-"),
                 new("P50 / P95", (route, _) => route.Requests?.FormatLatency() ?? "-"),

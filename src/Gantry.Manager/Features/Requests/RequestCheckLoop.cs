@@ -3,7 +3,6 @@ using Gantry.Manager.NodeCalls;
 using Gantry.Manager.State;
 using Gantry.Model.Ids;
 using Gantry.Model.Ingress;
-using Gantry.Model.Nodes;
 using Gantry.Model.Services;
 using Gantry.Model.Tasks;
 using Gantry.Wire;

@@ -133,7 +133,7 @@ internal sealed class SourcePoller(
             }
 
             ChangeResponseMapper.ThrowIfRefused(report);
-            List<string> warnings = Summarize(report.GroupWarnings());
+            var warnings = Summarize(report.GroupWarnings());
             if (warnings.Count > 0)
                 await UpdateAsync(source, (_, current) => current with { Warnings = warnings }, ct);
         }

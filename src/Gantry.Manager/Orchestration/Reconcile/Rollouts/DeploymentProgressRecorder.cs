@@ -263,16 +263,24 @@ internal static class DeploymentProgressRecorder
             };
         if (HasFailedUpdate(service))
             return progress with { State = DeploymentState.Failed, Blocked = service.HaltReason };
-        if (RequestGate.HoldsSuccess(context, service))
-            return progress with
-            {
-                Blocked = RequestGate.Holds(context, service) ? "watching the requests to its new tasks" : null,
-            };
-        if (RolloutProgressLimit.GetWaitReason(service) is { } stage)
-            return progress with { Blocked = stage, NeedsUser = RolloutProgressLimit.NeedsUser(service) };
+        if (FindWait(context, service, progress) is { } waiting)
+            return waiting;
         return progress.Done >= progress.Wanted && leaving == 0 && IsRolloutComplete(context, service)
             ? MarkSucceeded(progress, service, deployment)
             : GetPendingProgress(context, service, current, misplaced, progress, failures);
+    }
+
+    private static ServiceDeploymentProgress? FindWait(
+        ReconcileContext context,
+        Service service,
+        ServiceDeploymentProgress progress
+    )
+    {
+        if (RequestGate.Holds(context, service))
+            return progress with { Blocked = "watching the requests to its new tasks" };
+        if (RolloutProgressLimit.GetWaitReason(service) is { } stage)
+            return progress with { Blocked = stage, NeedsUser = RolloutProgressLimit.NeedsUser(service) };
+        return RequestGate.AwaitsFirstRequests(context, service) ? progress : null;
     }
 
     private static ServiceDeploymentProgress MarkSucceeded(

@@ -25,13 +25,10 @@ internal static class RequestGate
     }
 
     /// <summary>Whether the deployment must not report its success yet.</summary>
-    public static bool HoldsSuccess(ReconcileContext context, Service service) =>
-        Holds(context, service)
-        || (
-            !context.IsPlan
-            && RequestLimit.FindCheck(service) is { AwaitsRequests: true }
-            && IsAhead(context, service, RequestLimit.FindServingSince(context.Tx.State, service) + MaxFirstRequestWait)
-        );
+    public static bool AwaitsFirstRequests(ReconcileContext context, Service service) =>
+        !context.IsPlan
+        && RequestLimit.FindCheck(service) is { AwaitsRequests: true }
+        && IsAhead(context, service, RequestLimit.FindServingSince(context.Tx.State, service) + MaxFirstRequestWait);
 
     private static bool IsAhead(ReconcileContext context, Service service, DateTimeOffset? end)
     {

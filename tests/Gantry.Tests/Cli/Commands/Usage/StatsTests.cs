@@ -16,6 +16,7 @@ public sealed class StatsTests
     )
     {
         CpuLastHour = [null, null, 0, 0.5, 1, 2, 1.25],
+        Requests = new(Canned.Now, 12.5, 0.02, 0.008, 0.12),
     };
 
     private static readonly ServiceResourceUsage Idle = new(
@@ -34,8 +35,8 @@ public sealed class StatsTests
 
         Assert.Equal(
             """
-            SERVICE    TASKS   CPU      MEMORY   NET IO             DISK IO         CPU LAST HOUR
-            shop_web   3       125.0%   64MiB    1.5KiB/s / 10B/s   0B/s / 2MiB/s     ▁▃▅█▅
+            SERVICE    TASKS   CPU      MEMORY   NET IO             DISK IO         REQ/S   ERRORS   P50 / P95     CPU LAST HOUR
+            shop_web   3       125.0%   64MiB    1.5KiB/s / 10B/s   0B/s / 2MiB/s   12.5    2%       8ms / 120ms     ▁▃▅█▅
 
             """,
             result.Out
