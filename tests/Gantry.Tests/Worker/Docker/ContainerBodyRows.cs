@@ -557,9 +557,10 @@ internal static class ContainerBodyRows
             """{"mounts":[{"type":"tmpfs","target":"/t","tree":"x"}]}""",
             """{"HostConfig":{"Tmpfs":{"/t":""}}}"""
         ),
-        (
-            "mounts.delivery",
-            """{"mounts":[{"type":"tmpfs","target":"/t","delivery":{"number":1}}]}""",
+        .. from member in "number previousTree restoreId replacedConfig replacedData keepsOriginals".Split(' ')
+        select (
+            $"mounts.delivery.{member}",
+            """{"mounts":[{"type":"tmpfs","target":"/t","delivery":{"number":1,"previousTree":"x","restoreId":"x","replacedConfig":["a"],"replacedData":["b"],"keepsOriginals":true}}]}""",
             """{"HostConfig":{"Tmpfs":{"/t":""}}}"""
         ),
         ("builtImage", """{"builtImage":"sha256:1"}""", "{}"),
