@@ -31,14 +31,12 @@ internal static class TaskHistoryPruner
 
     private static void Sweep(ReconcileContext context, Service service, SlotTasks slot)
     {
-        // A node saves the log of a container that it removes. That work must not slow a rollout down.
-        var containers = ContainersPerSlot + (service.Rollout is null ? 0 : 1);
         var age = 0;
         foreach (var task in slot.Tasks.Where(t => t.HasEnded).Reverse().ToList())
         {
             age++;
             var isOld = task.EndedAt is { } ended && context.Now - ended > RecordRetention;
-            if (service.IsRemoved || age > containers || isOld)
+            if (service.IsRemoved || age > ContainersPerSlot || isOld)
                 context.SetDesired(task, DesiredTaskState.Remove);
             if (
                 task.Observed.IsContainerGone
