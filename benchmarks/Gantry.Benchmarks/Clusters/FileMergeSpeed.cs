@@ -38,7 +38,7 @@ internal static class FileMergeSpeed
                 "full_app",
                 "sh",
                 "-ec",
-                "mkdir /app/uploads; cd /app/uploads; dd if=/dev/urandom bs=1000000 count=1000 | split -a 4 -b 50000; sync"
+                "mkdir /app/uploads; cd /app/uploads; for n in $(seq 20000); do head -c 50000 /dev/urandom >$n; done; sync"
             )
         ).ExpectSuccess();
 
