@@ -30,7 +30,7 @@ pack() {
   (cd "$folder" && sha256sum gantry[_-]* >SHA256SUMS && ls -sh1 -- gantry*) >&2
 }
 
-# publish_binary FOLDER amd64|arm64
+# publish_binary FOLDER amd64|arm64 [OPTION...]
 publish_binary() {
   local folder="$1" runtime flags=()
   case "$2" in
@@ -46,7 +46,7 @@ publish_binary() {
   esac
   # Symbols are not shipped, and are a third of what the compiler writes; stack traces have their own data. A profiler needs the
   # gantry.dbg of a plain `dotnet publish`.
-  dotnet publish src/Gantry -c Release -r "$runtime" -v quiet -p:NativeDebugSymbols=false "${flags[@]}"
+  dotnet publish src/Gantry -c Release -r "$runtime" -v quiet -p:NativeDebugSymbols=false "${flags[@]}" "${@:3}"
   command install -D -m 755 "artifacts/publish/Gantry/release_$runtime/gantry" "$folder/gantry"
 }
 

@@ -2,4 +2,13 @@ namespace Gantry.Benchmarks;
 
 /// <summary>The inputs of a benchmark.</summary>
 /// <param name="Binary">Path of the published gantry.</param>
-internal sealed record BenchmarkRun(string Binary, TimeProvider Time);
+internal sealed record BenchmarkRun(string Binary, TimeProvider Time)
+{
+    /// <summary>The commit that build/baseline.sh builds.</summary>
+    public const string BaselineName = "1dc70cc6";
+
+    /// <summary>Path of the binary of that commit.</summary>
+    public static string Baseline =>
+        Environment.GetEnvironmentVariable("GANTRY_BASELINE")
+        ?? throw new InvalidOperationException("GANTRY_BASELINE is not set. Add this benchmark to build/baseline.sh.");
+}

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.Json;
+using Gantry.ClusterTests.Backups;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Shop;
 using Gantry.ClusterTests.Testing;
@@ -10,8 +11,8 @@ using Gantry.Model.Nodes;
 namespace Gantry.Benchmarks.Clusters;
 
 /// <summary>
-/// The second backup of 1 GB on a worker, and the failover to its standby copy. The peers are restic alone, a backup
-/// that copies all files, and a tar file through the manager.
+/// The second backup of 1 GB on a worker, and the failover to its standby copy. The peers are restic alone, the
+/// baseline, and a tar file through the manager.
 /// </summary>
 internal static class BackupSpeed
 {
@@ -45,18 +46,14 @@ internal static class BackupSpeed
 
     private static async Task<Figure[]> MeasureAsync(Workload workload, CancellationToken ct)
     {
+        var baseline = await GantryBinary.UseAsync(BenchmarkRun.Baseline, () => TimeSecondBackupAsync(workload, ct));
         await using var cluster = await LabCluster.StartAsync(workers: 1, ct);
-        var (manager, worker) = (cluster.ServerMachine, cluster.Workers[0].Machine);
-        await ShopImages.LoadAsync([ShopImages.Postgres], cluster.Lab.Machines, ct);
-        await RunAsync("node", "cordon", manager.Name);
-        await DeployAsync(standby: "");
-        await RunAsync("node", "uncordon", manager.Name);
-        await RunAsync("exec", "db_db", "sh", "-c", workload.Fill);
+        var worker = cluster.Workers[0].Machine;
+        await MakeFirstBackupAsync(cluster, workload, ct);
         var data = await worker.Engine.RunDockerAsync(ct, "volume", "inspect", "-f", "{{.Mountpoint}}", Volume);
         var (repository, tar) = ($"{cluster.Server.Folder}/alone", $"{cluster.Server.Folder}/backup.tar");
         await RunResticAsync("init");
         await RunResticAsync("backup", data);
-        await RunAsync("backup", "run", "db_db");
         await RunAsync("exec", "db_db", "sh", "-c", workload.Change);
 
         var alone = await TimeAsync(() => RunResticAsync("backup", data));
@@ -80,12 +77,9 @@ internal static class BackupSpeed
             ApiJsonContext.Default.ListResponseBackupFileItem
         )!;
         var added = list.Items[^1].Backup!.Snapshots[0].AddedBytes;
-        // Without its index, the node copies and reads all files.
-        File.Delete($"{data}/../gantry-backup.index");
-        var whole = await TimeAsync(() => RunAsync("backup", "run", "db_db"));
         await RunAsync("volume", "backup", Volume, tar);
 
-        await DeployAsync(standby: ", standby: {interval: 1h}");
+        await DeployAsync(cluster, workload, standby: ", standby: {interval: 1h}", ct);
         await WaitAsync(async () => (await RunAsync("volume", "ls")).Contains("(standby", StringComparison.Ordinal));
         await worker.PowerOffAsync(ct);
         await WaitAsync(async () => (await cluster.GetNodesAsync(ct))?[worker.Name] == NodeState.Down);
@@ -99,11 +93,11 @@ internal static class BackupSpeed
                 0.03
             ),
             Create(
-                $"its pause ({pause:0.00} s), over a backup that copies all files ({whole:0.0} s)",
-                pause / whole,
+                $"its pause ({pause:0.00} s), over the whole second backup of {BenchmarkRun.BaselineName} ({baseline:0.0} s)",
+                pause / baseline,
                 0.02
             ),
-            Create($"its duration ({duration:0.0} s), over that backup", duration / whole, 0.3),
+            Create($"its duration ({duration:0.0} s), over that backup", duration / baseline, 0.3),
             Create($"its duration ({duration:0.0} s), over restic alone ({alone:0.0} s)", duration / alone, 3),
             Create(
                 $"volume failover ({failover:0.0} s), over the restore of a tar file ({restore:0.0} s)",
@@ -114,17 +108,6 @@ internal static class BackupSpeed
 
         Figure Create(string name, double ratio, double target) =>
             new($"{workload.Name}: {name}", ratio, "×", workload.HasTargets ? Target.AtMost(target) : null);
-
-        Task DeployAsync(string standby) =>
-            cluster.Server.DeployAndWaitAsync(
-                "db",
-                $$"""
-                services:
-                  db: {image: {{ShopImages.Postgres}}, {{workload.Keys}}, stop_signal: SIGKILL, volumes: ['data:{{Folder}}'], x-gantry: {backup: {schedule: 'off', pause: true}{{standby}} } }
-                volumes: {data: {} }
-                """,
-                ct
-            );
 
         async Task<string> RunAsync(params string[] args) =>
             (await cluster.RunGantryAsync(ct, args)).ExpectSuccess().Output;
@@ -153,6 +136,44 @@ internal static class BackupSpeed
                 ct
             );
     }
+
+    private static async Task<double> TimeSecondBackupAsync(Workload workload, CancellationToken ct)
+    {
+        await using var cluster = await LabCluster.StartAsync(workers: 1, ct);
+        await MakeFirstBackupAsync(cluster, workload, ct);
+        (await cluster.RunGantryAsync(ct, "exec", "db_db", "sh", "-c", workload.Change)).ExpectSuccess();
+        return await TimeAsync(async () =>
+            (await cluster.RunGantryAsync(ct, "backup", "run", "db_db")).ExpectSuccess()
+        );
+    }
+
+    private static async Task MakeFirstBackupAsync(LabCluster cluster, Workload workload, CancellationToken ct)
+    {
+        var manager = cluster.ServerMachine.Name;
+        await ShopImages.LoadAsync([ShopImages.Postgres], cluster.Lab.Machines, ct);
+        await cluster.Server.RunScriptAsync($"gantry node cordon {manager}", ct);
+        await DeployAsync(cluster, workload, standby: "", ct);
+        await cluster.Server.RunScriptAsync(
+            $"gantry node uncordon {manager}; gantry exec db_db sh -c '{workload.Fill}'; gantry backup run db_db",
+            ct
+        );
+    }
+
+    private static async Task DeployAsync(
+        LabCluster cluster,
+        Workload workload,
+        string standby,
+        CancellationToken ct
+    ) =>
+        await cluster.Server.DeployAndWaitAsync(
+            "db",
+            $$"""
+            services:
+              db: {image: {{ShopImages.Postgres}}, {{workload.Keys}}, stop_signal: SIGKILL, volumes: ['data:{{Folder}}'], x-gantry: {backup: {schedule: 'off', pause: true}{{standby}} } }
+            volumes: {data: {} }
+            """,
+            ct
+        );
 
     /// <returns>Seconds. Earlier writes are flushed first, so that they do not count.</returns>
     private static async Task<double> TimeAsync(Func<Task> work)

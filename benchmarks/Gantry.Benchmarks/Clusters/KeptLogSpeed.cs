@@ -1,3 +1,4 @@
+using Gantry.ClusterTests.Backups;
 using Gantry.ClusterTests.Hosts;
 using Gantry.ClusterTests.Testing;
 using Gantry.Worker.Docker;
@@ -24,32 +25,31 @@ internal static class KeptLogSpeed
     {
         const int replicas = 12;
         const string needle = "order=07-123456";
-        await using var cluster = await LabCluster.StartAsync(workers: 2, ct);
-        await cluster.AllowLateHeartbeatsAsync(ct);
-        await DeployAsync(cluster, replicas, version: 0, run.Time, ct);
-        await FillAsync(cluster, replicas, megabytes: 25, ct);
-        var piped = await TimeAsync($"| grep {needle}");
-
-        for (var version = 1; version <= ReleasesUntilRemoval; version++)
-            await DeployAsync(cluster, replicas, version, run.Time, ct);
-        var kept = await TimeAsync($"--grep {needle}");
+        var piped = await GantryBinary.UseAsync(BenchmarkRun.Baseline, () =>
+            TimeAsync($"| grep {needle}", releases: 0)
+        );
+        var kept = await TimeAsync($"--grep {needle}", ReleasesUntilRemoval);
         return
         [
             new Figure(
-                $"--grep in 300 MB of kept logs ({kept:0.0} s), over 'gantry logs | grep' on their containers ({piped:0.0} s)",
+                $"--grep in 300 MB of kept logs ({kept:0.00} s), over 'gantry logs | grep' of {BenchmarkRun.BaselineName} ({piped:0.0} s)",
                 kept / piped,
                 "×",
                 Target.AtMost(0.1)
             ),
         ];
 
-        async Task<double> TimeAsync(string search)
+        async Task<double> TimeAsync(string search, int releases)
         {
-            var script =
-                $"gantry --host unix://{cluster.Server.SocketPath} logs noisy_app {search} | wc -l | grep -x 1";
-            var times = await Samples.TimeAsync(Rounds, run.Time, async () =>
-                (await new GantryCommand(cluster.ClientFolder).RunScriptAsync(script, ct)).ExpectSuccess()
-            );
+            await using var cluster = await LabCluster.StartAsync(workers: 2, ct);
+            await cluster.AllowLateHeartbeatsAsync(ct);
+            await DeployAsync(cluster, replicas, version: 0, run.Time, ct);
+            await FillAsync(cluster, replicas, megabytes: 25, ct);
+            for (var version = 1; version <= releases; version++)
+                await DeployAsync(cluster, replicas, version, run.Time, ct);
+
+            var script = $"gantry logs noisy_app {search} | wc -l | grep -x 1";
+            var times = await Samples.TimeAsync(Rounds, run.Time, () => cluster.Server.RunScriptAsync(script, ct));
             return Samples.Median(times.Select(time => time.TotalSeconds));
         }
     }
@@ -57,29 +57,26 @@ internal static class KeptLogSpeed
     private static async Task<IReadOnlyList<Figure>> UpdateAsync(BenchmarkRun run, CancellationToken ct)
     {
         const int replicas = 4;
-        var (on, off) = (await TimeAsync("7d"), await TimeAsync("off"));
+        var (ours, baseline) = (await TimeAsync(), await GantryBinary.UseAsync(BenchmarkRun.Baseline, TimeAsync));
         return
         [
             new Figure(
-                $"an update of tasks with 30 MB of log each ({on:0.0} s), over one with --keep-logs off ({off:0.0} s)",
-                on / off,
+                $"an update of tasks with 30 MB of log each ({ours:0.0} s), over {BenchmarkRun.BaselineName} ({baseline:0.0} s)",
+                ours / baseline,
                 "×",
                 Target.AtMost(1.1)
             ),
         ];
 
-        async Task<double> TimeAsync(string retention)
+        async Task<double> TimeAsync()
         {
-            await using var cluster = await LabCluster.StartAsync(
-                workers: 0,
-                ct,
-                variables: new Dictionary<string, string> { ["GANTRY_KEEP_LOGS"] = retention }
-            );
+            await using var cluster = await LabCluster.StartAsync(workers: 0, ct);
             List<double> seconds = [];
             for (var version = 0; version < ReleasesUntilRemoval + Rounds; version++)
             {
+                if (version > 0)
+                    await FillAsync(cluster, replicas, megabytes: 30, ct);
                 seconds.Add((await DeployAsync(cluster, replicas, version, run.Time, ct)).TotalSeconds);
-                await FillAsync(cluster, replicas, megabytes: 30, ct);
             }
 
             return Samples.Median(seconds.Skip(ReleasesUntilRemoval));

@@ -8,14 +8,14 @@ using Gantry.Model.Ingress;
 namespace Gantry.Benchmarks.Servers;
 
 /// <summary>
-/// Requests through Gantry's ingress and through Debian's Caddy: the same 500 hosts, the same tasks, one after the
-/// other.
+/// Requests through Gantry's ingress, that of the baseline, and Debian's Caddy: the same 500 hosts, the same tasks, one
+/// after the other.
 /// </summary>
 internal static partial class IngressSpeed
 {
     private const int Hosts = 500;
     private const int Tasks = 10;
-    private const int Rounds = 3;
+    private const int Rounds = 5;
 
     /// <summary>Also listed in the certificate, because wrk requests the name that it connects to.</summary>
     private const string ServerName = "localhost";
@@ -44,6 +44,14 @@ internal static partial class IngressSpeed
                 ours,
                 ct
             );
+            var baselines = (Ports.FindFree(), Ports.FindFree());
+            await using var baseline = await ProxyProcess.StartGantryAsync(
+                BenchmarkRun.Baseline,
+                folder.CreateSubdirectory("old"),
+                config,
+                baselines,
+                ct
+            );
             await using var caddy = await ProxyProcess.StartCaddyAsync(
                 folder,
                 FormatSites(tasks, caddys),
@@ -54,7 +62,7 @@ internal static partial class IngressSpeed
             );
             return
             [
-                .. (await CompareAsync(ours, caddys, script, ct)).SelectMany(scheme =>
+                .. (await CompareAsync([ours, baselines, caddys], script, ct)).SelectMany(scheme =>
                     Figures(scheme.Key, scheme.Value)
                 ),
             ];
@@ -65,39 +73,43 @@ internal static partial class IngressSpeed
         }
     }
 
-    private static async Task<Dictionary<string, List<Pair>>> CompareAsync(
-        (int Http, int Https) ours,
-        (int Http, int Https) other,
+    /// <param name="proxies">In the order of <see cref="Round"/>.</param>
+    private static async Task<Dictionary<string, List<Round>>> CompareAsync(
+        (int Http, int Https)[] proxies,
         string script,
         CancellationToken ct
     )
     {
-        var (plain, secure) = (new List<Pair>(), new List<Pair>());
+        var (plain, secure) = (new List<Round>(), new List<Round>());
         for (var round = 0; round < Rounds; round++)
         {
-            plain.Add(
-                new Pair(
-                    await LoadAsync($"http://{ServerName}:{ours.Http}/", script, ct),
-                    await LoadAsync($"http://{ServerName}:{other.Http}/", script, ct)
-                )
-            );
-            secure.Add(
-                new Pair(
-                    await LoadAsync($"https://{ServerName}:{ours.Https}/", script, ct),
-                    await LoadAsync($"https://{ServerName}:{other.Https}/", script, ct)
-                )
-            );
+            plain.Add(await LoadEachAsync(proxies.Select(proxy => $"http://{ServerName}:{proxy.Http}/")));
+            secure.Add(await LoadEachAsync(proxies.Select(proxy => $"https://{ServerName}:{proxy.Https}/")));
         }
 
         return new() { ["HTTP"] = plain, ["HTTPS"] = secure };
+
+        async Task<Round> LoadEachAsync(IEnumerable<string> urls)
+        {
+            List<Load> loads = [];
+            foreach (var url in urls)
+                loads.Add(await LoadAsync(url, script, ct));
+            return new(loads[0], loads[1], loads[2]);
+        }
     }
 
-    // Compare pairwise, so that drift in the machine's speed affects both sides equally.
-    private static IEnumerable<Figure> Figures(string scheme, List<Pair> pairs) =>
+    // Compare within each round, so that drift in the machine's speed affects both sides equally.
+    private static IEnumerable<Figure> Figures(string scheme, List<Round> rounds) =>
         [
             new(
-                $"{scheme}, requests per second over Caddy ({Samples.Median(pairs.Select(p => p.Ours.PerSecond)):#,0} /s)",
-                Samples.Median(pairs.Select(p => p.Ours.PerSecond / p.Other.PerSecond)),
+                $"{scheme}, requests per second over {BenchmarkRun.BaselineName} ({Samples.Median(rounds.Select(p => p.Baseline.PerSecond)):#,0} /s)",
+                Samples.Median(rounds.Select(p => p.Ours.PerSecond / p.Baseline.PerSecond)),
+                "×",
+                Target.AtLeast(1)
+            ),
+            new(
+                $"{scheme}, requests per second over Caddy ({Samples.Median(rounds.Select(p => p.Ours.PerSecond)):#,0} /s)",
+                Samples.Median(rounds.Select(p => p.Ours.PerSecond / p.Caddy.PerSecond)),
                 "×"
             )
             {
@@ -105,8 +117,8 @@ internal static partial class IngressSpeed
                     scheme == "HTTPS" ? new("An HTTPS request through the ingress", "Caddy", IsRate: true) : null,
             },
             new(
-                $"{scheme}, p99 over Caddy ({Samples.Median(pairs.Select(p => p.Ours.P99Milliseconds)):0.0} ms)",
-                Samples.Median(pairs.Select(p => p.Ours.P99Milliseconds / p.Other.P99Milliseconds)),
+                $"{scheme}, p99 over Caddy ({Samples.Median(rounds.Select(p => p.Ours.P99Milliseconds)):0.0} ms)",
+                Samples.Median(rounds.Select(p => p.Ours.P99Milliseconds / p.Caddy.P99Milliseconds)),
                 "×",
                 Target.AtMost(0.5)
             ),
@@ -195,5 +207,5 @@ internal static partial class IngressSpeed
 
     private sealed record Load(double PerSecond, double P99Milliseconds);
 
-    private sealed record Pair(Load Ours, Load Other);
+    private sealed record Round(Load Ours, Load Baseline, Load Caddy);
 }

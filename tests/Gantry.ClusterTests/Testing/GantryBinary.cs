@@ -8,14 +8,25 @@ namespace Gantry.ClusterTests.Testing;
 /// </summary>
 internal static class GantryBinary
 {
-    public static string Path { get; } =
-        Environment.GetEnvironmentVariable("GANTRY_BINARY") is { Length: > 0 } named
-            ? named
-            : System.IO.Path.Combine(AppContext.BaseDirectory, "gantry");
+    private static readonly AsyncLocal<string?> Other = new();
+
+    private static readonly string Default = Environment.GetEnvironmentVariable("GANTRY_BINARY")
+        is { Length: > 0 } named
+        ? named
+        : System.IO.Path.Combine(AppContext.BaseDirectory, "gantry");
+
+    public static string Path => Other.Value ?? Default;
 
     /// <summary>Whether this is a JIT-compiled build instead of the published native binary.</summary>
     public static bool IsDebugBuild { get; } =
         File.Exists(System.IO.Path.ChangeExtension(Path, ".dll")) || File.Exists(Path + ".dll");
+
+    /// <summary>Makes the nodes and the commands that the work starts run another binary.</summary>
+    public static async Task<T> UseAsync<T>(string path, Func<Task<T>> work)
+    {
+        Other.Value = path;
+        return await work();
+    }
 
     /// <returns>The path of a working copy in this folder.</returns>
     public static async Task<string> CopyAsync(string folder, CancellationToken ct)
