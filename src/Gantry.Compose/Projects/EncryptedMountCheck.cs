@@ -1,6 +1,7 @@
 using System.Text;
 using Gantry.Model.ProjectFiles;
 using Gantry.Model.Stacks;
+using Microsoft.Win32.SafeHandles;
 
 namespace Gantry.Compose.Projects;
 
@@ -9,10 +10,15 @@ public static class EncryptedMountCheck
 {
     private const int TailBytes = 16 << 10;
 
-    /// <param name="sources">The scanned sources. No other file is opened.</param>
+    /// <param name="sources">What the scanner has returned.</param>
     /// <param name="folder">The project folder.</param>
     /// <returns>Null if there is no such file.</returns>
-    public static string? FindProblem(StackSpec stack, IEnumerable<ProjectSource> sources, string folder)
+    public static string? FindProblem(
+        StackSpec stack,
+        IEnumerable<ProjectSource> sources,
+        ProjectSourceScanner scanner,
+        string folder
+    )
     {
         // The file of a secret may well lie in a mounted folder, such as the project's own.
         var decrypted = stack.Secrets.Select(secret => secret.File).OfType<string>().Select(GetFullPath).ToHashSet();
@@ -22,7 +28,7 @@ public static class EncryptedMountCheck
         var found = (
             from source in sources
             from file in (source.Tree ?? source.Part?.Tree)?.Files ?? []
-            where file.Chunks.Count > 0
+            where scanner.IsEncrypted(file)
             let path = $"{source.Path}/{file.Path}".TrimEnd('/')
             let full = GetFullPath(path)
             where file.Path.Length == 0 || !decrypted.Contains(full)
@@ -30,7 +36,6 @@ public static class EncryptedMountCheck
                 !intended.Exists(start =>
                     (full + Path.DirectorySeparatorChar).StartsWith(start, StringComparison.Ordinal)
                 )
-            where IsEncrypted(full)
             select path
         )
             .Distinct()
@@ -43,19 +48,11 @@ public static class EncryptedMountCheck
         string GetFullPath(string path) => Path.TrimEndingDirectorySeparator(Path.GetFullPath(path, folder));
     }
 
-    private static bool IsEncrypted(string path)
+    /// <summary>Whether the end of a file has the metadata of SOPS.</summary>
+    internal static bool HasMetadata(SafeFileHandle file, long bytes)
     {
-        try
-        {
-            using var file = File.OpenHandle(path, share: FileShare.ReadWrite);
-            Span<byte> tail = stackalloc byte[TailBytes];
-            tail = tail[..RandomAccess.Read(file, tail, Math.Max(0, RandomAccess.GetLength(file) - TailBytes))];
-            return tail.IndexOf("ENC["u8) >= 0 && SopsFile.HasMetadata(Encoding.Latin1.GetString(tail));
-        }
-        catch (IOException)
-        {
-            // It has changed since the scan, which its upload reports.
-            return false;
-        }
+        Span<byte> tail = stackalloc byte[TailBytes];
+        tail = tail[..RandomAccess.Read(file, tail, Math.Max(0, bytes - TailBytes))];
+        return tail.IndexOf("ENC["u8) >= 0 && SopsFile.HasMetadata(Encoding.Latin1.GetString(tail));
     }
 }

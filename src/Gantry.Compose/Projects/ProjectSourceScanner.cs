@@ -18,6 +18,9 @@ public sealed class ProjectSourceScanner(string folder, ProjectBoundary? boundar
     private const int ModeOnWindows = 0b111_101_101;
 
     private readonly ConcurrentDictionary<string, (string File, long Offset, int Bytes)> _chunks = [];
+
+    /// <summary>The joined digests of each file that SOPS has encrypted.</summary>
+    private readonly ConcurrentDictionary<string, bool> _encrypted = [];
     private int _fileCount;
 
     public List<ProjectSource> Scan(StackSpec stack, CancellationToken ct) =>
@@ -75,6 +78,9 @@ public sealed class ProjectSourceScanner(string folder, ProjectBoundary? boundar
             );
         }
     }
+
+    /// <summary>Whether SOPS has encrypted a file that was scanned.</summary>
+    public bool IsEncrypted(ProjectFile file) => _encrypted.ContainsKey(string.Concat(file.Chunks));
 
     private static ProjectFile Describe(FileSystemInfo entry, string path)
     {
@@ -210,6 +216,8 @@ public sealed class ProjectSourceScanner(string folder, ProjectBoundary? boundar
             _chunks[digests[^1]] = (path, offset, content.Length);
         }
 
+        if (EncryptedMountCheck.HasMetadata(file.SafeFileHandle, bytes))
+            _encrypted[string.Concat(digests)] = true;
         return digests;
     }
 }

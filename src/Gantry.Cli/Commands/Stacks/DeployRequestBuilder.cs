@@ -118,7 +118,7 @@ internal sealed class DeployRequestBuilder(
             [.. read.FileAnswers ?? [], .. context.FileAnswers]
         );
         var sources = await reader.ReadAsync(read, ct);
-        if (EncryptedMountCheck.FindProblem(read, sources, folder) is { } encrypted)
+        if (EncryptedMountCheck.FindProblem(read, sources, _scanner, folder) is { } encrypted)
             throw new CliException(ExitCode.Validation, encrypted);
         return sources.Count > 0 ? sources : null;
     }

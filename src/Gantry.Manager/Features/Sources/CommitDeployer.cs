@@ -207,7 +207,7 @@ internal sealed class CommitDeployer(
                     Problem = found.Problem?.Replace(root, ShownRoot, StringComparison.Ordinal),
                 }
             );
-        if (EncryptedMountCheck.FindProblem(stack, sources, folder) is { } encrypted)
+        if (EncryptedMountCheck.FindProblem(stack, sources, scanner, folder) is { } encrypted)
             throw ApiProblemFactory.CreateRefused(encrypted);
         if (sources.Count == 0)
             return (request, notes);
