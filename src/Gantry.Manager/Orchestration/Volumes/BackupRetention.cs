@@ -15,7 +15,7 @@ namespace Gantry.Manager.Orchestration.Volumes;
 /// <item>A backup of an empty volume never displaces one in which that volume has files.</item>
 /// <item>The newest backup that has passed a drill is kept, whatever the policy says.</item>
 /// <item>A backup is kept if any one rule of the policy keeps it.</item>
-/// <item>A changed policy that no operator has deployed spares the earlier backups for a week.</item>
+/// <item>A changed policy that no operator has deployed spares the earlier backups for a week, and the earlier policy goes on.</item>
 /// </list>
 /// </remarks>
 internal static class BackupRetention
@@ -43,21 +43,15 @@ internal static class BackupRetention
             .OrderByDescending(backup => backup.CreatedAt)
             .Prepend(added)
             .ToList();
+        var terms = isDelayed ? newestFirst.Select(backup => backup.Term).OfType<RetentionTerm>().Distinct() : [term];
         List<VolumeBackup> kept =
         [
             added,
-            .. newestFirst.Take(term.Keep),
-            .. TakeLastOfEach(term.Hourly, time => time.Ticks / TimeSpan.TicksPerHour),
-            .. TakeLastOfEach(term.Daily, time => time.Date.Ticks),
-            .. TakeLastOfEach(term.Weekly, time => ISOWeek.GetYear(time) * 100 + ISOWeek.GetWeekOfYear(time)),
-            .. TakeLastOfEach(term.Monthly, time => time.Year * 100 + time.Month),
+            .. terms.SelectMany(applying => SelectKept(newestFirst, applying)),
             .. newestFirst.Where(HasPassedDrill).Take(1),
             .. newestFirst.Where(backup => isDelayed && backup.CreatedAt < term.Since),
         ];
         return [.. newestFirst.Except(kept)];
-
-        IEnumerable<VolumeBackup> TakeLastOfEach(int count, Func<DateTime, long> getPeriod) =>
-            newestFirst.DistinctBy(backup => getPeriod(backup.CreatedAt.UtcDateTime)).Take(count);
     }
 
     /// <summary>Whether an operator has deployed the service's present retention by hand.</summary>
@@ -106,6 +100,21 @@ internal static class BackupRetention
             if (lost is not [])
                 yield return $"The retention of {name} deletes these backups {(isApproved ? "with" : "a week after")} its next one: {string.Join(", ", lost.Take(10).Select(backup => backup.Id))}{(lost.Count > 10 ? $" and {lost.Count - 10} more" : "")}. The oldest is from {lost[0].CreatedAt:u}. To keep one: gantry backup pin ID";
         }
+    }
+
+    private static List<VolumeBackup> SelectKept(List<VolumeBackup> newestFirst, RetentionTerm term)
+    {
+        return
+        [
+            .. newestFirst.Take(term.Keep),
+            .. TakeLastOfEach(term.Hourly, time => time.Ticks / TimeSpan.TicksPerHour),
+            .. TakeLastOfEach(term.Daily, time => time.Date.Ticks),
+            .. TakeLastOfEach(term.Weekly, time => ISOWeek.GetYear(time) * 100 + ISOWeek.GetWeekOfYear(time)),
+            .. TakeLastOfEach(term.Monthly, time => time.Year * 100 + time.Month),
+        ];
+
+        IEnumerable<VolumeBackup> TakeLastOfEach(int count, Func<DateTime, long> getPeriod) =>
+            newestFirst.DistinctBy(backup => getPeriod(backup.CreatedAt.UtcDateTime)).Take(count);
     }
 
     private static List<VolumeBackup> FindLost(

@@ -119,6 +119,26 @@ public sealed class BackupRetentionTests
     }
 
     [Theory]
+    [InlineData(6, "4")]
+    [InlineData(8, "1 2 3 4 300")]
+    public void The_earlier_retention_also_keeps_new_backups_for_a_week(int days, string expired)
+    {
+        var shorter = RetentionTerm.Continue(previous: null, KeepOne, Now.AddDays(-days));
+        List<VolumeBackup> backups =
+        [
+            .. Enumerable.Range(0, 5).Select(hours => Create(hours) with { Term = shorter }),
+            Create(300) with
+            {
+                Term = shorter with { Keep = 4, Since = Now.AddDays(-30) },
+            },
+        ];
+
+        var found = BackupRetention.FindExpired(backups, backups[0], isApproved: false, lastRestore: null);
+
+        Assert.Equal(expired.Split(' '), found.Select(backup => backup.Id));
+    }
+
+    [Theory]
     [InlineData(10_000, 5_000, false)]
     [InlineData(10_000, 4_999, true)]
     [InlineData(100, 1, false)]
