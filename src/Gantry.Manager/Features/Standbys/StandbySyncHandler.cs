@@ -25,7 +25,7 @@ internal sealed class StandbySyncHandler(
     Func<Snapshot, ServiceTask, AssignedTask?> createAssignment
 ) : BackupPlanHandler(clock)
 {
-    /// <summary>The time between attempts while a volume has no copy at all.</summary>
+    /// <summary>The time between attempts while a volume has no copy at all, or its node may lack the image.</summary>
     private static readonly TimeSpan MissingCopyInterval = TimeSpan.FromMinutes(1);
 
     private readonly MonotonicClock _clock = clock;
@@ -44,6 +44,7 @@ internal sealed class StandbySyncHandler(
             .Where(volume => StandbyRules.CanSync(state, volume))
             .ToList()
         let isMissing = volumes.Exists(volume => state.FindStandbyTime(volume) is null)
+            || HasNewImage(state, service, status)
         let interval = service.FileSpec.Standby!.Interval
         select new BackupPlan(status, Schedule: "", Since: default)
         {
@@ -98,6 +99,16 @@ internal sealed class StandbySyncHandler(
             isNews ? (StandbyEventType.Ready, $"The standby copy of {service.FullName} is up to date.") : null
         );
     }
+
+    /// <summary>Whether a task has started since the last sync, and the revisions of the service differ in their image.</summary>
+    private static bool HasNewImage(Snapshot state, Service service, BackupStatus status) =>
+        state
+            .GetTasks(service.Id)
+            .Any(task => task.IsInService && task.Revision == service.Revision && task.CreatedAt > status.LastSuccessAt)
+        && state.GetRevisions(service.Id).DistinctBy(revision => revision.ImageIdentity).Skip(1).Any();
+
+    private static bool IsImagePrepared(Snapshot state, Service service, BackupStatus status) =>
+        status.Problem is null && status.LastSuccessAt > service.UpdatedAt && !HasNewImage(state, service, status);
 
     private static NodeId SelectTarget(Snapshot state, VolumeMovePlan group)
     {
@@ -178,9 +189,9 @@ internal sealed class StandbySyncHandler(
         await RecordAsync(volume => volume.FindHome(nodes.To) is null ? new(nodes.To, syncedAt) : null);
 
         // A failover must not wait for the image, or depend on its registry.
-        if (relay.IsIncremental && plan.Status is { Problem: null } && plan.Status.LastSuccessAt > service.UpdatedAt)
-            return;
         var state = attempt.State;
+        if (relay.IsIncremental && IsImagePrepared(state, service, plan.Status))
+            return;
         foreach (
             var task in state
                 .FindHolders(nodes.From, volumes)

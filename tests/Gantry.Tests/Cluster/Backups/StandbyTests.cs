@@ -53,6 +53,28 @@ public sealed class StandbyTests
     }
 
     [Fact]
+    public async Task A_failover_after_a_deploy_does_not_need_the_registry()
+    {
+        await using var shop = await Shop.StartAsync("{standby: {interval: 1h}}");
+        var cluster = shop.Cluster;
+        await cluster.AdvanceAsync(2 * Interval);
+        cluster.AddImage("db2", _ => new SimulatedImage());
+
+        await cluster.DeployAsync(
+            "shop",
+            Shop.Compose("{standby: {interval: 1h}}").Replace("image: db", "image: db2", StringComparison.Ordinal)
+        );
+        await cluster.AdvanceAsync(Interval);
+
+        cluster["one"].Engine.AddRemoteImage("db2", new SimulatedImage { PullError = "connection refused" });
+        shop.Home.PowerOff();
+        await cluster.AdvanceAsync(TimeSpan.FromMinutes(2));
+        await shop.RunAsync("volume failover shop_data --yes");
+        await cluster.AdvanceAsync(TimeSpan.FromSeconds(10));
+        Assert.Equal(cluster["one"], Assert.Single(cluster.RunningContainers("shop_db")).Node);
+    }
+
+    [Fact]
     public async Task A_sync_whose_pause_does_not_hold_changes_no_copy_and_becomes_a_condition()
     {
         await using var shop = await Shop.StartAsync(Policy);
