@@ -171,9 +171,9 @@ internal sealed class Snapshot
 
     public Credential? Find(CredentialId id) => Tables.Credentials.Find(id.Value);
 
-    /// <returns>The newest version; null when there is none.</returns>
+    /// <returns>The current version; null when there is none.</returns>
     public StoredSecretVersion? FindSecret(SecretKind kind, string name) =>
-        GetSecretVersions(kind, name).LastOrDefault();
+        GetSecretVersions(kind, name).LastOrDefault(version => !version.IsForCommand);
 
     public StoredSecretVersion? FindSecret(SecretKind kind, string name, int version) =>
         Tables.Secrets.Find(StoredObjectKey.GetSecretOwner(kind, name), version);

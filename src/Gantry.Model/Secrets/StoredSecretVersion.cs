@@ -1,4 +1,5 @@
 using System.Collections.ObjectModel;
+using System.Text.Json.Serialization;
 
 namespace Gantry.Model.Secrets;
 
@@ -25,6 +26,10 @@ public sealed record StoredSecretVersion(
 
     /// <summary>The older version whose value it has, after a rollback. Null otherwise.</summary>
     public int? RestoredVersion { get; init; }
+
+    /// <summary>Only a one-off command has got it, from the files of its caller. It never becomes the current version.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool IsForCommand { get; init; }
 
     public IReadOnlyDictionary<string, string> Labels
     {

@@ -9,4 +9,7 @@ internal sealed record EncryptedSecretValue(SecretKind Kind, string Name, byte[]
 
     /// <inheritdoc cref="StoredSecretVersion.RestoredVersion"/>
     public int? RestoredVersion { get; init; }
+
+    /// <summary>It comes with a one-off command, and must not replace a value that the stack has.</summary>
+    public bool IsForCommand { get; init; }
 }

@@ -11,48 +11,28 @@ internal static class SecretVersionSelector
 {
     private const int MaxRetainedVersions = 10;
 
-    /// <returns>Services with the newest versions, including those that this deploy adds.</returns>
+    /// <returns>Services with the current versions, or those that this deploy adds.</returns>
     public static StackSpec SelectVersions(
         Snapshot state,
         StackSpec stack,
         IReadOnlyList<EncryptedSecretValue> pendingValues
     )
     {
-        return stack with { Services = [.. stack.Services.Select(WithVersions)] };
+        return stack with { Services = [.. stack.Services.Select(service => WithVersions(service, GetVersion))] };
 
-        ServiceSpec WithVersions(ServiceSpec service) =>
-            service.Container is { Secrets.Count: 0, Configs.Count: 0 }
-                ? service
-                : service with
-                {
-                    Container = service.Container with
-                    {
-                        Secrets =
-                        [
-                            .. service.Container.Secrets.Select(g =>
-                                g.Driver is null ? g with { Version = GetVersion(SecretKind.Secret, g.Source) } : g
-                            ),
-                        ],
-                        Configs =
-                        [
-                            .. service.Container.Configs.Select(g =>
-                                g with
-                                {
-                                    Version = GetVersion(SecretKind.Config, g.Source),
-                                }
-                            ),
-                        ],
-                    },
-                };
-
-        int GetVersion(SecretKind kind, string name)
-        {
-            var newest = state.FindSecret(kind, name);
-            var encrypted = pendingValues.FirstOrDefault(d => d.Kind == kind && d.Name == name);
-            return (newest?.Version ?? 0)
-                + (encrypted is not null && encrypted.Fingerprint != newest?.Fingerprint ? 1 : 0);
-        }
+        int GetVersion(SecretKind kind, SecretOrConfigMount grant) =>
+            pendingValues.FirstOrDefault(value => (value.Kind, value.Name) == (kind, grant.Source)) is { } encrypted
+                ? FindStored(state, encrypted)?.Version ?? GetNextVersion(state, encrypted)
+                : state.FindSecret(kind, grant.Source)?.Version ?? 0;
     }
+
+    /// <summary>Gives a spec the versions that its service has now, which 'secret set' changes without a revision.</summary>
+    public static ServiceSpec KeepVersions(ServiceSpec spec, Service? deployed) =>
+        WithVersions(spec, (kind, grant) =>
+            (
+                deployed?.FileSpec.Container.GetGrants(kind).FirstOrDefault(own => own.Source == grant.Source) ?? grant
+            ).Version
+        );
 
     /// <returns>One sentence for each secret or config that does not exist or belongs to another stack.</returns>
     public static IEnumerable<string> Validate(
@@ -94,51 +74,92 @@ internal static class SecretVersionSelector
         var hasChanged = false;
         foreach (var encrypted in pendingValues)
         {
-            var newest = context.Tx.State.FindSecret(encrypted.Kind, encrypted.Name);
-            if (newest?.Fingerprint == encrypted.Fingerprint)
+            if (FindStored(context.Tx.State, encrypted) is not { } stored)
             {
-                // Changing only labels creates no new version, because no task needs to be replaced.
-                if (
-                    encrypted.Labels is not { } labels
-                    || labels
-                        .OrderBy(l => l.Key, StringComparer.Ordinal)
-                        .SequenceEqual(newest.Labels.OrderBy(l => l.Key, StringComparer.Ordinal))
-                )
-                    continue;
-                context.Tx.Put(newest with { Labels = labels });
+                Add(context, stack, encrypted);
                 hasChanged = true;
-                continue;
             }
-
-            hasChanged = true;
-            context.Tx.Put(
-                new StoredSecretVersion(
-                    encrypted.Kind,
-                    encrypted.Name,
-                    (newest?.Version ?? 0) + 1,
-                    encrypted.Sealed,
-                    encrypted.Fingerprint,
-                    context.Now,
-                    context.Actor.Name
-                )
-                {
-                    Stack = stack,
-                    RestoredVersion = encrypted.RestoredVersion,
-                    Labels = encrypted.Labels ?? newest?.Labels ?? new Dictionary<string, string>(),
-                }
-            );
-            foreach (
-                var old in context
-                    .Tx.State.GetSecretVersions(encrypted.Kind, encrypted.Name)
-                    .SkipLast(MaxRetainedVersions)
-                    .Where(v => !IsUsed(context.Tx.Base, v))
-                    .ToList()
+            // Changing only labels creates no new version, because no task needs to be replaced.
+            else if (
+                encrypted is { IsForCommand: false, Labels: { } labels }
+                && !labels.ToHashSet().SetEquals(stored.Labels)
             )
-                context.Tx.Remove(old);
+            {
+                context.Tx.Put(stored with { Labels = labels });
+                hasChanged = true;
+            }
         }
 
         return hasChanged;
     }
+
+    private static void Add(ChangeContext context, string? stack, EncryptedSecretValue encrypted)
+    {
+        var (tx, kind, name) = (context.Tx, encrypted.Kind, encrypted.Name);
+        var current = tx.State.FindSecret(kind, name);
+        tx.Put(
+            new StoredSecretVersion(
+                kind,
+                name,
+                GetNextVersion(tx.State, encrypted),
+                encrypted.Sealed,
+                encrypted.Fingerprint,
+                context.Now,
+                context.Actor.Name
+            )
+            {
+                Stack = stack,
+                RestoredVersion = encrypted.RestoredVersion,
+                Labels = encrypted.Labels ?? current?.Labels ?? new Dictionary<string, string>(),
+                IsForCommand = encrypted.IsForCommand && current is not null,
+            }
+        );
+
+        // The versions of commands must displace none of the stack's.
+        var unused = tx
+            .State.GetSecretVersions(kind, name)
+            .GroupBy(version => version.IsForCommand)
+            .SelectMany(versions => versions.SkipLast(MaxRetainedVersions))
+            .Where(version => !IsUsed(tx.Base, version));
+        foreach (var old in unused.ToList())
+            tx.Remove(old);
+    }
+
+    /// <returns>The version that has the value already, and can be used for it; null if it needs a new one.</returns>
+    private static StoredSecretVersion? FindStored(Snapshot state, EncryptedSecretValue encrypted)
+    {
+        var current = state.FindSecret(encrypted.Kind, encrypted.Name);
+        return state
+            .GetSecretVersions(encrypted.Kind, encrypted.Name)
+            .Where(version => version.Version == current?.Version || (version.IsForCommand && encrypted.IsForCommand))
+            .FirstOrDefault(version => version.Fingerprint == encrypted.Fingerprint);
+    }
+
+    private static int GetNextVersion(Snapshot state, EncryptedSecretValue encrypted) =>
+        (state.GetSecretVersions(encrypted.Kind, encrypted.Name).LastOrDefault()?.Version ?? 0) + 1;
+
+    private static ServiceSpec WithVersions(
+        ServiceSpec service,
+        Func<SecretKind, SecretOrConfigMount, int> getVersion
+    ) =>
+        service.Container is { Secrets.Count: 0, Configs.Count: 0 }
+            ? service
+            : service with
+            {
+                Container = service.Container with
+                {
+                    Secrets =
+                    [
+                        .. service.Container.Secrets.Select(g =>
+                            g.Driver is null ? g with { Version = getVersion(SecretKind.Secret, g) } : g
+                        ),
+                    ],
+                    Configs =
+                    [
+                        .. service.Container.Configs.Select(g => g with { Version = getVersion(SecretKind.Config, g) }),
+                    ],
+                },
+            };
 
     private static bool IsUsed(Snapshot state, StoredSecretVersion secret) =>
         state

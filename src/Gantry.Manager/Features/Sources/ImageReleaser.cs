@@ -26,12 +26,10 @@ internal static class ImageReleaser
         var number = stack.Revision + 1;
         foreach (var (_, check) in released)
             tx.Put(check with { Tried = check.Digest, TriedRevision = number });
-        var pinned = new StackSpec(
-            name,
-            [.. revision.Services.Select(spec => Pin(tx.State, stack, spec, released))],
-            revision.Networks,
-            revision.Volumes
-        );
+        var pinned = revision
+            .Services.Select(spec => Pin(tx.State, stack, spec, released))
+            .Select(spec => SecretVersionSelector.KeepVersions(spec, tx.State.FindService(name, spec.Name)))
+            .ToList();
         var images = released.GroupBy(
             entry => entry.Service.Container.Image,
             entry => entry.Service.Name,
@@ -42,8 +40,7 @@ internal static class ImageReleaser
             revision with
             {
                 Number = number,
-                // 'secret set' changes services without a revision.
-                Services = SecretVersionSelector.SelectVersions(tx.State, pinned, []).Services,
+                Services = pinned,
                 CreatedAt = context.Now,
                 CreatedBy = context.Actor.Name,
                 RollbackTo = null,

@@ -121,7 +121,15 @@ internal sealed class DeployStackOperation(
             ],
             FileAnswers = project.Declared,
             Dangers = project.Dangers,
-            Secrets = await WithoutReplacedSecretsAsync(retained, values, ct),
+            Secrets =
+            [
+                .. (await WithoutReplacedSecretsAsync(retained, values, ct)).Select(value =>
+                    value with
+                    {
+                        IsForCommand = request.Run is not null,
+                    }
+                ),
+            ],
             Trees = call.IsDryRun ? [] : await files.StoreAsync(project, ct),
         };
         var report = await CommitAsync(
@@ -247,11 +255,9 @@ internal sealed class DeployStackOperation(
     internal StackChangeOutcome Apply(ChangeContext context, PreparedStackDeployment request)
     {
         var tx = context.Tx;
-        var spec = SecretVersionSelector.SelectVersions(
-            tx.State,
-            ImageDigestPinner.Pin(tx.State, request),
-            request.Secrets
-        );
+        // The versions come first: the pinner looks for a running container with the very same spec.
+        var versioned = SecretVersionSelector.SelectVersions(tx.State, request.Stack, request.Secrets);
+        var spec = ImageDigestPinner.Pin(tx.State, request with { Stack = versioned });
         if (request.Run is not null)
             return CheckAdmission(tx.State, spec, request)
                 ?? FileCommandStarter.Start(context, spec, request, () => StoreDependencies(context, spec, request));

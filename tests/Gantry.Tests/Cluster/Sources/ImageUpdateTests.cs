@@ -16,6 +16,42 @@ public sealed class ImageUpdateTests
         """;
 
     [Fact]
+    public async Task A_new_image_leaves_each_service_the_secret_that_it_has()
+    {
+        await using var cluster = await TestCluster.StartAsync();
+        cluster["one"].Engine.AddRemoteImage("app", VersionedApp.Healthy);
+        cluster.WriteFile("key", "first");
+        await cluster.DeployAsync(
+            "shop",
+            """
+            name: shop
+            services:
+              web: {image: app, secrets: [key], x-gantry: {image_update: {action: deploy}}}
+              db: {image: 'sim:runs', secrets: [key]}
+            secrets: {key: {file: ./key}}
+            """
+        );
+        cluster.WriteFile("key", "second");
+        await cluster.RunAsync("deploy --service web --yes");
+        Assert.Equal(["first", "second"], await ReleaseAsync("2"));
+
+        cluster.WriteFile("key", "third");
+        await cluster.RunAsync("secret set shop_key key");
+        Assert.Equal(["third", "third"], await ReleaseAsync("3"));
+
+        async Task<IEnumerable<string>> ReleaseAsync(string content)
+        {
+            await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+            var before = cluster.RunningContainers("shop_web").Single().Details.Image;
+            cluster["one"].Engine.AddRemoteImage("app", VersionedApp.Healthy with { Content = content });
+            await cluster.SkipAsync(TimeSpan.FromDays(1));
+            await cluster.AdvanceAsync(TimeSpan.FromMinutes(1));
+            Assert.NotEqual(before, cluster.RunningContainers("shop_web").Single().Details.Image);
+            return cluster.RunningContainers().OrderBy(c => c.Service).Select(c => c.ReadFile("/run/secrets/key"));
+        }
+    }
+
+    [Fact]
     public async Task A_new_image_is_deployed_or_only_notified_and_one_that_was_rolled_back_is_not_tried_again()
     {
         await using var cluster = await TestCluster.StartAsync();

@@ -39,6 +39,25 @@ public sealed class SourceChangeTests
     }
 
     [Fact]
+    public async Task A_source_shows_the_warnings_of_its_last_commit()
+    {
+        await using var shop = await FollowedShop.StartAsync();
+        await shop.Cluster.RunAsync(shop.Follow);
+        const string Compose = "services: {web: {image: 'sim:runs', volumes: ['./site:/site:ro']}}";
+
+        await shop.Git.CommitAsync(
+            "pointer",
+            [("compose.yaml", Compose), ("site/logo", "version https://git-lfs.github.com/spec/v1\n")]
+        );
+        Assert.Contains((await shop.PollAsync()).Warnings, warning =>
+            warning.Contains("LFS", StringComparison.Ordinal)
+        );
+
+        await shop.Git.CommitAsync("picture", [("site/logo", "pixels")]);
+        Assert.Empty((await shop.PollAsync()).Warnings);
+    }
+
+    [Fact]
     public async Task A_change_of_any_file_that_the_stack_uses_is_deployed()
     {
         await using var shop = await FollowedShop.StartAsync();
